@@ -89,6 +89,8 @@
 #[cfg(feature = "cli")]
 pub mod cli;
 #[cfg(feature = "cli")]
+mod former_names;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod picture;
 #[cfg(all(unix, feature = "cli"))]

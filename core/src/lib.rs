@@ -8,6 +8,7 @@ pub mod base;
 #[cfg(feature = "epidemic")]
 #[doc(hidden)]
 pub mod epidemic;
+mod former_names;
 pub mod node;
 pub mod protocol;
 pub mod run;

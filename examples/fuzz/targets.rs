@@ -2,7 +2,7 @@
 //! that is told again is written again.
 
 use rumormill::picture::run::{About, page};
-use rumormill::picture::{Look, Stretch};
+use rumormill::picture::{RunView, Stretch};
 use rumormill::protocol::{Protocols, all, gossip::Gossip};
 use rumormill::report::{Overridden, Paint, Report};
 use rumormill::rng::{Key, Stream};
@@ -181,7 +181,8 @@ fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
         note: &scenario.about,
         at: None,
     };
-    let page = page(&Look { run: recording, members: &members, spread: &spread, stretch, why: &[] }, &about);
+    let page =
+        page(&RunView { run: recording, members: &members, spread: &spread, stretch, why: &[] }, &about);
     assert_eq!(page.matches("<script").count(), 15, "{}", scenario.name);
 }
 
@@ -203,7 +204,7 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
     drawn(scenario, &summary, &recorder.finish());
     let trace = tracer.finish().expect("memory takes all");
     let mut again = Tracer::new(Vec::new(), &header);
-    trace_reader::tell(&trace[..], &mut again).unwrap_or_else(|error| panic!("{error}"));
+    trace_reader::replay_trace(&trace[..], &mut again).unwrap_or_else(|error| panic!("{error}"));
     assert!(again.finish().expect("memory takes all") == trace, "a trace that is told again is the same");
 
     let report = Report::new(scenario, &summary, Overridden::Yes, "replay");
@@ -214,7 +215,7 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
     let json = report.json(None);
     serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("a report is JSON");
     let mut transcript = Transcript::new(Vec::new(), Window::ALL);
-    trace_reader::tell(&trace[..], &mut transcript).unwrap_or_else(|error| panic!("{error}"));
+    trace_reader::replay_trace(&trace[..], &mut transcript).unwrap_or_else(|error| panic!("{error}"));
     let written = serde_json::to_string(&explicit(protocol, scenario)).expect("a scenario can be written");
     read(protocol, "explicit", &written).unwrap_or_else(|misfit| panic!("{misfit}\n{written}"));
 }

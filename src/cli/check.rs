@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use super::load::{Overrides, load};
-use super::{Done, Failure, print};
+use super::{CliResult, Failure, print};
 use crate::protocol::{Protocols, schema};
 use crate::scenario::document::Document;
 
@@ -25,7 +25,7 @@ pub(super) struct Args {
     schema: bool,
 }
 
-pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let Some(name) = &args.scenario else {
         let schema = schema(protocols);
         let text =

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use super::output_paths::check_conflicts;
 use super::page::{Html, write};
 use super::stored_sweep::StoredSweep;
-use super::{Done, Failure, load, print};
+use super::{CliResult, Failure, load, print};
 use crate::base::text::counted;
 use crate::picture::compare::{Compared, drawing, page};
 use crate::protocol::Protocols;
 use crate::run::sweep::columns::Column;
-use crate::run::sweep::compare::{Change, Comparison, Side};
+use crate::run::sweep::compare::{Change, ComparedRuns, Comparison};
 use crate::run::sweep::table::{Cell, Table};
 
 mod protocols;
@@ -27,7 +27,7 @@ pub(super) struct Args {
     #[arg(value_name = "AFTER", required = true, num_args = 1..)]
     others: Vec<PathBuf>,
     #[command(flatten)]
-    cluster: protocols::Cluster,
+    cluster: protocols::ClusterArgs,
     /// Exit with 1 if a figure got worse by more than PERCENT, and the difference is statistically significant. New failures exit
     /// with 1, too, unless they may be chance.
     #[arg(long, value_name = "PERCENT", default_value_t = 0.0, value_parser = load::percent)]
@@ -60,14 +60,14 @@ Exit codes: 0 BETTER or NOT WORSE; 1 WORSE, or MIXED (a figure got worse and
 another one better). For protocols: 1 if a run failed.";
 
 /// Maximum number of changed figures that are all listed. If more have changed, only the significant changes are listed.
-const MOST_ROWS: usize = 20;
+const MAX_CHANGE_ROWS: usize = 20;
 /// The version of the JSON that is printed.
 const FORMAT: u32 = 1;
 
-pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     check_conflicts(&[], &[("--html", args.html.html.as_deref()), ("--svg", args.svg.as_deref())])?;
     let sides: Vec<PathBuf> = std::iter::once(&args.first).chain(&args.others).cloned().collect();
-    if let Some(contenders) = protocols::contenders(protocols, &sides) {
+    if let Some(contenders) = protocols::parse_contenders(protocols, &sides) {
         return protocols::compare(protocols, args, &contenders?, out);
     }
     let [first, second] = sides.as_slice() else {
@@ -76,18 +76,19 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     };
     let [before, after] = [first, second].map(|folder| StoredSweep::open(protocols, folder));
     let (before, after) = (before?, after?);
-    let columns = load::columns_of_kept(&args.figures, &after.base, &[first, second])?;
+    let columns = load::stored_columns(&args.figures, &after.base, &[first, second])?;
     // Two sweeps without varied settings are always comparable, even if their scenarios differ, for example in the protocol.
-    let is_one = before.points.len() == 1 && after.points.len() == 1;
-    let side = |kept: &StoredSweep<'_>, folder: &Path| {
-        let mut side = Side::default();
-        kept.runs(folder, |point, run| {
-            let point = if is_one { String::new() } else { kept.points[point].in_normal_form().short() };
+    let is_single_point = before.points.len() == 1 && after.points.len() == 1;
+    let read_side = |sweep: &StoredSweep<'_>, folder: &Path| {
+        let mut side = ComparedRuns::default();
+        sweep.for_each_run(folder, |point, run| {
+            let point =
+                if is_single_point { String::new() } else { sweep.points[point].in_normal_form().short() };
             side.add(&point, run, &columns);
         })?;
         Ok::<_, Failure>(side)
     };
-    let comparison = Comparison::of(&side(&before, first)?, &side(&after, second)?, &columns);
+    let comparison = Comparison::of(&read_side(&before, first)?, &read_side(&after, second)?, &columns);
     if comparison.pairs == 0 {
         let text = format!(
             "{} and {} have no runs with the same seed and settings, so nothing can be compared",
@@ -97,17 +98,17 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
         return Err(Failure::usage(text));
     }
     let names = [first, second].map(|folder| folder.display().to_string());
-    let told = Told {
+    let report = ComparisonReport {
         names: names.each_ref().map(String::as_str),
         columns: &columns,
         comparison: &comparison,
-        allowed: args.worse_than,
+        tolerance: args.worse_than,
     };
-    let text = told.text();
-    print(out, &if args.json { told.json() } else { text.clone() })?;
-    let (is_worse, word) = (told.is_worse(), told.headline());
+    let text = report.text();
+    print(out, &if args.json { report.json() } else { text.clone() })?;
+    let (is_worse, word) = (report.is_worse(), report.headline());
     let compared = Compared {
-        names: told.names,
+        names: report.names,
         columns: &columns,
         comparison: &comparison,
         text: &text,
@@ -124,38 +125,40 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
 }
 
 /// A comparison of two sweeps, with the names of the sweeps and the figures for the report.
-struct Told<'a> {
+struct ComparisonReport<'a> {
     names: [&'a str; 2],
     columns: &'a [Column],
     comparison: &'a Comparison,
     /// Tolerated change for the worse, in percent.
-    allowed: f64,
+    tolerance: f64,
 }
 
-impl Told<'_> {
-    fn is_too_much(&self, change: &Change) -> bool {
+impl ComparisonReport<'_> {
+    fn is_regression(&self, change: &Change) -> bool {
         let percent = 100.0 * change.worse_by(&self.columns[change.column]);
-        self.comparison.is_beyond_chance(change) && change.worse > change.better && percent > self.allowed
+        self.comparison.is_beyond_chance(change) && change.worse > change.better && percent > self.tolerance
     }
 
     fn is_worse(&self) -> bool {
-        self.comparison.fails_more() || self.comparison.changes.iter().any(|change| self.is_too_much(change))
+        self.comparison.fails_more()
+            || self.comparison.changes.iter().any(|change| self.is_regression(change))
     }
 
-    fn word(&self, change: &Change) -> &'static str {
+    fn verdict(&self, change: &Change) -> &'static str {
         match (self.comparison.is_beyond_chance(change), change.worse > change.better) {
             (false, _) if change.better + change.worse == 0 => "same",
             (false, _) => "unclear",
             (true, false) => "better",
-            (true, true) if self.is_too_much(change) => "WORSE",
+            (true, true) if self.is_regression(change) => "WORSE",
             (true, true) => "allowed",
         }
     }
 
     /// Returns the overall result. Better figures never outweigh additional failures.
     fn headline(&self) -> &'static str {
-        let words = || self.comparison.changes.iter().map(|change| self.word(change));
-        let (is_better, is_allowed) = (words().any(|it| it == "better"), words().any(|it| it == "allowed"));
+        let verdicts = || self.comparison.changes.iter().map(|change| self.verdict(change));
+        let (is_better, is_allowed) =
+            (verdicts().any(|word| word == "better"), verdicts().any(|word| word == "allowed"));
         match (self.is_worse(), is_better) {
             (true, true) if !self.comparison.fails_more() => "MIXED",
             (true, _) => "WORSE",
@@ -165,15 +168,15 @@ impl Told<'_> {
     }
 
     fn text(&self) -> String {
-        let Told { names: [before, after], columns, comparison, .. } = self;
-        let (word, pairs) = (self.headline(), counted(comparison.pairs, "pair"));
-        let mut text = format!("{word}  {before} and {after}: {pairs} of runs with the same seed\n\n");
+        let ComparisonReport { names: [before, after], columns, comparison, .. } = self;
+        let (headline, pairs) = (self.headline(), counted(comparison.pairs, "pair"));
+        let mut text = format!("{headline}  {before} and {after}: {pairs} of runs with the same seed\n\n");
         for (point, count, seed) in &comparison.broken {
-            let with = if point.is_empty() { String::new() } else { format!(" with {point}") };
+            let settings = if point.is_empty() { String::new() } else { format!(" with {point}") };
             let runs = if *count == 1 { "1 run fails" } else { &format!("{count} runs fail") };
             _ = writeln!(
                 text,
-                "  - {runs}{with} that did not fail before; the first of them has seed {seed}"
+                "  - {runs}{settings} that did not fail before; the first of them has seed {seed}"
             );
         }
         if comparison.mended > 0 {
@@ -190,19 +193,20 @@ impl Told<'_> {
         let has_points = comparison.changes.iter().any(|change| !change.point.is_empty());
         let row = |change: &Change| {
             let column = &columns[change.column];
-            let by = match 100.0 * (change.after.p50 - change.before.p50) / change.before.p50 {
-                by if by.is_finite() => format!("{by:+.1} %"),
+            let percent = match 100.0 * (change.after.p50 - change.before.p50) / change.before.p50 {
+                percent if percent.is_finite() => format!("{percent:+.1} %"),
                 _ => "-".to_owned(),
             };
             let point = has_points.then(|| Cell::word(change.point.clone()));
-            let told = [change.before.p50, change.after.p50].map(|value| column.told(value));
-            let numbers = told.into_iter().chain([by, change.better.to_string(), change.worse.to_string()]);
+            let medians = [change.before.p50, change.after.p50].map(|value| column.told(value));
+            let numbers =
+                medians.into_iter().chain([percent, change.better.to_string(), change.worse.to_string()]);
             let name = Cell::word(column.head());
             point
                 .into_iter()
                 .chain([name])
                 .chain(numbers.map(Cell::number))
-                .chain([Cell::word(self.word(change).to_owned())])
+                .chain([Cell::word(self.verdict(change).to_owned())])
                 .collect()
         };
         let mut head = vec!["median of", "before", "after", "change", "better", "worse", ""];
@@ -211,35 +215,36 @@ impl Told<'_> {
         }
         let head = head.into_iter().map(str::to_owned).collect();
         // If there are many changes, those that may be chance are left out.
-        let says =
-            |change: &&Change| comparison.changes.len() <= MOST_ROWS || comparison.is_beyond_chance(change);
-        let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(says).map(row).collect();
+        let is_listed = |change: &&Change| {
+            comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_beyond_chance(change)
+        };
+        let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(is_listed).map(row).collect();
         let hidden = comparison.changes.len() - rows.len();
         text += &Table { head, rows, ..Table::default() }.aligned();
         if hidden > 0 {
             _ = writeln!(text, "and {hidden} more figures without a clear change");
         }
-        let least = comparison.least_pairs();
+        let min_pairs = comparison.least_pairs();
         text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
-        let is_allowed = comparison.changes.iter().any(|change| self.word(change) == "allowed");
+        let is_allowed = comparison.changes.iter().any(|change| self.verdict(change) == "allowed");
         text += if is_allowed { " allowed: worse, but by no more than --worse-than.\n" } else { "\n" };
-        if comparison.pairs < u64::from(least) {
-            _ = writeln!(text, "There are too few pairs for a clear result: run {least} seeds or more.");
+        if comparison.pairs < u64::from(min_pairs) {
+            _ = writeln!(text, "There are too few pairs for a clear result: run {min_pairs} seeds or more.");
         }
         text
     }
 
     fn json(&self) -> String {
-        let Told { names: [before, after], columns, comparison, .. } = self;
+        let ComparisonReport { names: [before, after], columns, comparison, .. } = self;
         let change = |change: &Change| {
-            let by = change.worse_by(&columns[change.column]);
+            let worse_by = change.worse_by(&columns[change.column]);
             serde_json::json!({
                 "at": change.point, "figure": columns[change.column].key(),
                 "before": crate::run::sweep::columns::in_json(Some(change.before)),
                 "after": crate::run::sweep::columns::in_json(Some(change.after)),
                 "better": change.better, "worse": change.worse, "chance": change.chance,
                 "beyond_chance": comparison.is_beyond_chance(change),
-                "worse_by": by.is_finite().then_some(by),
+                "worse_by": worse_by.is_finite().then_some(worse_by),
             })
         };
         let broken = |(point, count, seed): &(String, u64, u64)| serde_json::json!({ "at": point, "runs": count, "first_seed": seed });

@@ -5,7 +5,7 @@ use std::io::Write;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap_complete::Shell;
 
-use super::{Done, Failure, builtin};
+use super::{CliResult, Failure, builtin};
 use crate::protocol::Protocols;
 use crate::workload::FaultClass;
 
@@ -26,17 +26,22 @@ pub(super) fn completions(
     command: clap::Command,
     args: &Args,
     out: &mut dyn Write,
-) -> Done {
+) -> CliResult {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut with_names(command, protocols), "rumormill", &mut script);
+    clap_complete::generate(
+        args.shell,
+        &mut with_possible_values(command, protocols),
+        "rumormill",
+        &mut script,
+    );
     let script = String::from_utf8(script).expect("a script is text");
-    let script = scenarios_beside_files(script, args.shell);
+    let script = add_scenario_completions(script, args.shell);
     out.write_all(script.as_bytes()).map_err(|error| Failure::stdout(&error))?;
     Ok(0)
 }
 
 /// Each command that takes a scenario, with the id of its scenario argument.
-const WITH_SCENARIO: [(&str, &str); 8] = [
+const SCENARIO_ARGS: [(&str, &str); 8] = [
     ("run", "scenario"),
     ("replay", "scenario"),
     ("view", "what"),
@@ -49,7 +54,7 @@ const WITH_SCENARIO: [(&str, &str); 8] = [
 
 /// Lets zsh and fish complete both the names of built-in scenarios and files. Bash does so by itself, as it offers files if no name
 /// matches.
-fn scenarios_beside_files(script: String, shell: Shell) -> String {
+fn add_scenario_completions(script: String, shell: Shell) -> String {
     let names = builtin::ALL.iter().map(|builtin| builtin.name).collect::<Vec<_>>().join(" ");
     match shell {
         Shell::Zsh => script.replace(&format!(":({names})'"), &format!(":{{compadd -- {names}; _files}}'")),
@@ -59,7 +64,7 @@ fn scenarios_beside_files(script: String, shell: Shell) -> String {
                     "complete -c rumormill -n \"__fish_rumormill_using_subcommand {command}\" -a \"{names}\"\n"
                 )
             };
-            script + &WITH_SCENARIO.map(line).concat()
+            script + &SCENARIO_ARGS.map(line).concat()
         }
         _ => script,
     }
@@ -67,26 +72,26 @@ fn scenarios_beside_files(script: String, shell: Shell) -> String {
 
 /// Adds the possible values of arguments to the command line. This is only for completion scripts, since the commands themselves give
 /// better errors for unknown names than clap.
-fn with_names(command: clap::Command, protocols: &Protocols) -> clap::Command {
+fn with_possible_values(command: clap::Command, protocols: &Protocols) -> clap::Command {
     let workloads: Vec<&'static str> =
         protocols.one_for_each_workload().map(|named| named.workload).collect();
     let protocols: Vec<&'static str> = protocols.iter().map(|named| named.name).collect();
     let scenarios: Vec<&'static str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
     let kinds: Vec<&'static str> = FaultClass::ALL.map(FaultClass::name).to_vec();
-    let named = [
+    let choices = [
         ("test", "workload", &workloads),
         ("test", "protocol", &protocols),
         ("test", "nemesis", &kinds),
         ("serve", "protocol", &protocols),
     ];
-    let with_scenario = WITH_SCENARIO.map(|(name, argument)| (name, argument, &scenarios));
-    named.into_iter().chain(with_scenario).fold(command, |command, (name, argument, names)| {
+    let scenario_choices = SCENARIO_ARGS.map(|(name, argument)| (name, argument, &scenarios));
+    choices.into_iter().chain(scenario_choices).fold(command, |command, (name, argument, names)| {
         let values = PossibleValuesParser::new(names.iter().map(|name| PossibleValue::new(*name)));
         command.mut_subcommand(name, |command| {
-            let command = command.mut_arg(argument, |it| it.value_parser(values));
+            let command = command.mut_arg(argument, |arg| arg.value_parser(values));
             // `mut_arg` moves an argument to the end. The arguments for a program must stay last, so they are moved again.
-            let has_own = command.get_positionals().any(|it| it.get_id() == "args");
-            if has_own { command.mut_arg("args", |it| it) } else { command }
+            let has_trailing = command.get_positionals().any(|arg| arg.get_id() == "args");
+            if has_trailing { command.mut_arg("args", |arg| arg) } else { command }
         })
     })
 }

@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use super::Failure;
-use super::difference::{Difference, Folder, first_difference};
+use super::difference::{Difference, TempFolder, first_difference};
 use super::interrupt::Interrupt;
 use super::progress::Spinner;
-use super::tracing::{self, Keep};
+use super::tracing::{self, RecordOptions};
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
@@ -20,18 +20,22 @@ pub(super) fn determinism_report(
     if scenario.program.is_none() {
         return Ok(String::new());
     }
-    let _shown = Spinner::show("repeating the run twice, to check whether it is deterministic");
-    let folder = Folder::new()?;
+    let _spinner = Spinner::show("repeating the run twice, to check whether it is deterministic");
+    let folder = TempFolder::new()?;
     let paths = ["one", "other"].map(|name| folder.file(name));
     let mut warnings = Vec::new();
     for path in &paths {
-        let traced =
-            tracing::run(protocol, scenario, Keep { trace: Some(path), ..Keep::default() }, interrupt);
+        let traced = tracing::run(
+            protocol,
+            scenario,
+            RecordOptions { trace: Some(path), ..RecordOptions::default() },
+            interrupt,
+        );
         if interrupt.is_set() {
             return Ok("repeatable      unknown: interrupted before two more runs had ended\n".to_owned());
         }
         let traced = traced?;
-        traced.written?;
+        traced.trace_result?;
         warnings = traced.summary.warnings;
     }
     let difference = first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
@@ -52,53 +56,53 @@ pub(super) fn hint(difference: &Difference, warnings: &[String]) -> &'static str
                 system they can differ between runs.";
     }
     let events = difference.lines().map(|line| serde_json::from_str::<Value>(line).unwrap_or_default());
-    Kind::of(&events[0], &events[1]).told()
+    DiffKind::classify(&events[0], &events[1]).hint()
 }
 
 /// The kind of difference between two events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum DiffKind {
     /// The same content in another order, or the same events in another order.
     Order,
     /// Only numbers that look like timestamps differ.
     Time,
     /// Other content differs: random numbers, or process IDs.
-    Chance,
+    Random,
     /// The events have different times or kinds.
-    Course,
+    Schedule,
 }
 
-impl Kind {
-    fn of(one: &Value, other: &Value) -> Kind {
-        let of = |key: &str| [one, other].map(|event| event.get(key));
-        let same = |key: &str| of(key)[0] == of(key)[1];
+impl DiffKind {
+    fn classify(a: &Value, b: &Value) -> DiffKind {
+        let fields = |key: &str| [a, b].map(|event| event.get(key));
+        let same = |key: &str| fields(key)[0] == fields(key)[1];
         if !same("at_ns") || !same("kind") {
-            return Kind::Course;
+            return DiffKind::Schedule;
         }
-        let [Some(one), Some(other)] = of("body") else { return Kind::Order };
-        if in_order(one) == in_order(other) {
+        let [Some(a), Some(b)] = fields("body") else { return DiffKind::Order };
+        if sorted(a) == sorted(b) {
             // The order within the message differs, or another message comes first.
-            return Kind::Order;
+            return DiffKind::Order;
         }
-        match (differing(one, other).as_slice(), same("src") && same("dst")) {
-            (_, false) => Kind::Order,
-            (numbers, true) if numbers.iter().all(|(one, other)| are_instants(one, other)) => Kind::Time,
-            _ => Kind::Chance,
+        match (diff_leaves(a, b).as_slice(), same("src") && same("dst")) {
+            (_, false) => DiffKind::Order,
+            (numbers, true) if numbers.iter().all(|(a, b)| are_timestamps(a, b)) => DiffKind::Time,
+            _ => DiffKind::Random,
         }
     }
 
-    fn told(self) -> &'static str {
+    fn hint(self) -> &'static str {
         match self {
-            Kind::Order => {
+            DiffKind::Order => {
                 "The order differs. If the program iterates over a map or a set, sort the elements first. Otherwise look for a race between threads."
             }
-            Kind::Time => {
+            DiffKind::Time => {
                 "The difference looks like a time. Read the time from the library, or from the standard clocks of the language: both are virtual."
             }
-            Kind::Chance => {
+            DiffKind::Random => {
                 "The difference looks like a random number or a process ID. Take random numbers from the library, or seed their generator."
             }
-            Kind::Course => {
+            DiffKind::Schedule => {
                 "The program acts at a different time. Look for a race between threads, or for input from outside, such as a file or the network."
             }
         }
@@ -106,18 +110,17 @@ impl Kind {
 }
 
 /// Returns the value with all lists and keys sorted.
-fn in_order(value: &Value) -> Value {
+fn sorted(value: &Value) -> Value {
     match value {
         Value::Array(items) => {
-            let mut items: Vec<Value> = items.iter().map(in_order).collect();
+            let mut items: Vec<Value> = items.iter().map(sorted).collect();
             items.sort_by_cached_key(Value::to_string);
             Value::Array(items)
         }
         Value::Object(fields) => {
             // An object may be a serialized map, whose keys have the map's order.
-            let mut fields: Vec<_> =
-                fields.iter().map(|(key, value)| (key.clone(), in_order(value))).collect();
-            fields.sort_by(|(one, _), (other, _)| one.cmp(other));
+            let mut fields: Vec<_> = fields.iter().map(|(key, value)| (key.clone(), sorted(value))).collect();
+            fields.sort_by(|(a, _), (b, _)| a.cmp(b));
             Value::Object(fields.into_iter().collect())
         }
         _ => value.clone(),
@@ -126,25 +129,25 @@ fn in_order(value: &Value) -> Value {
 
 /// Returns the pairs of scalars that differ between two values of the same structure, or the values themselves if the structure
 /// differs.
-fn differing<'a>(one: &'a Value, other: &'a Value) -> Vec<(&'a Value, &'a Value)> {
-    match (one, other) {
-        _ if one == other => Vec::new(),
-        (Value::Array(ones), Value::Array(others)) if ones.len() == others.len() => {
-            ones.iter().zip(others).flat_map(|(one, other)| differing(one, other)).collect()
+fn diff_leaves<'a>(a: &'a Value, b: &'a Value) -> Vec<(&'a Value, &'a Value)> {
+    match (a, b) {
+        _ if a == b => Vec::new(),
+        (Value::Array(left), Value::Array(right)) if left.len() == right.len() => {
+            left.iter().zip(right).flat_map(|(a, b)| diff_leaves(a, b)).collect()
         }
-        (Value::Object(ones), Value::Object(others)) if ones.keys().eq(others.keys()) => {
-            ones.values().zip(others.values()).flat_map(|(one, other)| differing(one, other)).collect()
+        (Value::Object(left), Value::Object(right)) if left.keys().eq(right.keys()) => {
+            left.values().zip(right.values()).flat_map(|(a, b)| diff_leaves(a, b)).collect()
         }
-        _ => vec![(one, other)],
+        _ => vec![(a, b)],
     }
 }
 
 /// Whether two numbers look like timestamps of about the same time: both are large, and they differ by less than 0.01 %.
-fn are_instants(one: &Value, other: &Value) -> bool {
+fn are_timestamps(a: &Value, b: &Value) -> bool {
     /// Smallest Unix timestamp that is recognized, in seconds: September 2001. Timestamps in smaller units are larger.
-    const LEAST: f64 = 1e9;
-    let (Some(one), Some(other)) = (one.as_f64(), other.as_f64()) else { return false };
-    one > LEAST && other > LEAST && (one - other).abs() / one < 1e-4
+    const MIN_TIMESTAMP: f64 = 1e9;
+    let (Some(a), Some(b)) = (a.as_f64(), b.as_f64()) else { return false };
+    a > MIN_TIMESTAMP && b > MIN_TIMESTAMP && (a - b).abs() / a < 1e-4
 }
 
 #[cfg(test)]
@@ -152,22 +155,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_kind_of_difference_is_told_from_the_others() {
+    fn each_kind_of_difference_is_classified() {
         let event = |body: &str| {
             format!(r#"{{"at_ns": 5, "kind": "deliver", "src": "n0", "dst": "n1", "body": {body}}}"#)
         };
-        let to_another = event(r#"{"values": [7]}"#).replace("n1", "n2");
-        for (one, other, kind) in [
-            (event(r#"{"values": [1, 2]}"#), event(r#"{"values": [2, 1]}"#), Kind::Order),
-            (event(r#"{"values": [7]}"#), to_another, Kind::Order),
-            (event(r#"{"at": 1765996988.25}"#), event(r#"{"at": 1765996991.5}"#), Kind::Time),
-            (event(r#"{"id": "9f0c"}"#), event(r#"{"id": "77ab"}"#), Kind::Chance),
-            (event(r#"{"id": 4711}"#), event(r#"{"id": 4810}"#), Kind::Chance),
-            (event("{}"), event("{}").replace("\"at_ns\": 5", "\"at_ns\": 6"), Kind::Course),
-            (event("{}"), "(nothing more)".to_owned(), Kind::Course),
+        let rerouted = event(r#"{"values": [7]}"#).replace("n1", "n2");
+        for (a, b, kind) in [
+            (event(r#"{"values": [1, 2]}"#), event(r#"{"values": [2, 1]}"#), DiffKind::Order),
+            (event(r#"{"values": [7]}"#), rerouted, DiffKind::Order),
+            (event(r#"{"at": 1765996988.25}"#), event(r#"{"at": 1765996991.5}"#), DiffKind::Time),
+            (event(r#"{"id": "9f0c"}"#), event(r#"{"id": "77ab"}"#), DiffKind::Random),
+            (event(r#"{"id": 4711}"#), event(r#"{"id": 4810}"#), DiffKind::Random),
+            (event("{}"), event("{}").replace("\"at_ns\": 5", "\"at_ns\": 6"), DiffKind::Schedule),
+            (event("{}"), "(nothing more)".to_owned(), DiffKind::Schedule),
         ] {
-            let parsed = [&one, &other].map(|line| serde_json::from_str::<Value>(line).unwrap_or_default());
-            assert_eq!(Kind::of(&parsed[0], &parsed[1]), kind, "{one} {other}");
+            let parsed = [&a, &b].map(|line| serde_json::from_str::<Value>(line).unwrap_or_default());
+            assert_eq!(DiffKind::classify(&parsed[0], &parsed[1]), kind, "{a} {b}");
         }
     }
 }

@@ -7,14 +7,14 @@ use std::io::{BufRead, Read as _};
 use std::path::{Path, PathBuf};
 
 use super::Failure;
-use crate::base::text::decode::utf8;
+use crate::base::text::decode::utf8_reader;
 use crate::base::text::printable;
 use crate::sim::ENGINE;
 use crate::watch::trace::RESULT;
 use crate::watch::trace_reader::{header, is_newer_than, is_same_event};
 
 /// Number of equal events that are shown before the difference.
-const CONTEXT: usize = 4;
+const CONTEXT_EVENTS: usize = 4;
 
 /// The first event in which two traces differ.
 #[derive(Debug)]
@@ -22,28 +22,29 @@ pub(super) struct Difference {
     /// The number of the event; the first one is 1.
     pub(super) number: u64,
     /// The last equal events before the difference.
-    before: VecDeque<String>,
+    context: VecDeque<String>,
     /// The name of each trace, and its line. If a trace has ended, its line is "(nothing more)".
     lines: [(&'static str, String); 2],
 }
 
 /// Compares two traces line by line, without their headers and results.
 pub(super) fn first_difference(traces: [(&'static str, &Path); 2]) -> Result<Option<Difference>, Failure> {
-    let [(one, one_path), (other, other_path)] = traces;
-    let (mut ones, mut others) = (Lines::open(one_path)?, Lines::open(other_path)?);
+    let [(name_a, path_a), (name_b, path_b)] = traces;
+    let (mut trace_a, mut trace_b) = (TraceLines::open(path_a)?, TraceLines::open(path_b)?);
     // A truncated trace may lack its header. Then it has no other lines, either.
-    let engine =
-        |line: Option<String>| line.and_then(|line| header(&line).ok()).map_or(ENGINE, |it| it.engine());
-    let (one_engine, other_engine) = (engine(ones.next()?), engine(others.next()?));
-    let mut before = VecDeque::new();
+    let engine = |line: Option<String>| {
+        line.and_then(|line| header(&line).ok()).map_or(ENGINE, |header| header.engine())
+    };
+    let (engine_a, engine_b) = (engine(trace_a.next_line()?), engine(trace_b.next_line()?));
+    let mut context = VecDeque::new();
     for number in 1_u64.. {
-        let (mut a, mut b) = (ones.event()?, others.event()?);
+        let (mut a, mut b) = (trace_a.next_event()?, trace_b.next_event()?);
         while !a.iter().zip(&b).any(|(a, b)| is_same_event(a, b)) {
             // Skip lines that an earlier version of the program did not write.
-            if a.as_deref().is_some_and(|line| is_newer_than(other_engine, line)) {
-                a = ones.event()?;
-            } else if b.as_deref().is_some_and(|line| is_newer_than(one_engine, line)) {
-                b = others.event()?;
+            if a.as_deref().is_some_and(|line| is_newer_than(engine_b, line)) {
+                a = trace_a.next_event()?;
+            } else if b.as_deref().is_some_and(|line| is_newer_than(engine_a, line)) {
+                b = trace_b.next_event()?;
             } else {
                 break;
             }
@@ -51,14 +52,18 @@ pub(super) fn first_difference(traces: [(&'static str, &Path); 2]) -> Result<Opt
         match (a, b) {
             (None, None) => break,
             (Some(a), Some(b)) if is_same_event(&a, &b) => {
-                before.push_back(a);
-                if before.len() > CONTEXT {
-                    before.pop_front();
+                context.push_back(a);
+                if context.len() > CONTEXT_EVENTS {
+                    context.pop_front();
                 }
             }
             (a, b) => {
-                let shown = |line: Option<String>| line.unwrap_or_else(|| "(nothing more)".to_owned());
-                return Ok(Some(Difference { number, before, lines: [(one, shown(a)), (other, shown(b))] }));
+                let text = |line: Option<String>| line.unwrap_or_else(|| "(nothing more)".to_owned());
+                return Ok(Some(Difference {
+                    number,
+                    context,
+                    lines: [(name_a, text(a)), (name_b, text(b))],
+                }));
             }
         }
     }
@@ -74,36 +79,36 @@ impl Difference {
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let width = self.lines.iter().map(|(whose, _)| whose.len()).max().unwrap_or_default() + 1;
-        let before = self.before.iter().map(|line| ("", line));
-        for (whose, line) in before.chain(self.lines.iter().map(|(whose, line)| (*whose, line))) {
-            let whose = if whose.is_empty() { String::new() } else { format!("{whose}:") };
-            writeln!(f, "  {whose:<width$} {}", printable(line))?;
+        let width = self.lines.iter().map(|(label, _)| label.len()).max().unwrap_or_default() + 1;
+        let context = self.context.iter().map(|line| ("", line));
+        for (label, line) in context.chain(self.lines.iter().map(|(label, line)| (*label, line))) {
+            let label = if label.is_empty() { String::new() } else { format!("{label}:") };
+            writeln!(f, "  {label:<width$} {}", printable(line))?;
         }
         Ok(())
     }
 }
 
 /// A reader of the lines of a trace.
-struct Lines<'a> {
+struct TraceLines<'a> {
     path: &'a Path,
     file: Box<dyn BufRead>,
 }
 
-impl Lines<'_> {
-    fn open(path: &Path) -> Result<Lines<'_>, Failure> {
-        let file = File::open(path).and_then(utf8);
+impl TraceLines<'_> {
+    fn open(path: &Path) -> Result<TraceLines<'_>, Failure> {
+        let file = File::open(path).and_then(utf8_reader);
         let file = file.map_err(|error| Failure::io(&path.display().to_string(), &error))?;
-        Ok(Lines { path, file })
+        Ok(TraceLines { path, file })
     }
 
     /// Returns the next event; `None` at the result of the run or the end of the file.
-    fn event(&mut self) -> Result<Option<String>, Failure> {
+    fn next_event(&mut self) -> Result<Option<String>, Failure> {
         let is_result = |line: &String| line.contains(&format!("\"kind\": \"{RESULT}\", \"result\""));
-        Ok(self.next()?.filter(|line| !is_result(line)))
+        Ok(self.next_line()?.filter(|line| !is_result(line)))
     }
 
-    fn next(&mut self) -> Result<Option<String>, Failure> {
+    fn next_line(&mut self) -> Result<Option<String>, Failure> {
         let mut line = String::new();
         loop {
             line.clear();
@@ -120,31 +125,31 @@ impl Lines<'_> {
 /// Returns the first line of a file.
 pub(super) fn first_line(path: &Path) -> Result<String, Failure> {
     /// Maximum number of bytes to read. The header of a trace is far shorter, but other files may have very long lines.
-    const MOST: u64 = 1 << 16;
+    const MAX_HEADER_BYTES: u64 = 1 << 16;
     let io = |error| Failure::io(&path.display().to_string(), &error);
     let mut line = String::new();
-    let text = File::open(path).and_then(utf8).map_err(io)?;
-    text.take(MOST).read_line(&mut line).map_err(io)?;
+    let text = File::open(path).and_then(utf8_reader).map_err(io)?;
+    text.take(MAX_HEADER_BYTES).read_line(&mut line).map_err(io)?;
     Ok(line)
 }
 
 /// A temporary folder, which is deleted when this value is dropped.
-pub(super) struct Folder(PathBuf);
+pub(super) struct TempFolder(PathBuf);
 
-impl Folder {
-    pub(super) fn new() -> Result<Folder, Failure> {
+impl TempFolder {
+    pub(super) fn new() -> Result<TempFolder, Failure> {
         let path =
             |number: u32| std::env::temp_dir().join(format!("rumormill-{}-{number}", std::process::id()));
         // A killed process with the same process ID may have left its folder.
         let path = (0..).map(path).find(|path| !path.exists()).expect("not every numbered folder exists");
         std::fs::create_dir(&path).map_err(|error| {
-            let what = format!(
+            let context = format!(
                 "{}: cannot create a temporary folder; set TMPDIR to a folder that exists",
                 path.display()
             );
-            Failure::io(&what, &error)
+            Failure::io(&context, &error)
         })?;
-        Ok(Folder(path))
+        Ok(TempFolder(path))
     }
 
     pub(super) fn file(&self, name: &str) -> PathBuf {
@@ -152,7 +157,7 @@ impl Folder {
     }
 }
 
-impl Drop for Folder {
+impl Drop for TempFolder {
     fn drop(&mut self) {
         // If the folder cannot be deleted, the system deletes it later, when it cleans up temporary files.
         _ = std::fs::remove_dir_all(&self.0);

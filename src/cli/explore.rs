@@ -15,16 +15,16 @@ use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::program::ExternalProgramArgs;
 use super::progress::{Bar, now};
-use super::stored_sweep::as_kept;
-use super::summary::folder as folder_failure;
-use super::sweep::begin_again;
+use super::stored_sweep::resume_manifest;
+use super::summary::folder_failure;
+use super::sweep::restart_sweep;
 use super::tested_program::load_to_run;
-use super::{Done, Failure, print};
+use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
 use crate::base::time::{Span, Time};
 use crate::protocol::Protocols;
 use crate::run::explore::{Bounds, Explorer, Found, KINDS, Kind, Part, SearchOrder, base};
-use crate::run::sweep::folder::{FILES, Folder, Found as There};
+use crate::run::sweep::folder::{FILES, Folder, FolderState};
 use crate::run::sweep::shard::Shard;
 use crate::run::sweep::sweep as run_parts;
 use crate::run::{QuietPanics, explicit};
@@ -35,10 +35,10 @@ mod report;
 mod seeds;
 mod storage;
 
-pub(super) use storage::{Shards, merged};
+pub(super) use storage::{Shards, merge_shards};
 
-use report::Took;
-use storage::StoredPartition;
+use report::LevelDurations;
+use storage::StoredPart;
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -49,7 +49,7 @@ pub(super) struct Args {
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     /// Maximum number of deviations, which are single faults, in one run.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(..=100))]
     deviations: u32,
@@ -58,7 +58,7 @@ pub(super) struct Args {
     kinds: Vec<Kind>,
     /// Only deviations from A on and before B, such as 0s..2s (default: the whole storm, which is the time before
     /// the cluster settles).
-    #[arg(long, value_name = "A..B", value_parser = within)]
+    #[arg(long, value_name = "A..B", value_parser = parse_time_range)]
     within: Option<Range<Time>>,
     /// Only deviations of these nodes, such as n0..n2, and of the messages that they send. Can be repeated.
     #[arg(long, value_name = "NODES")]
@@ -72,7 +72,7 @@ pub(super) struct Args {
     as_drawn: bool,
     /// Order of the runs with the same number of deviations: lineage (first the runs whose faults all hit something
     /// that changed a node's data) or earliest (first the runs with the earliest faults).
-    #[arg(long, value_name = "ORDER", default_value = "lineage", value_parser = first)]
+    #[arg(long, value_name = "ORDER", default_value = "lineage", value_parser = parse_search_order)]
     first: SearchOrder,
     /// Explore the scenario with each of these seeds (A..B excludes B), and count how many deviations break the
     /// protocol.
@@ -108,15 +108,15 @@ deviation was possible.
 docs/explore.md describes the deviations, and shows results for the built-in protocols.";
 
 /// Parses a time range: two times since the start of the run.
-fn within(text: &str) -> Result<Range<Time>, String> {
-    let wrong = || "write A..B, two times of the run, such as 0s..2s".to_owned();
-    let (from, until) = text.split_once("..").ok_or_else(wrong)?;
-    let instant = |text: &str| text.parse::<Span>().map(|span| Time::ZERO + span).map_err(|_| wrong());
-    let within = instant(from)?..instant(until)?;
-    if within.is_empty() { Err(format!("{text} is empty; {}", wrong())) } else { Ok(within) }
+fn parse_time_range(text: &str) -> Result<Range<Time>, String> {
+    let usage = || "write A..B, two times of the run, such as 0s..2s".to_owned();
+    let (from, until) = text.split_once("..").ok_or_else(usage)?;
+    let parse_time = |text: &str| text.parse::<Span>().map(|span| Time::ZERO + span).map_err(|_| usage());
+    let range = parse_time(from)?..parse_time(until)?;
+    if range.is_empty() { Err(format!("{text} is empty; {}", usage())) } else { Ok(range) }
 }
 
-fn first(text: &str) -> Result<SearchOrder, String> {
+fn parse_search_order(text: &str) -> Result<SearchOrder, String> {
     match text {
         "lineage" => Ok(SearchOrder::Lineage),
         "earliest" => Ok(SearchOrder::Earliest),
@@ -127,7 +127,7 @@ fn first(text: &str) -> Result<SearchOrder, String> {
 }
 
 /// The scenario to explore, and the bounds.
-struct Scope<'a> {
+struct ExploreScope<'a> {
     loaded: &'a Loaded<'a>,
     /// The scenario without deviations.
     base: Scenario,
@@ -160,7 +160,7 @@ impl Args {
     }
 
     /// Returns the scenario without deviations and, unless `--as-drawn` is given, without random network faults.
-    fn base(&self, loaded: &Loaded<'_>, scenario: &Scenario) -> Scenario {
+    fn base_scenario(&self, loaded: &Loaded<'_>, scenario: &Scenario) -> Scenario {
         let protocol = loaded.named.protocol;
         match self.as_drawn {
             true => explicit(protocol, &Scenario { deviations: Vec::new(), ..scenario.clone() }),
@@ -169,8 +169,8 @@ impl Args {
     }
 }
 
-pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
-    let protocols = &*args.in_place.of(protocols)?;
+pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+    let protocols = &*args.external.apply_to(protocols)?;
     let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
     let files =
         args.out.iter().flat_map(|folder| FILES.map(|name| ("a file of the exploration", folder.join(name))));
@@ -183,21 +183,21 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::greatest).filter(|node| node.0 > last) {
         return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last}")));
     }
-    let interrupt = Interrupt::watched()?;
+    let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
-    let limit = Limit::new(args.budget, &interrupt);
+    let budget = TimeBudget::new(args.budget, &interrupt);
     if let Some(seeds) = &args.seeds {
-        let counted = seeds::count(args, &loaded, &bounds, seeds, &limit)?;
+        let counts = seeds::count(args, &loaded, &bounds, seeds, &budget)?;
         drop(quiet);
-        print(out, &if args.json { counted.json() } else { counted.text(&loaded.scenario, &bounds) })?;
-        return Ok(counted.exit_code());
+        print(out, &if args.json { counts.json() } else { counts.text(&loaded.scenario, &bounds) })?;
+        return Ok(counts.exit_code());
     }
-    let base = args.base(&loaded, &loaded.scenario);
-    let scope = Scope { loaded: &loaded, base, bounds, shard: args.shard, interrupt: &interrupt };
-    let mut took = BTreeMap::new();
-    let found = runs(protocols, args, &scope, &limit, &mut took)?;
+    let base = args.base_scenario(&loaded, &loaded.scenario);
+    let scope = ExploreScope { loaded: &loaded, base, bounds, shard: args.shard, interrupt: &interrupt };
+    let mut durations = BTreeMap::new();
+    let results = run_remaining(protocols, args, &scope, &budget, &mut durations)?;
     drop(quiet);
-    let code = report::print_report(&scope, found, &took, (args.json, &args.html), out)?;
+    let code = report::print_report(&scope, results, &durations, (args.json, &args.html), out)?;
     match interrupt.is_set() {
         true => Err(Failure::interrupted(
             "interrupted; with --out DIR the same command continues where it stopped",
@@ -206,54 +206,59 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     }
 }
 
-/// The condition to stop: the budget is used up, or a signal came.
-struct Limit {
-    began: Instant,
-    budget: Duration,
+/// A limit on real time, which also expires on a signal.
+struct TimeBudget {
+    started_at: Instant,
+    duration: Duration,
     interrupt: Interrupt,
-    over: AtomicBool,
+    expired: AtomicBool,
 }
 
-impl Limit {
-    fn new(budget: Span, interrupt: &Interrupt) -> Limit {
-        let budget = Duration::from_nanos(budget.as_nanos());
-        Limit { began: now(), budget, interrupt: interrupt.clone(), over: AtomicBool::new(false) }
+impl TimeBudget {
+    fn new(duration: Span, interrupt: &Interrupt) -> TimeBudget {
+        let duration = Duration::from_nanos(duration.as_nanos());
+        TimeBudget {
+            started_at: now(),
+            duration,
+            interrupt: interrupt.clone(),
+            expired: AtomicBool::new(false),
+        }
     }
 
     fn has_time_left(&self) -> bool {
-        let over = self.interrupt.is_set() || now() - self.began >= self.budget;
-        self.over.fetch_or(over, Ordering::Relaxed);
-        !over
+        let expired = self.interrupt.is_set() || now() - self.started_at >= self.duration;
+        self.expired.fetch_or(expired, Ordering::Relaxed);
+        !expired
     }
 }
 
 /// Makes all runs that are not stored yet, those with the fewest deviations first.
-fn runs(
+fn run_remaining(
     protocols: &Protocols,
     args: &Args,
-    scope: &Scope<'_>,
-    limit: &Limit,
-    took: &mut Took,
+    scope: &ExploreScope<'_>,
+    budget: &TimeBudget,
+    durations: &mut LevelDurations,
 ) -> Result<Found, Failure> {
     let (manifest, points) = storage::manifest(scope);
     let manifest = match &args.out {
-        Some(folder) => as_kept(protocols, folder, manifest)?,
+        Some(folder) => resume_manifest(protocols, folder, manifest)?,
         None => manifest,
     };
-    let (mut found, mut before) = (Found::default(), 0);
+    let (mut results, mut stored_parts) = (Found::default(), 0);
     let mut folder = match &args.out {
         None => None,
         Some(path) => {
-            let see = |deviations: usize, line: &StoredPartition| {
-                before += 1;
-                line.add_to(&mut found, deviations as u32);
+            let on_line = |deviations: usize, line: &StoredPart| {
+                stored_parts += 1;
+                line.add_to(&mut results, deviations as u32);
             };
-            match Folder::open(path, &manifest, &points, see).map_err(folder_failure)? {
-                There::Complete => return Ok(found),
-                There::Open(mut folder) => {
-                    if before > 0 && !folder.manifest.is_of_this_engine() {
-                        begin_again(path, &mut folder, &manifest)?;
-                        (found, before) = (Found::default(), 0);
+            match Folder::open(path, &manifest, &points, on_line).map_err(folder_failure)? {
+                FolderState::Complete => return Ok(results),
+                FolderState::Open(mut folder) => {
+                    if stored_parts > 0 && !folder.manifest.is_of_this_engine() {
+                        restart_sweep(path, &mut folder, &manifest)?;
+                        (results, stored_parts) = (Found::default(), 0);
                     }
                     Some(folder)
                 }
@@ -261,42 +266,42 @@ fn runs(
         }
     };
     let explorer = Explorer::new(scope.loaded.named.protocol, &scope.base, scope.bounds.clone());
-    let share = manifest.share();
-    let each = share.end - share.start;
-    let mut bar = Bar::new("parts", each * points.len() as u64, before);
+    let part_range = manifest.share();
+    let per_level = part_range.end - part_range.start;
+    let mut bar = Bar::new("parts", per_level * points.len() as u64, stored_parts);
     for (deviations, point) in (0..).zip(&points) {
-        let behind = each * u64::from(deviations);
-        let done = before.saturating_sub(behind).min(each);
+        let offset = per_level * u64::from(deviations);
+        let done = stored_parts.saturating_sub(offset).min(per_level);
         // Runs with more deviations are skipped once the smallest number that breaks the protocol is known, or if no run can have so
         // many deviations. A shard cannot conclude the latter: it may have no run with two deviations, but some with three.
-        let is_begun = done > 0 && found.0.contains_key(&deviations);
-        let is_over = if scope.shard.is_some() { found.is_answered() } else { found.is_over() };
-        let is_asked = is_begun || done == 0 && !is_over;
-        let run = |part| Ok(is_asked.then(|| explorer.part(deviations, part, &|| limit.has_time_left())));
-        let first = share.start + done;
+        let is_started = done > 0 && results.0.contains_key(&deviations);
+        let is_over = if scope.shard.is_some() { results.is_answered() } else { results.is_over() };
+        let is_needed = is_started || done == 0 && !is_over;
+        let run = |part| Ok(is_needed.then(|| explorer.part(deviations, part, &|| budget.has_time_left())));
+        let first = part_range.start + done;
         let mut next = first;
-        let take = |runs: Option<Part>| {
-            let line = StoredPartition::new(next, point, runs);
+        let on_result = |runs: Option<Part>| {
+            let line = StoredPart::new(next, point, runs);
             next += 1;
-            line.add_to(&mut found, deviations);
+            line.add_to(&mut results, deviations);
             // Parts are stored in order, so nothing can be stored after an incomplete part.
-            if let Some(mut folder) = folder.take_if(|_| !line.is_whole()) {
+            if let Some(mut folder) = folder.take_if(|_| !line.is_complete()) {
                 folder.sync().map_err(|error| Failure::io("--out", &error))?;
             }
             folder.iter_mut().try_for_each(|folder| folder.append(&line)).map_err(folder_failure)?;
-            bar.show(behind + next - share.start, None);
+            bar.show(offset + next - part_range.start, None);
             Ok(())
         };
-        let began = now();
-        run_parts(first..share.end, args.jobs(), &limit.over, run, take)?;
-        if done == 0 && is_asked {
-            took.insert(deviations, now() - began);
+        let started_at = now();
+        run_parts(first..part_range.end, args.jobs(), &budget.expired, run, on_result)?;
+        if done == 0 && is_needed {
+            durations.insert(deviations, now() - started_at);
         }
-        if limit.over.load(Ordering::Relaxed) {
-            found.cut_off(deviations);
-            return Ok(found);
+        if budget.expired.load(Ordering::Relaxed) {
+            results.cut_off(deviations);
+            return Ok(results);
         }
     }
     folder.map_or(Ok(()), Folder::finish).map_err(folder_failure)?;
-    Ok(found)
+    Ok(results)
 }

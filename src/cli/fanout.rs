@@ -8,14 +8,14 @@ use serde::Serialize;
 
 use super::interrupt::Interrupt;
 use super::page::write;
-use super::probability_format::{self, figure, method_of, whole_or_dash};
-use super::{Done, Failure, print};
+use super::probability_format::{self, count_or_dash, five_digits, method_and_bound};
+use super::{CliResult, Failure, print};
 use crate::base::ratio::Chance;
 use crate::base::text::{counted, wrapped};
 use crate::base::topology::Topology;
 use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout};
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting, formula};
-use crate::picture::rumour::{Way, sizes_with_answer};
+use crate::picture::rumour::{FanoutSeries, sizes_with_answer};
 use crate::run::report;
 
 mod on_links;
@@ -54,44 +54,45 @@ pub(super) struct Args {
 /// Cluster sizes in the chart, in addition to `--nodes`.
 const SIZES: [u64; 10] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
-pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
     if args.topology != Topology::Total {
         return on_links::fanout(args, out);
     }
-    let interrupt = Interrupt::watched()?;
-    let needed = Needed::of(args, &interrupt)?;
+    let interrupt = Interrupt::install()?;
+    let report = FanoutReport::compute(args, &interrupt)?;
     match args.json {
-        true => print(out, &probability_format::json(&needed))?,
-        false => print(out, &needed.format_tables())?,
+        true => print(out, &probability_format::json(&report))?,
+        false => print(out, &report.format_tables())?,
     }
     if let Some(path) = &args.svg {
-        draw(args, path, &interrupt)?;
+        write_chart(args, path, &interrupt)?;
     }
-    if needed.push_once.is_cut_short {
-        let text = format!("interrupted after {}: some results are missing", interrupt.passed());
+    if report.push_once.is_cut_short {
+        let text = format!("interrupted after {}: some results are missing", interrupt.elapsed_text());
         return Err(Failure::interrupted(text));
     }
     Ok(0)
 }
 
 /// Writes the chart of the fanout against the cluster size.
-fn draw(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
+fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
     let sizes: BTreeSet<u64> = SIZES.into_iter().chain([args.nodes]).collect();
-    let needed = sizes.into_iter().map(|nodes| Needed::of(&Args { nodes, ..args.clone() }, interrupt));
-    let needed = needed.collect::<Result<Vec<Needed>, Failure>>()?;
-    let way = |name, of: fn(&Needed) -> Option<u64>| Way {
+    let reports =
+        sizes.into_iter().map(|nodes| FanoutReport::compute(&Args { nodes, ..args.clone() }, interrupt));
+    let reports = reports.collect::<Result<Vec<FanoutReport>, Failure>>()?;
+    let series = |name, fanout_of: fn(&FanoutReport) -> Option<u64>| FanoutSeries {
         name,
-        fanouts: needed.iter().map(|needed| (needed.nodes, of(needed))).collect(),
+        fanouts: reports.iter().map(|report| (report.nodes, fanout_of(report))).collect(),
     };
-    let ways = [
-        way("the usual formula", |it| it.formula.min_fanout),
-        way("each round, a given node", |it| it.push.min_fanout_per_node),
-        way("each round, all nodes", |it| it.push.min_fanout_atomic),
-        way("only once, all nodes", |it| it.push_once.min_fanout_atomic),
+    let all_series = [
+        series("the usual formula", |report| report.formula.min_fanout),
+        series("each round, a given node", |report| report.push.min_fanout_per_node),
+        series("each round, all nodes", |report| report.push.min_fanout_atomic),
+        series("only once, all nodes", |report| report.push_once.min_fanout_atomic),
     ];
     let within = counted(args.rounds.into(), "round");
-    let own = needed.iter().find(|needed| needed.nodes == args.nodes);
-    let answer = own.and_then(|own| own.push.min_fanout_atomic);
+    let requested = reports.iter().find(|report| report.nodes == args.nodes);
+    let answer = requested.and_then(|requested| requested.push.min_fanout_atomic);
     let title = match answer {
         Some(fanout) => format!(
             "To reach all {} nodes within {within} with a probability of {}, a node must send a rumour to {fanout} peers in each round.",
@@ -105,26 +106,26 @@ fn draw(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> 
     write(
         path,
         "--svg",
-        &sizes_with_answer(&title, &ways, answer.map(|fanout| (args.nodes, fanout))).file(760, &title),
+        &sizes_with_answer(&title, &all_series, answer.map(|fanout| (args.nodes, fanout))).file(760, &title),
     )
 }
 
 /// The smallest fanouts by the textbook formula, for push, and for push-once.
 #[derive(Debug, Serialize)]
-struct Needed {
+struct FanoutReport {
     format: u32,
     version: &'static str,
     nodes: u64,
     rounds: u32,
     target: f64,
     loss: Chance,
-    formula: ByFormula,
-    push: Model,
-    push_once: Model,
+    formula: FormulaFanout,
+    push: ExactFanouts,
+    push_once: ExactFanouts,
 }
 
 #[derive(Debug, Serialize)]
-struct ByFormula {
+struct FormulaFanout {
     min_fanout: Option<u64>,
     miss_prob: Option<f64>,
     miss_prob_below: Option<f64>,
@@ -134,7 +135,7 @@ struct ByFormula {
 
 /// The smallest fanouts of a protocol for two goals: the rumour reaches a given node, and it reaches all nodes.
 #[derive(Debug, Default, Serialize)]
-struct Model {
+struct ExactFanouts {
     min_fanout_per_node: Option<u64>,
     per_node_miss: Option<f64>,
     per_node_miss_below: Option<f64>,
@@ -152,26 +153,30 @@ struct Model {
     is_cut_short: bool,
 }
 
-impl Needed {
-    fn of(args: &Args, interrupt: &Interrupt) -> Result<Needed, Failure> {
-        let target = probability_format::chance_of(args.target);
+impl FanoutReport {
+    fn compute(args: &Args, interrupt: &Interrupt) -> Result<FanoutReport, Failure> {
+        let target = probability_format::target_chance(args.target);
         let setting = |mode, rounds| Setting { nodes: args.nodes, fanout: 0, rounds, loss: args.loss, mode };
-        Ok(Needed {
+        Ok(FanoutReport {
             format: report::FORMAT,
             version: env!("CARGO_PKG_VERSION"),
             nodes: args.nodes,
             rounds: args.rounds,
             target: args.target,
             loss: args.loss,
-            formula: ByFormula::of(formula::min_fanout(args.nodes, args.rounds, target)),
-            push: Model::of(setting(Mode::Push, Some(args.rounds)), target, interrupt)?,
-            push_once: Model::of(setting(Mode::PushOnce(Sender::Drawn), None), target, interrupt)?,
+            formula: FormulaFanout::from_result(formula::min_fanout(args.nodes, args.rounds, target)),
+            push: ExactFanouts::compute(setting(Mode::Push, Some(args.rounds)), target, interrupt)?,
+            push_once: ExactFanouts::compute(
+                setting(Mode::PushOnce(Sender::Drawn), None),
+                target,
+                interrupt,
+            )?,
         })
     }
 
     /// Returns two tables, with an explanation of their columns and rows.
     fn format_tables(&self) -> String {
-        let Needed { nodes, rounds, target, .. } = self;
+        let FanoutReport { nodes, rounds, target, .. } = self;
         let loss = match self.loss {
             Chance::NEVER => String::new(),
             loss => format!(", {} of all messages lost", loss.as_f64()),
@@ -183,20 +188,21 @@ impl Needed {
         };
         let head = |missed: &str| row("", ["K", missed, "with K - 1", "messages"].map(str::to_owned));
         // A fanout of K - 1 is not enough, so it can miss nodes. The probability of this is never shown as 0, even if it was rounded to 0.
-        let below = |missed: Option<f64>| figure(missed.map(|missed| missed.max(f64::MIN_POSITIVE)));
+        let below = |missed: Option<f64>| five_digits(missed.map(|missed| missed.max(f64::MIN_POSITIVE)));
         let messages =
             |count: Option<f64>| count.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));
         let mut text =
             format!("{}\n\nTo reach a given node with a probability of {target}:\n", wrapped(&title, 0));
         text += &head("not reached");
-        let ByFormula { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
-        let [k, missed, less] = [whole_or_dash(*min_fanout), figure(*miss_prob), figure(*miss_prob_below)];
-        text += &row("formula", [k, missed, less, messages(None)]);
+        let FormulaFanout { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
+        let [k, missed, missed_below] =
+            [count_or_dash(*min_fanout), five_digits(*miss_prob), five_digits(*miss_prob_below)];
+        text += &row("formula", [k, missed, missed_below, messages(None)]);
         let models = [("push", &self.push), ("push-once", &self.push_once)];
         for (name, model) in models {
             let cells = [
-                whole_or_dash(model.min_fanout_per_node),
-                figure(model.per_node_miss),
+                count_or_dash(model.min_fanout_per_node),
+                five_digits(model.per_node_miss),
                 below(model.per_node_miss_below),
                 messages(model.expected_messages),
             ];
@@ -205,8 +211,8 @@ impl Needed {
         text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", head("not all"));
         for (name, model) in models {
             let cells = [
-                whole_or_dash(model.min_fanout_atomic),
-                figure(model.p_not_all),
+                count_or_dash(model.min_fanout_atomic),
+                five_digits(model.p_not_all),
                 below(model.p_not_all_below),
                 messages(model.expected_messages_atomic),
             ];
@@ -222,7 +228,7 @@ impl Needed {
         }
         for (name, model) in models {
             if let (Some(method @ "approximate"), Some(bound)) = (model.method, model.error_bound) {
-                text += &format!("{name}: {}.\n", probability_format::method_told(method, bound));
+                text += &format!("{name}: {}.\n", probability_format::format_method(method, bound));
             }
         }
         text
@@ -242,16 +248,16 @@ push-once: a node that has the rumour sends it to K peers once, in as many
            rounds as that takes
 ";
 
-impl ByFormula {
-    fn of(found: Result<formula::MinFanout, NoAnswer>) -> ByFormula {
-        match found {
-            Ok(formula::MinFanout { fanout, miss, miss_below }) => ByFormula {
+impl FormulaFanout {
+    fn from_result(result: Result<formula::MinFanout, NoAnswer>) -> FormulaFanout {
+        match result {
+            Ok(formula::MinFanout { fanout, miss, miss_below }) => FormulaFanout {
                 min_fanout: Some(fanout),
                 miss_prob: Some(miss),
                 miss_prob_below: miss_below,
                 reason: None,
             },
-            Err(reason) => ByFormula {
+            Err(reason) => FormulaFanout {
                 min_fanout: None,
                 miss_prob: None,
                 miss_prob_below: None,
@@ -261,47 +267,47 @@ impl ByFormula {
     }
 }
 
-impl Model {
-    fn of(setting: Setting, target: Chance, interrupt: &Interrupt) -> Result<Model, Failure> {
-        let mut model = Model::default();
-        let below = |found: &MinFanout, criterion: Criterion| {
-            found.below.as_ref().map(|answer| criterion.failure(answer))
+impl ExactFanouts {
+    fn compute(setting: Setting, target: Chance, interrupt: &Interrupt) -> Result<ExactFanouts, Failure> {
+        let mut model = ExactFanouts::default();
+        let below = |result: &MinFanout, criterion: Criterion| {
+            result.below.as_ref().map(|answer| criterion.failure(answer))
         };
         let search = |criterion| interrupt.run_interruptible(move || min_fanout(&setting, target, criterion));
         match search(Criterion::PerNode)? {
-            None => return Ok(model.cut_short()),
-            Some(Ok(found)) => {
-                model.min_fanout_per_node = Some(found.fanout);
-                model.per_node_miss = Some(found.at.per_node_miss);
-                model.per_node_miss_below = below(&found, Criterion::PerNode);
-                model.expected_messages = Some(found.at.expected_messages);
-                model.note(&found);
+            None => return Ok(model.into_interrupted()),
+            Some(Ok(result)) => {
+                model.min_fanout_per_node = Some(result.fanout);
+                model.per_node_miss = Some(result.at.per_node_miss);
+                model.per_node_miss_below = below(&result, Criterion::PerNode);
+                model.expected_messages = Some(result.at.expected_messages);
+                model.record_method(&result);
             }
             Some(Err(reason)) => model.reason = Some(reason.to_string()),
         }
         match search(Criterion::Atomic)? {
-            None => return Ok(model.cut_short()),
-            Some(Ok(found)) => {
-                model.min_fanout_atomic = Some(found.fanout);
-                model.p_not_all = Some(found.at.p_not_all);
-                model.p_not_all_below = below(&found, Criterion::Atomic);
-                model.expected_messages_atomic = Some(found.at.expected_messages);
-                model.note(&found);
+            None => return Ok(model.into_interrupted()),
+            Some(Ok(result)) => {
+                model.min_fanout_atomic = Some(result.fanout);
+                model.p_not_all = Some(result.at.p_not_all);
+                model.p_not_all_below = below(&result, Criterion::Atomic);
+                model.expected_messages_atomic = Some(result.at.expected_messages);
+                model.record_method(&result);
             }
             Some(Err(reason)) => model.reason = Some(reason.to_string()),
         }
         Ok(model)
     }
 
-    fn cut_short(self) -> Model {
+    fn into_interrupted(self) -> ExactFanouts {
         let reason = Some("interrupted before all results were computed".to_owned());
-        Model { reason, is_cut_short: true, ..self }
+        ExactFanouts { reason, is_cut_short: true, ..self }
     }
 
     /// Records the method of a result. If the two results have different methods, the less exact one is kept.
-    fn note(&mut self, found: &MinFanout) {
-        let (method, bound) = method_of(&found.at);
-        if self.error_bound.is_none_or(|other| other < bound) {
+    fn record_method(&mut self, result: &MinFanout) {
+        let (method, bound) = method_and_bound(&result.at);
+        if self.error_bound.is_none_or(|previous| previous < bound) {
             (self.method, self.error_bound) = (Some(method), Some(bound));
         }
     }
@@ -312,7 +318,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_worked_out_in_time_is_missing_and_said_to_be() {
+    fn an_interrupt_reports_unfinished_results_as_missing() {
         let args = Args {
             nodes: 25,
             rounds: 5,
@@ -322,8 +328,8 @@ mod tests {
             svg: None,
             json: false,
         };
-        let needed = Needed::of(&args, &Interrupt::come()).unwrap();
-        assert!(needed.formula.min_fanout.is_some() && needed.push.min_fanout_per_node.is_none());
-        assert!(needed.format_tables().contains("\npush: interrupted before all results were computed.\n"));
+        let report = FanoutReport::compute(&args, &Interrupt::already_set()).unwrap();
+        assert!(report.formula.min_fanout.is_some() && report.push.min_fanout_per_node.is_none());
+        assert!(report.format_tables().contains("\npush: interrupted before all results were computed.\n"));
     }
 }

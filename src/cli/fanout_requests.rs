@@ -6,7 +6,7 @@
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use super::probability_format::{chance_of, method_of};
+use super::probability_format::{method_and_bound, target_chance};
 use crate::base::ratio::Chance;
 use crate::epidemic::exact::Work;
 use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout_within};
@@ -15,13 +15,13 @@ use crate::node::stdio::ExtraRequestHandler;
 use crate::node::wire::encoded;
 
 /// Maximum number of nodes in a request.
-const MOST_NODES: u64 = 1_000_000;
+const MAX_REQUEST_NODES: u64 = 1_000_000;
 /// Maximum number of rounds, and of trials, in a request.
-const MOST_ROUNDS: u64 = 1_000_000;
+const MAX_REQUEST_ROUNDS: u64 = 1_000_000;
 /// Maximum number of pushes in all trials of a request together.
-const MOST_PUSHES: u128 = 20_000_000;
+const MAX_REQUEST_PUSHES: u128 = 20_000_000;
 /// Cost limit of an exact answer, in multiplications. All answers to a request together take some tenths of a second.
-const MOST_WORK: u64 = 100_000_000;
+const MAX_REQUEST_WORK: u64 = 100_000_000;
 
 /// Request type: computes the smallest fanout for a target probability.
 const CALC_FANOUT: &str = "calc_fanout";
@@ -64,13 +64,13 @@ pub(super) enum Response {
 #[derive(Debug, Serialize)]
 pub(super) struct Exact {
     #[serde(flatten)]
-    push: Model,
-    push_once: Model,
+    push: ModeResults,
+    push_once: ModeResults,
 }
 
 /// Exact results of one protocol: the probabilities with the fanout in the response, and the smallest fanouts that reach the target.
 #[derive(Debug, Default, Serialize)]
-struct Model {
+struct ModeResults {
     per_node_miss: Option<f64>,
     p_not_all: Option<f64>,
     expected_messages: Option<f64>,
@@ -87,81 +87,81 @@ impl ExtraRequestHandler for FanoutRequests {
     }
 
     fn answer(&self, tag: &str, body: &str) -> Result<String, String> {
-        let fields = Fields::read(body)?;
+        let fields = RequestFields::parse(body)?;
         let response = if tag == CALC_FANOUT { calc_fanout(&fields) } else { simulate_gossip(&fields) }?;
         Ok(encoded(&response).expect("a response has only fields that can be encoded"))
     }
 }
 
-fn calc_fanout(fields: &Fields) -> Result<Response, String> {
-    let nodes = fields.needed("nodes", MOST_NODES)?;
+fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
+    let nodes = fields.required_u64("nodes", MAX_REQUEST_NODES)?;
     let target = fields.target("target_prob")?;
-    let rounds = fields.needed("rounds", MOST_ROUNDS)? as u32;
+    let rounds = fields.required_u64("rounds", MAX_REQUEST_ROUNDS)? as u32;
     let loss = fields.chance("loss")?;
-    let method = fields.word("method", &["formula", "exact"])?;
+    let method = fields.one_of("method", &["formula", "exact"])?;
     let setting = |mode, rounds| Setting { nodes, fanout: 0, rounds, loss, mode };
     let push = setting(Mode::Push, Some(rounds));
     let once = setting(Mode::PushOnce(Sender::Drawn), None);
-    let needed = |setting: &Setting, criterion| {
-        min_fanout_within(setting, target, criterion, Work::new(2 * MOST_WORK))
+    let search = |setting: &Setting, criterion| {
+        min_fanout_within(setting, target, criterion, Work::new(2 * MAX_REQUEST_WORK))
     };
-    let [push_each, push_all] = [Criterion::PerNode, Criterion::Atomic].map(|it| needed(&push, it));
-    let [once_each, once_all] = [Criterion::PerNode, Criterion::Atomic].map(|it| needed(&once, it));
-    let found = match method {
-        "exact" => {
-            push_each.as_ref().map(|found| (found.fanout, found.at.per_node_miss)).map_err(|reason| *reason)
-        }
-        _ => formula::min_fanout(nodes, rounds, target).map(|found| (found.fanout, found.miss)),
+    let [push_each, push_all] = [Criterion::PerNode, Criterion::Atomic].map(|goal| search(&push, goal));
+    let [once_each, once_all] = [Criterion::PerNode, Criterion::Atomic].map(|goal| search(&once, goal));
+    let result = match method {
+        "exact" => push_each.as_ref().map(|min| (min.fanout, min.at.per_node_miss)).map_err(|reason| *reason),
+        _ => formula::min_fanout(nodes, rounds, target).map(|min| (min.fanout, min.miss)),
     };
-    let fanout = found.ok().map(|(fanout, _)| fanout);
+    let fanout = result.ok().map(|(fanout, _)| fanout);
     Ok(Response::CalcFanoutOk {
         min_fanout: fanout,
-        miss_prob: found.ok().map(|(_, miss)| miss),
-        reason: found.err().map(|reason| reason.to_string()),
+        miss_prob: result.ok().map(|(_, miss)| miss),
+        reason: result.err().map(|reason| reason.to_string()),
         exact: Exact {
-            push: Model::of(&push, fanout, &push_each, &push_all),
-            push_once: Model::of(&once, fanout, &once_each, &once_all),
+            push: ModeResults::new(&push, fanout, &push_each, &push_all),
+            push_once: ModeResults::new(&once, fanout, &once_each, &once_all),
         },
     })
 }
 
-impl Model {
-    fn of(
+impl ModeResults {
+    fn new(
         setting: &Setting,
         fanout: Option<u64>,
-        each: &Result<MinFanout, NoAnswer>,
-        all: &Result<MinFanout, NoAnswer>,
-    ) -> Model {
-        let at = fanout
-            .map(|fanout| answer_within(&Setting { fanout, ..*setting }, Work::new(MOST_WORK)))
+        per_node: &Result<MinFanout, NoAnswer>,
+        atomic: &Result<MinFanout, NoAnswer>,
+    ) -> ModeResults {
+        let answer = fanout
+            .map(|fanout| answer_within(&Setting { fanout, ..*setting }, Work::new(MAX_REQUEST_WORK)))
             .transpose();
-        let reasons =
-            [at.as_ref().err(), each.as_ref().err(), all.as_ref().err()].into_iter().flatten().next();
-        let reason = reasons.map(ToString::to_string);
-        let at = at.ok().flatten();
-        let found = [each.as_ref().ok(), all.as_ref().ok()].into_iter().flatten().map(|found| &found.at);
+        let error = [answer.as_ref().err(), per_node.as_ref().err(), atomic.as_ref().err()]
+            .into_iter()
+            .flatten()
+            .next();
+        let reason = error.map(ToString::to_string);
+        let answer = answer.ok().flatten();
+        let min = [per_node.as_ref().ok(), atomic.as_ref().ok()].into_iter().flatten().map(|min| &min.at);
         // The method is "approximate" if any result is approximate. The minimum finds it, since "approximate" sorts before "exact".
-        let methods = at.iter().chain(found).map(|answer| method_of(answer).0);
-        Model {
-            per_node_miss: at.as_ref().map(|answer| answer.per_node_miss),
-            p_not_all: at.as_ref().map(|answer| answer.p_not_all),
-            expected_messages: at.as_ref().map(|answer| answer.expected_messages),
-            min_fanout_per_node: each.as_ref().ok().map(|found| found.fanout),
-            min_fanout_atomic: all.as_ref().ok().map(|found| found.fanout),
+        let methods = answer.iter().chain(min).map(|answer| method_and_bound(answer).0);
+        ModeResults {
+            per_node_miss: answer.as_ref().map(|answer| answer.per_node_miss),
+            p_not_all: answer.as_ref().map(|answer| answer.p_not_all),
+            expected_messages: answer.as_ref().map(|answer| answer.expected_messages),
+            min_fanout_per_node: per_node.as_ref().ok().map(|min| min.fanout),
+            min_fanout_atomic: atomic.as_ref().ok().map(|min| min.fanout),
             method: methods.min(),
             reason,
         }
     }
 }
 
-fn simulate_gossip(fields: &Fields) -> Result<Response, String> {
-    let nodes = fields.needed("nodes", MOST_NODES)?;
-    let fanout = fields.needed("fanout", MOST_NODES)?;
-    let rounds = fields.needed("rounds", MOST_ROUNDS)?;
-    let trials = fields.needed("trials", MOST_ROUNDS)?;
-    let seed = fields.whole("seed", u64::MAX)?.unwrap_or(0);
+fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
+    let nodes = fields.required_u64("nodes", MAX_REQUEST_NODES)?;
+    let fanout = fields.required_u64("fanout", MAX_REQUEST_NODES)?;
+    let rounds = fields.required_u64("rounds", MAX_REQUEST_ROUNDS)?;
+    let trials = fields.required_u64("trials", MAX_REQUEST_ROUNDS)?;
+    let seed = fields.optional_u64("seed", u64::MAX)?.unwrap_or(0);
     let loss = fields.chance("loss")?;
-    let mode = match fields.word("mode", &["push", "push-once", "pull", "push-pull"])? {
+    let mode = match fields.one_of("mode", &["push", "push-once", "pull", "push-pull"])? {
         "push-once" => Mode::PushOnce(Sender::Drawn),
         "pull" => Mode::Pull,
         "push-pull" => Mode::PushPull,
@@ -169,92 +169,91 @@ fn simulate_gossip(fields: &Fields) -> Result<Response, String> {
     };
     let pushes =
         [trials, nodes.max(1), rounds.max(1), fanout.max(1)].map(u128::from).iter().product::<u128>();
-    if pushes > MOST_PUSHES {
+    if pushes > MAX_REQUEST_PUSHES {
         return Err(format!(
-            "trials x nodes x rounds x fanout is {pushes}, and a node simulates at most {MOST_PUSHES}; use smaller numbers, or \
+            "trials x nodes x rounds x fanout is {pushes}, and a node simulates at most {MAX_REQUEST_PUSHES}; use smaller numbers, or \
              `rumormill spread`"
         ));
     }
     let setting = Setting { nodes, fanout, rounds: Some(rounds as u32), loss, mode };
-    let played = monte_carlo::trials(&setting, trials, seed).map_err(|refusal| refusal.to_string())?;
-    let to_all = played.rounds_to_all.as_ref();
+    let stats = monte_carlo::trials(&setting, trials, seed).map_err(|error| error.to_string())?;
+    let to_all = stats.rounds_to_all.as_ref();
     Ok(Response::SimulateGossipOk {
-        delivery_rate: played.delivery_rate.mean,
-        avg_rounds_to_all: to_all.map(|it| it.mean.mean),
-        atomic_rate: played.atomic_rate.mean,
-        trials_reached_all: played.trials_reached_all,
-        p50: to_all.map(|it| it.p50),
-        p90: to_all.map(|it| it.p90),
-        p99: to_all.map(|it| it.p99),
-        max: to_all.map(|it| it.max),
-        delivery_rate_error: played.delivery_rate.standard_error,
-        avg_rounds_to_all_error: to_all.and_then(|it| it.mean.standard_error),
-        atomic_rate_error: played.atomic_rate.standard_error,
-        trials: played.trials,
+        delivery_rate: stats.delivery_rate.mean,
+        avg_rounds_to_all: to_all.map(|rounds| rounds.mean.mean),
+        atomic_rate: stats.atomic_rate.mean,
+        trials_reached_all: stats.trials_reached_all,
+        p50: to_all.map(|rounds| rounds.p50),
+        p90: to_all.map(|rounds| rounds.p90),
+        p99: to_all.map(|rounds| rounds.p99),
+        max: to_all.map(|rounds| rounds.max),
+        delivery_rate_error: stats.delivery_rate.standard_error,
+        avg_rounds_to_all_error: to_all.and_then(|rounds| rounds.mean.standard_error),
+        atomic_rate_error: stats.atomic_rate.standard_error,
+        trials: stats.trials,
         seed,
     })
 }
 
 /// The fields of a request. Its methods return errors as a sentence for the client.
-struct Fields(Map<String, Value>);
+struct RequestFields(Map<String, Value>);
 
-impl Fields {
-    fn read(body: &str) -> Result<Fields, String> {
+impl RequestFields {
+    fn parse(body: &str) -> Result<RequestFields, String> {
         match serde_json::from_str(body) {
-            Ok(Value::Object(fields)) => Ok(Fields(fields)),
+            Ok(Value::Object(fields)) => Ok(RequestFields(fields)),
             Ok(_) => Err("the body is not an object".to_owned()),
             Err(error) => Err(format!("a field cannot be read: {error}")),
         }
     }
 
-    fn given(&self, key: &str) -> Option<&Value> {
+    fn get(&self, key: &str) -> Option<&Value> {
         self.0.get(key).filter(|value| !value.is_null())
     }
 
-    fn needed(&self, key: &str, most: u64) -> Result<u64, String> {
-        let missing = || format!("`{key}` is missing; it must be a whole number from 0 to {most}");
-        self.whole(key, most)?.ok_or_else(missing)
+    fn required_u64(&self, key: &str, max: u64) -> Result<u64, String> {
+        let missing = || format!("`{key}` is missing; it must be a whole number from 0 to {max}");
+        self.optional_u64(key, max)?.ok_or_else(missing)
     }
 
-    fn whole(&self, key: &str, most: u64) -> Result<Option<u64>, String> {
-        let Some(given) = self.given(key) else { return Ok(None) };
+    fn optional_u64(&self, key: &str, max: u64) -> Result<Option<u64>, String> {
+        let Some(value) = self.get(key) else { return Ok(None) };
         // 5.0 is accepted as 5, since some JSON libraries write all numbers as floats.
-        let float =
-            given.as_f64().filter(|it| it.fract() == 0.0 && (0.0..9e15).contains(it)).map(|it| it as u64);
-        let number = given.as_u64().or(float).filter(|number| *number <= most);
-        let wrong = || format!("`{key}` is {}; it must be a whole number from 0 to {most}", short(given));
-        number.map(Some).ok_or_else(wrong)
+        let float = value.as_f64().filter(|x| x.fract() == 0.0 && (0.0..9e15).contains(x)).map(|x| x as u64);
+        let number = value.as_u64().or(float).filter(|number| *number <= max);
+        let error = || format!("`{key}` is {}; it must be a whole number from 0 to {max}", truncate(value));
+        number.map(Some).ok_or_else(error)
     }
 
     fn chance(&self, key: &str) -> Result<Chance, String> {
-        let Some(given) = self.given(key) else { return Ok(Chance::NEVER) };
-        let chance = given.as_f64().and_then(Chance::new);
-        chance.ok_or_else(|| format!("`{key}` is {}; it must be a number from 0 to 1", short(given)))
+        let Some(value) = self.get(key) else { return Ok(Chance::NEVER) };
+        let chance = value.as_f64().and_then(Chance::new);
+        chance.ok_or_else(|| format!("`{key}` is {}; it must be a number from 0 to 1", truncate(value)))
     }
 
     fn target(&self, key: &str) -> Result<Chance, String> {
         let missing = || format!("`{key}` is missing; it must be a number up to 1, such as 0.99");
-        let given = self.given(key).ok_or_else(missing)?;
-        let target = given.as_f64().filter(|target| *target <= 1.0);
-        let wrong = || format!("`{key}` is {}; it must be a number up to 1, such as 0.99", short(given));
-        target.map(chance_of).ok_or_else(wrong)
+        let value = self.get(key).ok_or_else(missing)?;
+        let target = value.as_f64().filter(|target| *target <= 1.0);
+        let error = || format!("`{key}` is {}; it must be a number up to 1, such as 0.99", truncate(value));
+        target.map(target_chance).ok_or_else(error)
     }
 
     /// Returns the field's value, which must be one of the allowed words. Returns the first of these words if the field is missing.
-    fn word<'a>(&self, key: &str, allowed: &[&'a str]) -> Result<&'a str, String> {
-        let Some(given) = self.given(key) else { return Ok(allowed[0]) };
-        let word = given.as_str().and_then(|word| allowed.iter().find(|it| **it == word));
-        let wrong = || format!("`{key}` is {}; it must be one of {}", short(given), allowed.join(", "));
-        word.copied().ok_or_else(wrong)
+    fn one_of<'a>(&self, key: &str, allowed: &[&'a str]) -> Result<&'a str, String> {
+        let Some(value) = self.get(key) else { return Ok(allowed[0]) };
+        let word = value.as_str().and_then(|word| allowed.iter().find(|choice| **choice == word));
+        let error = || format!("`{key}` is {}; it must be one of {}", truncate(value), allowed.join(", "));
+        word.copied().ok_or_else(error)
     }
 }
 
 /// Formats a value for an error, truncated to 60 characters.
-fn short(value: &Value) -> String {
-    const MOST: usize = 60;
+fn truncate(value: &Value) -> String {
+    const MAX_VALUE_CHARS: usize = 60;
     let text = value.to_string();
-    match text.char_indices().nth(MOST) {
-        Some((at, _)) => format!("{}...", &text[..at]),
+    match text.char_indices().nth(MAX_VALUE_CHARS) {
+        Some((offset, _)) => format!("{}...", &text[..offset]),
         None => text,
     }
 }

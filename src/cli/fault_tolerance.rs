@@ -6,18 +6,18 @@ use crate::protocol::Named;
 use crate::workload::FaultClass;
 
 /// Lists kinds of faults for a sentence.
-pub(super) fn listed(troubles: &[FaultClass]) -> String {
-    let words: Vec<String> = troubles.iter().map(FaultClass::to_string).collect();
+pub(super) fn format_faults(faults: &[FaultClass]) -> String {
+    let words: Vec<String> = faults.iter().map(FaultClass::to_string).collect();
     if words.is_empty() { "nothing".to_owned() } else { words.join(", ") }
 }
 
 /// Prints a note to stderr if the nemesis has kinds of faults that the protocol does not have to survive.
-pub(super) fn note(named: &Named, nemesis: &[&str]) {
-    let wiped = nemesis.len() > 1 && nemesis.iter().any(|kind| *kind == FaultClass::Wipe.name());
-    let told = unsupported_faults(named.workload, named.survives, nemesis);
-    if let Some(told) = told.or_else(|| wiped.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {
+pub(super) fn note_unsupported(named: &Named, nemesis: &[&str]) {
+    let has_mixed_wipes = nemesis.len() > 1 && nemesis.iter().any(|kind| *kind == FaultClass::Wipe.name());
+    let note = unsupported_faults(named.workload, named.survives, nemesis);
+    if let Some(note) = note.or_else(|| has_mixed_wipes.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {
         // A failed write to stderr cannot be reported anywhere.
-        _ = writeln!(std::io::stderr(), "note: {told}");
+        _ = writeln!(std::io::stderr(), "note: {note}");
     }
 }
 
@@ -27,14 +27,14 @@ const NOTE_WIPES_WITH_OTHER_FAULTS: &str = "protocols only have to survive one k
     destroy all copies of a value, and the report then lists these values";
 
 fn unsupported_faults(workload: &str, survives: &[FaultClass], nemesis: &[&str]) -> Option<String> {
-    let held = |kind: &str| survives.iter().any(|trouble| trouble.to_string() == kind);
-    let beyond: Vec<&str> = nemesis.iter().copied().filter(|kind| !held(kind)).collect();
-    (!beyond.is_empty()).then(|| {
+    let is_tolerated = |kind: &str| survives.iter().any(|fault| fault.to_string() == kind);
+    let unsupported: Vec<&str> = nemesis.iter().copied().filter(|kind| !is_tolerated(kind)).collect();
+    (!unsupported.is_empty()).then(|| {
         format!(
             "a protocol for the workload {} does not have to survive {}, only {}; so a failure is not necessarily a bug",
             workload,
-            beyond.join(", "),
-            listed(survives)
+            unsupported.join(", "),
+            format_faults(survives)
         )
     })
 }
@@ -44,15 +44,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_beyond_the_workload_is_noted() {
+    fn only_unsupported_faults_get_a_note() {
         let nemesis = ["crash", "wipe", "pause"];
         assert_eq!(unsupported_faults("ring", &FaultClass::ALL, &nemesis), None);
         assert_eq!(unsupported_faults("ring", &[], &[]), None);
-        let told = "a protocol for the workload ring does not have to survive wipe, pause, only crash, slow; so a failure is \
+        let expected = "a protocol for the workload ring does not have to survive wipe, pause, only crash, slow; so a failure is \
                     not necessarily a bug";
         assert_eq!(
             unsupported_faults("ring", &[FaultClass::Crash, FaultClass::Slow], &nemesis).as_deref(),
-            Some(told)
+            Some(expected)
         );
     }
 }

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::process::Command;
 
-use super::{Done, Failure};
+use super::{CliResult, Failure};
 use crate::process;
 
 #[derive(Clone, Debug, clap::Args)]
@@ -26,7 +26,7 @@ pub(super) struct Args {
     node: Vec<OsString>,
 }
 
-pub(super) fn guard(args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     let (program, rest) = args.node.split_first().expect("a program is required");
     let mut node = Command::new(program);
     node.args(rest);

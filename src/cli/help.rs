@@ -14,7 +14,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Your shell", &["completions", "man"]),
 ];
 
-const AFTER: &str = "\
+const AFTER_HELP: &str = "\
 Examples:
   rumormill run quickstart     25 nodes, lost messages, one partition
   rumormill view quickstart    the same run in your browser
@@ -39,7 +39,7 @@ pub(super) fn with_groups(command: clap::Command) -> clap::Command {
     }
     page.push_str("\n{all-args}{after-help}");
     // clap's `{all-args}` would list the commands a second time.
-    command.help_template(page.replace("{all-args}", "Options:\n{options}")).after_help(AFTER)
+    command.help_template(page.replace("{all-args}", "Options:\n{options}")).after_help(AFTER_HELP)
 }
 
 #[cfg(test)]

@@ -21,28 +21,27 @@ use super::{Exit, Failure};
 pub(super) struct Interrupt {
     stop: Arc<AtomicBool>,
     /// When the command started to handle signals.
-    began: Instant,
+    started_at: Instant,
 }
 
-/// Time between two checks of the flag while the thread that does the work sends no text.
-const PACE: Duration = Duration::from_millis(20);
+/// Time between two checks of the flag while the worker thread sends no text.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time after the first signal in which further signals are ignored.
 const SIGNAL_GROUP_TIME: Duration = Duration::from_millis(500);
 /// Time after a signal in which the last lines of the interrupted work are still accepted.
-const LAST: Duration = Duration::from_millis(100);
-/// Size of the pieces of text that are sent between threads, in bytes. Each one wakes the writing thread, which takes as long as
-/// writing a hundred lines.
-const PIECE: usize = 1 << 18;
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
+/// Size of the chunks of text that are sent between threads. Each one wakes the writing thread, which takes as long as writing a hundred lines.
+const CHUNK_BYTES: usize = 1 << 18;
 /// Stack size of the thread that does the work, in bytes. This is the usual size of a main thread, since handlers of nodes may recurse.
-const STACK: usize = 8 << 20;
+const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
 pub(super) fn ignore_file_size_signal() {
     // The number of SIGXFSZ on Linux and macOS. An error here is harmless: the signal then kills the process, as by default.
     #[cfg(unix)]
-    const FILE_SIZE: i32 = 25;
+    const SIGXFSZ: i32 = 25;
     #[cfg(unix)]
-    let _ = flag::register(FILE_SIZE, Arc::new(AtomicBool::new(false)));
+    let _ = flag::register(SIGXFSZ, Arc::new(AtomicBool::new(false)));
 }
 
 /// Returns a flag that is set [`SIGNAL_GROUP_TIME`] after the first signal. From then on another signal ends the process.
@@ -54,17 +53,17 @@ fn later_signal_flag() -> io::Result<Arc<AtomicBool>> {
     for signal in [SIGINT, SIGTERM] {
         signal_hook::low_level::pipe::register(signal, sender.try_clone()?)?;
     }
-    let is_impatient = Arc::new(AtomicBool::new(false));
-    let set = Arc::clone(&is_impatient);
+    let is_armed = Arc::new(AtomicBool::new(false));
+    let thread_flag = Arc::clone(&is_armed);
     let thread = std::thread::Builder::new().stack_size(1 << 16).spawn(move || {
         if signals.read_exact(&mut [0]).is_ok() {
             std::thread::sleep(SIGNAL_GROUP_TIME);
-            set.store(true, Ordering::Relaxed);
+            thread_flag.store(true, Ordering::Relaxed);
         }
     });
     // If the thread cannot be started, any second signal ends the process.
-    is_impatient.fetch_or(thread.is_err(), Ordering::Relaxed);
-    Ok(is_impatient)
+    is_armed.fetch_or(thread.is_err(), Ordering::Relaxed);
+    Ok(is_armed)
 }
 
 /// Returns a flag that is always set, so that any second signal ends the process.
@@ -76,12 +75,12 @@ fn later_signal_flag() -> io::Result<Arc<AtomicBool>> {
 impl Interrupt {
     /// Creates a flag that no signal sets.
     pub(super) fn new() -> Interrupt {
-        Interrupt { stop: Arc::new(AtomicBool::new(false)), began: now() }
+        Interrupt { stop: Arc::new(AtomicBool::new(false)), started_at: now() }
     }
 
     /// Creates a flag that is already set, as after a signal.
     #[cfg(test)]
-    pub(super) fn come() -> Interrupt {
+    pub(super) fn already_set() -> Interrupt {
         let interrupt = Interrupt::new();
         interrupt.stop.store(true, Ordering::Relaxed);
         interrupt
@@ -89,17 +88,17 @@ impl Interrupt {
 
     /// Creates a flag that the first signal sets. A later signal ends the process immediately. Signals within [`SIGNAL_GROUP_TIME`]
     /// count as one signal, since `timeout` and schedulers signal the process, and then its group as well.
-    pub(super) fn watched() -> Result<Interrupt, Failure> {
+    pub(super) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt::new();
-        let uncaught = |error| Failure::io("signals cannot be caught", &error);
+        let to_failure = |error| Failure::io("signals cannot be caught", &error);
         // The flag is registered before the other handlers, so that every signal that is caught sets the flag.
         for signal in [SIGINT, SIGTERM] {
-            flag::register(signal, Arc::clone(&interrupt.stop)).map_err(uncaught)?;
+            flag::register(signal, Arc::clone(&interrupt.stop)).map_err(to_failure)?;
         }
-        let is_impatient = later_signal_flag().map_err(uncaught)?;
+        let is_armed = later_signal_flag().map_err(to_failure)?;
         for signal in [SIGINT, SIGTERM] {
             let code = Exit::Interrupted as i32;
-            flag::register_conditional_shutdown(signal, code, Arc::clone(&is_impatient)).map_err(uncaught)?;
+            flag::register_conditional_shutdown(signal, code, Arc::clone(&is_armed)).map_err(to_failure)?;
         }
         Ok(interrupt)
     }
@@ -127,8 +126,8 @@ impl Interrupt {
     }
 
     /// Returns the time since the start, as text.
-    pub(super) fn passed(&self) -> String {
-        format!("{:.1} s", (now() - self.began).as_secs_f64())
+    pub(super) fn elapsed_text(&self) -> String {
+        format!("{:.1} s", (now() - self.started_at).as_secs_f64())
     }
 
     /// Runs work that cannot be stopped on another thread. Returns `None` if a signal came before its end. The thread then continues
@@ -137,42 +136,42 @@ impl Interrupt {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<Option<T>, Failure> {
-        Ok(self.writing(&mut io::sink(), move |_| work())?.done)
+        Ok(self.run_with_output(&mut io::sink(), move |_| work())?.result)
     }
 
     /// Like [`run_interruptible`](Interrupt::run_interruptible), for work that writes lines. The lines are copied to `out` while the
     /// work runs. Only whole lines are written.
-    pub(super) fn writing<T: Send + 'static>(
+    pub(super) fn run_with_output<T: Send + 'static>(
         &self,
         out: &mut dyn Write,
-        work: impl FnOnce(Lines) -> T + Send + 'static,
-    ) -> Result<Written<T>, Failure> {
-        let (sender, pieces) = sync_channel::<Vec<u8>>(4);
-        let until_the_end = sender.clone();
-        let lines = Lines { piece: Vec::new(), to: sender, stop: self.clone() };
-        let thread = std::thread::Builder::new().stack_size(STACK).spawn(move || {
-            let done = work(lines);
-            drop(until_the_end);
-            done
+        work: impl FnOnce(LineSender) -> T + Send + 'static,
+    ) -> Result<WorkerOutput<T>, Failure> {
+        let (sender, chunks) = sync_channel::<Vec<u8>>(4);
+        let keep_alive = sender.clone();
+        let lines = LineSender { chunk: Vec::new(), sender, interrupt: self.clone() };
+        let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
+            let result = work(lines);
+            drop(keep_alive);
+            result
         });
         let thread = thread.map_err(|error| {
             Failure::internal(format!(
                 "a thread cannot be started: {error}; raise the limit on processes, as with `ulimit -u`"
             ))
         })?;
-        let mut written = Ok(());
+        let mut write_result = Ok(());
         loop {
-            let patience = if self.is_set() { LAST } else { PACE };
-            match pieces.recv_timeout(patience) {
-                Ok(piece) if written.is_ok() => written = out.write_all(&piece),
+            let timeout = if self.is_set() { DRAIN_TIMEOUT } else { POLL_INTERVAL };
+            match chunks.recv_timeout(timeout) {
+                Ok(chunk) if write_result.is_ok() => write_result = out.write_all(&chunk),
                 // After a write error the text is discarded, but the result of the work is still needed.
                 Ok(_) => {}
-                Err(RecvTimeoutError::Timeout) if patience == PACE => {}
-                Err(RecvTimeoutError::Timeout) => return Ok(Written { done: None, written }),
+                Err(RecvTimeoutError::Timeout) if timeout == POLL_INTERVAL => {}
+                Err(RecvTimeoutError::Timeout) => return Ok(WorkerOutput { result: None, write_result }),
                 Err(RecvTimeoutError::Disconnected) => {
-                    let done = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
+                    let result = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
                     // After a signal the last lines may be missing, so the result is discarded.
-                    return Ok(Written { done: (!self.is_set()).then_some(done), written });
+                    return Ok(WorkerOutput { result: (!self.is_set()).then_some(result), write_result });
                 }
             }
         }
@@ -181,28 +180,28 @@ impl Interrupt {
 
 /// The result of work that writes lines.
 #[derive(Debug)]
-pub(super) struct Written<T> {
+pub(super) struct WorkerOutput<T> {
     /// The return value of the work; `None` if a signal came before its end.
-    pub(super) done: Option<T>,
+    pub(super) result: Option<T>,
     /// The first error when writing the lines.
-    pub(super) written: io::Result<()>,
+    pub(super) write_result: io::Result<()>,
 }
 
 /// The writer for work on another thread. After a signal it discards all text.
 #[derive(Debug)]
-pub(super) struct Lines {
-    piece: Vec<u8>,
-    to: SyncSender<Vec<u8>>,
-    stop: Interrupt,
+pub(super) struct LineSender {
+    chunk: Vec<u8>,
+    sender: SyncSender<Vec<u8>>,
+    interrupt: Interrupt,
 }
 
-impl Write for Lines {
+impl Write for LineSender {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.stop.is_set() {
+        if self.interrupt.is_set() {
             self.flush()?;
         } else {
-            self.piece.extend_from_slice(bytes);
-            if self.piece.len() >= PIECE {
+            self.chunk.extend_from_slice(bytes);
+            if self.chunk.len() >= CHUNK_BYTES {
                 self.flush()?;
             }
         }
@@ -211,14 +210,14 @@ impl Write for Lines {
 
     /// Sends all complete lines to the writing thread.
     fn flush(&mut self) -> io::Result<()> {
-        let whole = self.piece.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-        if whole > 0 {
-            let mut next = Vec::with_capacity(PIECE + PIECE / 16);
-            next.extend_from_slice(&self.piece[whole..]);
-            let mut piece = std::mem::replace(&mut self.piece, next);
-            piece.truncate(whole);
+        let complete_len = self.chunk.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+        if complete_len > 0 {
+            let mut next = Vec::with_capacity(CHUNK_BYTES + CHUNK_BYTES / 16);
+            next.extend_from_slice(&self.chunk[complete_len..]);
+            let mut chunk = std::mem::replace(&mut self.chunk, next);
+            chunk.truncate(complete_len);
             // This fails if the receiver stopped waiting after a signal.
-            _ = self.to.send(piece);
+            _ = self.sender.send(chunk);
         }
         Ok(())
     }
@@ -229,9 +228,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_ends_by_itself_is_whole() {
+    fn uninterrupted_work_writes_all_lines() {
         let (interrupt, mut out) = (Interrupt::new(), Vec::new());
-        let written = interrupt.writing(&mut out, |mut lines| {
+        let output = interrupt.run_with_output(&mut out, |mut lines| {
             (0..50_000).for_each(|number| writeln!(lines, "{number}").unwrap());
             lines.flush().unwrap();
             7
@@ -239,37 +238,38 @@ mod tests {
         let numbers =
             String::from_utf8(out).unwrap().lines().map(|line| line.parse().unwrap()).collect::<Vec<u32>>();
         assert!(numbers.into_iter().eq(0..50_000));
-        assert_eq!(written.unwrap().done, Some(7));
+        assert_eq!(output.unwrap().result, Some(7));
     }
 
     #[test]
-    fn what_is_stopped_leaves_whole_lines() {
+    fn interrupted_work_writes_only_complete_lines() {
         let (interrupt, mut out) = (Interrupt::new(), Vec::new());
         let signal = interrupt.clone();
-        let written: Result<Written<()>, Failure> = interrupt.writing(&mut out, move |mut lines| {
-            for number in 0..2_000 {
-                write!(lines, "{number}").unwrap();
-                signal.stop.fetch_or(number == 1_000, Ordering::Relaxed);
-                lines.write_all(b"\n").unwrap();
-            }
-            // Simulates a run that never ends.
-            loop {
-                std::thread::park();
-            }
-        });
+        let output: Result<WorkerOutput<()>, Failure> =
+            interrupt.run_with_output(&mut out, move |mut lines| {
+                for number in 0..2_000 {
+                    write!(lines, "{number}").unwrap();
+                    signal.stop.fetch_or(number == 1_000, Ordering::Relaxed);
+                    lines.write_all(b"\n").unwrap();
+                }
+                // Simulates a run that never ends.
+                loop {
+                    std::thread::park();
+                }
+            });
         let text = String::from_utf8(out).unwrap();
-        assert!(written.unwrap().done.is_none());
+        assert!(output.unwrap().result.is_none());
         assert!(text.ends_with("\n999\n") && text.lines().count() == 1_000, "{}", text.len());
     }
 
     #[test]
-    fn what_cannot_be_written_is_done_all_the_same() {
+    fn a_write_error_does_not_lose_the_result() {
         let interrupt = Interrupt::new();
-        let written = interrupt.writing(&mut &mut [0_u8; 3][..], |mut lines| {
+        let output = interrupt.run_with_output(&mut &mut [0_u8; 3][..], |mut lines| {
             (0..50_000).for_each(|number| writeln!(lines, "{number}").unwrap());
             "done"
         });
-        let Written { done, written } = written.unwrap();
-        assert!(done == Some("done") && written.is_err());
+        let WorkerOutput { result, write_result } = output.unwrap();
+        assert!(result == Some("done") && write_result.is_err());
     }
 }

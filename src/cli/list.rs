@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::io::Write;
 
 use super::builtin;
-use super::load::program;
-use super::{Done, fault_tolerance, print};
+use super::load::program_path;
+use super::{CliResult, fault_tolerance, print};
 use crate::base::text::wrapped;
 use crate::protocol::Protocols;
 use crate::protocol::glossary::{Knob, glossary, of_protocols};
@@ -18,7 +18,7 @@ pub(super) struct Args {
     glossary: bool,
 }
 
-pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     if args.glossary {
         print(out, &glossary(protocols))?;
         return Ok(0);
@@ -26,10 +26,10 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> D
     let names = protocols.iter().flat_map(|named| [named.name, named.workload]);
     let width = names.map(str::len).max().unwrap_or_default();
     let mut text = "protocols, with their settings (--set protocol.NAME.KEY=VALUE)\n".to_owned();
-    for (named, knobs) in of_protocols(protocols) {
+    for (named, settings) in of_protocols(protocols) {
         _ = writeln!(text, "  {:<width$}  serves {}", named.name, named.workload);
         write_description(&mut text, width + 4, named.about);
-        for Knob { name, default, is_required, .. } in knobs {
+        for Knob { name, default, is_required, .. } in settings {
             let default =
                 default.unwrap_or_else(|| if is_required { "(must be given)" } else { "null" }.to_owned());
             _ = writeln!(text, "{:>indent$}{name} = {default}", "", indent = width + 6);
@@ -40,11 +40,12 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> D
          at a time (test --nemesis KIND)\n",
     );
     for named in protocols.one_for_each_workload() {
-        let line = format!("  {:<width$}  {}", named.workload, fault_tolerance::listed(named.survives));
+        let line =
+            format!("  {:<width$}  {}", named.workload, fault_tolerance::format_faults(named.survives));
         _ = writeln!(text, "{}", wrapped(&line, width + 4));
         write_description(&mut text, width + 4, named.workload_about);
     }
-    _ = writeln!(text, "\nscenarios ({} run NAME)", program());
+    _ = writeln!(text, "\nscenarios ({} run NAME)", program_path());
     for builtin in builtin::ALL {
         let about = Document::parse(builtin.name, builtin.text)
             .ok()

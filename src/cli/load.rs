@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 
-use super::output_paths::Taken;
+use super::output_paths::ReservedFile;
 use super::{Exit, Failure, builtin, shell_word};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
@@ -38,12 +38,12 @@ pub(super) struct Overrides {
 }
 
 /// Maximum number of threads for `--jobs`.
-const MOST_JOBS: usize = 1_024;
+const MAX_JOBS: usize = 1_024;
 
 /// Parses a number of threads.
 pub(super) fn jobs(text: &str) -> Result<usize, String> {
-    let jobs = text.parse().ok().filter(|jobs| (1..=MOST_JOBS).contains(jobs));
-    jobs.ok_or_else(|| format!("write a number from 1 to {MOST_JOBS}"))
+    let jobs = text.parse().ok().filter(|jobs| (1..=MAX_JOBS).contains(jobs));
+    jobs.ok_or_else(|| format!("write a number from 1 to {MAX_JOBS}"))
 }
 
 /// Parses a seed.
@@ -58,21 +58,21 @@ pub(super) fn number(text: &str) -> Result<f64, String> {
 
 /// Parses a duration, and returns it in seconds: "20s", or "20" as in Maelstrom.
 pub(super) fn seconds(text: &str) -> Result<f64, String> {
-    length(text, Span::from_secs(1), "20s, or 20 for seconds")
+    parse_duration(text, Span::from_secs(1), "20s, or 20 for seconds")
 }
 
 /// Parses a duration, and returns it in milliseconds: "100ms", or "100" as in Maelstrom.
 pub(super) fn millis(text: &str) -> Result<f64, String> {
-    length(text, Span::from_millis(1), "100ms, or 100 for milliseconds")
+    parse_duration(text, Span::from_millis(1), "100ms, or 100 for milliseconds")
 }
 
 /// Parses a duration, and returns it in `unit`. A number without a unit is in `unit`, too.
-fn length(text: &str, unit: Span, such_as: &str) -> Result<f64, String> {
+fn parse_duration(text: &str, unit: Span, example: &str) -> Result<f64, String> {
     let plain = text.parse::<f64>().ok();
     let with_unit = || text.parse::<Span>().ok().map(|span| span.as_nanos() as f64 / unit.as_nanos() as f64);
-    let most = Span::LONGEST.as_nanos() as f64 / unit.as_nanos() as f64;
-    let length = plain.or_else(with_unit).filter(|length| (0.0..=most).contains(length));
-    length.ok_or_else(|| format!("write a duration of up to 1000h, such as {such_as}"))
+    let max = Span::LONGEST.as_nanos() as f64 / unit.as_nanos() as f64;
+    let value = plain.or_else(with_unit).filter(|value| (0.0..=max).contains(value));
+    value.ok_or_else(|| format!("write a duration of up to 1000h, such as {example}"))
 }
 
 /// Parses a percentage of 0 or more.
@@ -83,23 +83,23 @@ pub(super) fn percent(text: &str) -> Result<f64, String> {
 
 /// Parses a range of seeds. The end of the returned range is exclusive.
 pub(super) fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let wrong = || "write A..B (without B) or A..=B (with it), such as 0..1000".to_owned();
-    let (first, last) = text.split_once("..").ok_or_else(wrong)?;
-    let first: u64 = first.parse().map_err(|_| wrong())?;
+    let usage = || "write A..B (without B) or A..=B (with it), such as 0..1000".to_owned();
+    let (first, last) = text.split_once("..").ok_or_else(usage)?;
+    let first: u64 = first.parse().map_err(|_| usage())?;
     let end = match last.strip_prefix('=') {
         Some(last) => last.parse::<u64>().ok().map(|last| u128::from(last) + 1),
         None => last.parse::<u128>().ok(),
     };
-    let end = match end.ok_or_else(wrong)? {
+    let end = match end.ok_or_else(usage)? {
         end if end == u128::from(u64::MAX) + 1 => {
             let last = u64::MAX;
             return Err(format!(
                 "a range cannot include the largest seed, {last}; run it alone with run --seed {last}"
             ));
         }
-        end => u64::try_from(end).map_err(|_| wrong())?,
+        end => u64::try_from(end).map_err(|_| usage())?,
     };
-    if first < end { Ok(first..end) } else { Err(format!("{text} contains no seed; {}", wrong())) }
+    if first < end { Ok(first..end) } else { Err(format!("{text} contains no seed; {}", usage())) }
 }
 
 /// A valid scenario with its protocol, and the document that it was parsed from.
@@ -116,56 +116,56 @@ pub(super) struct Loaded<'a> {
 
 impl Loaded<'_> {
     /// Returns the scenario's file for the check that no output overwrites it.
-    pub(super) fn file(&self) -> Taken<'static> {
+    pub(super) fn file(&self) -> ReservedFile<'static> {
         ("the scenario", to_path(&self.arguments[0]))
     }
 
     /// Returns the shell command that repeats the run.
-    pub(super) fn replay(&self) -> String {
-        let words: Vec<String> = self.arguments.iter().map(|word| shell_word(word)).collect();
-        run_again(self.named.protocol, &words.join(" "))
+    pub(super) fn replay_command(&self) -> String {
+        let args: Vec<String> = self.arguments.iter().map(|word| shell_word(word)).collect();
+        run_command(self.named.protocol, &args.join(" "))
     }
 }
 
-/// Returns the shell command that runs a scenario with the same nodes. `words` are the scenario and its options, quoted.
-pub(super) fn run_again(protocol: &dyn Protocol, words: &str) -> String {
-    format!("{} run {words}{}", program(), protocol.arguments())
+/// Returns the shell command that runs a scenario with the same nodes. `args` are the scenario and its options, quoted.
+pub(super) fn run_command(protocol: &dyn Protocol, args: &str) -> String {
+    format!("{} run {args}{}", program_path(), protocol.arguments())
 }
 
-/// Returns the figures for a table over many runs: those in `asked`, or the default figures if `asked` is empty.
-pub(super) fn columns(asked: &[String], loaded: &Loaded<'_>) -> Result<Vec<Column>, Failure> {
-    let columns = columns::columns(asked, &loaded.scenario, loaded.named.figures);
+/// Returns the figures for a table over many runs: those in `requested`, or the default figures if `requested` is empty.
+pub(super) fn columns(requested: &[String], loaded: &Loaded<'_>) -> Result<Vec<Column>, Failure> {
+    let columns = columns::columns(requested, &loaded.scenario, loaded.named.figures);
     columns.map_err(|text| Failure::usage(format!("--figures: {text}")))
 }
 
 /// Like [`columns()`], for runs stored in these folders. Omits default figures that are missing in one of the folders,
 /// since an earlier version of the program may have written the runs.
-pub(super) fn columns_of_kept(
-    asked: &[String],
+pub(super) fn stored_columns(
+    requested: &[String],
     loaded: &Loaded<'_>,
     folders: &[&Path],
 ) -> Result<Vec<Column>, Failure> {
     let keys = folders.iter().filter_map(|folder| kept_figures(folder));
-    match keys.reduce(|one, other| one.intersection(&other).cloned().collect()) {
-        Some(keys) if asked.is_empty() => {
+    match keys.reduce(|a, b| a.intersection(&b).cloned().collect()) {
+        Some(keys) if requested.is_empty() => {
             Ok(columns::default_columns_of_stored(&loaded.scenario, loaded.named.figures, &keys))
         }
-        Some(_) | None => columns(asked, loaded),
+        Some(_) | None => columns(requested, loaded),
     }
 }
 
 /// Makes the options for scenarios and for arguments of a program accept every file name. Code that opens the file calls [`to_path`].
 pub(super) fn with_file_names(command: clap::Command) -> clap::Command {
-    let name = || OsStringValueParser::new().map(|name| from_os(&name));
-    let accepts = |arg: clap::Arg| match arg.get_id().as_str() {
-        "scenario" | "what" | "args" => arg.value_parser(name()),
+    let parser = || OsStringValueParser::new().map(|parser| from_os(&parser));
+    let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
+        "scenario" | "what" | "args" => arg.value_parser(parser()),
         _ => arg,
     };
-    command.mut_subcommands(|command| command.mut_args(accepts))
+    command.mut_subcommands(|command| command.mut_args(set_parser))
 }
 
 /// Returns the path under which this program was started, quoted for a shell.
-pub(super) fn program() -> String {
+pub(super) fn program_path() -> String {
     let path = std::env::args_os().next().unwrap_or_else(|| "rumormill".into());
     shell_word(&from_os(&path))
 }
@@ -175,21 +175,21 @@ pub(super) fn load<'a>(
     name: &str,
     overrides: &Overrides,
 ) -> Result<Loaded<'a>, Failure> {
-    let text = read(name)?;
+    let text = read_scenario(name)?;
     if is_trace(&text) {
         let text = format!(
             "{name}: this is a trace, not a scenario; `{} replay` prints it, and `view` draws it. All other commands need the scenario \
              of that run, with the same --seed",
-            program()
+            program_path()
         );
         return Err(Failure::usage(text));
     }
     let document = Document::parse(name, &text).map_err(Failure::bad_scenario)?;
-    typed(protocols, name, document, overrides)
+    load_document(protocols, name, document, overrides)
 }
 
 /// Like [`load`], for a document that is already parsed. Errors call the document `name`.
-pub(super) fn typed<'a>(
+pub(super) fn load_document<'a>(
     protocols: &'a Protocols,
     name: &str,
     mut document: Document,
@@ -197,9 +197,9 @@ pub(super) fn typed<'a>(
 ) -> Result<Loaded<'a>, Failure> {
     for assignment in &overrides.set {
         if assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty)) {
-            let wrong =
+            let error =
                 document.set(assignment).expect_err("an assignment without a key or without `=` is an error");
-            return Err(Failure::usage(wrong.to_string()));
+            return Err(Failure::usage(error.to_string()));
         }
         check_choice(&document, assignment)?;
         document.set(assignment).map_err(Failure::bad_scenario)?;
@@ -211,15 +211,15 @@ pub(super) fn typed<'a>(
         document.set(&format!("seed={seed}")).map_err(Failure::bad_scenario)?;
     }
     read_links(name, &mut document)?;
-    let scenario = Scenario::read(&document).map_err(|misfit| {
+    let scenario = Scenario::read(&document).map_err(|error| {
         let hint =
             overrides.set.iter().find_map(|assignment| suggest_full_key(protocols, &document, assignment));
-        Failure::bad_scenario(hint.unwrap_or_else(|| misfit.to_string()))
+        Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
     let Some(named) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
-        let misfit = unknown(protocols, name).below(name).below("protocol");
-        return Err(Failure::bad_scenario(document.find_place(misfit)));
+        let error = unknown_protocol(protocols, name).below(name).below("protocol");
+        return Err(Failure::bad_scenario(document.find_place(error)));
     };
     let scenario = named.protocol.in_full(&scenario, &document).map_err(Failure::bad_scenario)?;
     let changed = !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some();
@@ -232,17 +232,17 @@ pub(super) fn typed<'a>(
     Ok(Loaded { named, scenario, document, overridden, arguments })
 }
 
-/// Replaces the name of a file in `edges` by its pairs. The file is looked for beside the scenario.
+/// If `edges` names a CSV file, replaces it by the node pairs in that file. The path is relative to the scenario's folder.
 fn read_links(scenario: &str, document: &mut Document) -> Result<(), Failure> {
     let Some(Ok(file)) = document.get::<String>("edges") else { return Ok(()) };
     // Without a valid number of nodes, the scenario has a problem, which is reported when it is parsed.
     let Some(Ok(count)) = document.get::<u32>("nodes") else { return Ok(()) };
     let scenario = to_path(scenario);
-    let beside = scenario.parent().filter(|_| scenario.is_file());
-    let path = beside.map_or_else(|| PathBuf::from(&file), |folder| folder.join(&file));
+    let folder = scenario.parent().filter(|_| scenario.is_file());
+    let path = folder.map_or_else(|| PathBuf::from(&file), |folder| folder.join(&file));
     let name = path.display().to_string();
     // Excel also writes other encodings than UTF-8. Names of nodes are the same in all of them.
-    let text = to_utf8(bytes(&name, &path)?);
+    let text = to_utf8(read_bytes(&name, &path)?);
     if text.starts_with(b"PK") {
         return Err(Failure::bad_scenario(format!("{name}: this is a workbook; save its table as CSV")));
     }
@@ -257,32 +257,32 @@ fn read_links(scenario: &str, document: &mut Document) -> Result<(), Failure> {
 fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str) -> Option<String> {
     let (key, value) = assignment.split_once('=')?;
     let root = document.root();
-    let below = |choice: &str| Some(format!("{choice}.{}.{key}", root.find(choice)?.keys().first()?));
-    let ways = [below("protocol"), below("workload"), Some(format!("network.{key}"))];
-    let mut without = document.clone();
-    without.leave_out(key);
-    let fits = |way: &String| {
-        let mut document = without.clone();
+    let path_in = |choice: &str| Some(format!("{choice}.{}.{key}", root.find(choice)?.keys().first()?));
+    let paths = [path_in("protocol"), path_in("workload"), Some(format!("network.{key}"))];
+    let mut base = document.clone();
+    base.leave_out(key);
+    let is_valid = |path: &String| {
+        let mut document = base.clone();
         let scenario =
-            document.set(&format!("{way}={value}")).ok().and_then(|()| Scenario::read(&document).ok());
+            document.set(&format!("{path}={value}")).ok().and_then(|()| Scenario::read(&document).ok());
         let named = scenario.as_ref().and_then(|scenario| protocols.find(&scenario.protocol.name));
         scenario
             .zip(named)
             .is_some_and(|(scenario, named)| named.protocol.in_full(&scenario, &document).is_ok())
     };
-    let way = ways.into_iter().flatten().find(fits)?;
-    Some(format!("--set {assignment}: unknown key `{key}`; did you mean `{way}`?"))
+    let path = paths.into_iter().flatten().find(is_valid)?;
+    Some(format!("--set {assignment}: unknown key `{key}`; did you mean `{path}`?"))
 }
 
 /// Returns the error for an unknown protocol. If no known name is similar, it explains how to run a node from the user's own crate.
-pub(super) fn unknown(protocols: &Protocols, name: &str) -> ScenarioError {
+pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioError {
     let names: Vec<&str> = protocols.iter().map(|named| named.name).collect();
-    let mut misfit = ScenarioError::word("protocol", name, &names);
+    let mut error = ScenarioError::word("protocol", name, &names);
     if nearest(name, &names).is_none_or(|near| near.len().abs_diff(name.len()) > 1) {
-        misfit.text +=
+        error.text +=
             "; to use a node from your own crate, start the program of that crate: `cargo run` in its folder";
     }
-    misfit
+    error
 }
 
 /// Checks that an assignment below `protocol` or `workload` uses the name that the scenario has there. A scenario has
@@ -293,40 +293,40 @@ fn check_choice(document: &Document, assignment: &str) -> Result<(), Failure> {
     let (Some(choice @ ("protocol" | "workload")), Some(name)) = (keys.next(), keys.next()) else {
         return Ok(());
     };
-    let named = document.root().find(choice).map(|item| item.keys()).unwrap_or_default();
-    if named.contains(&name) {
+    let names = document.root().find(choice).map(|item| item.keys()).unwrap_or_default();
+    if names.contains(&name) {
         return Ok(());
     }
-    let misfit = match named.as_slice() {
-        [own] if nearest(name, &[own]).is_none() => ScenarioError::at(
+    let error = match names.as_slice() {
+        [current] if nearest(name, &[current]).is_none() => ScenarioError::at(
             name,
             format!(
-                "the scenario has the {choice} {own}; to replace it, write --set '{choice}={{\"{name}\":{{}}}}', with its settings"
+                "the scenario has the {choice} {current}; to replace it, write --set '{choice}={{\"{name}\":{{}}}}', with its settings"
             ),
         ),
-        named => ScenarioError::word("key", name, named).below(name),
+        names => ScenarioError::word("key", name, names).below(name),
     };
-    let misfit = misfit.below(choice);
-    Err(Failure::bad_scenario(misfit.standing(format!("--set {assignment}"))))
+    let error = error.below(choice);
+    Err(Failure::bad_scenario(error.standing(format!("--set {assignment}"))))
 }
 
 /// Returns the text of the built-in scenario of this name, unless there is a file of the same name.
-pub(super) fn built_in(name: &str) -> Option<&'static str> {
+pub(super) fn builtin_text(name: &str) -> Option<&'static str> {
     let path = to_path(name);
-    let named = builtin::ALL.iter().find(|builtin| builtin.name == name);
-    named.filter(|_| !path.exists() || path.is_dir()).map(|builtin| builtin.text)
+    let builtin = builtin::ALL.iter().find(|builtin| builtin.name == name);
+    builtin.filter(|_| !path.exists() || path.is_dir()).map(|builtin| builtin.text)
 }
 
-fn read(name: &str) -> Result<String, Failure> {
+fn read_scenario(name: &str) -> Result<String, Failure> {
     let path = &*to_path(name);
-    if let Some(text) = built_in(name) {
+    if let Some(text) = builtin_text(name) {
         return Ok(text.to_owned());
     }
     if !path.exists() {
-        let beside = format!("{name}.json");
-        if to_path(&beside).exists() {
+        let json_name = format!("{name}.json");
+        if to_path(&json_name).exists() {
             return Err(Failure::usage(format!(
-                "{name}: no such file, and no scenario of that name; did you mean `{beside}`?"
+                "{name}: no such file, and no scenario of that name; did you mean `{json_name}`?"
             )));
         }
         let names: Vec<&str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
@@ -344,7 +344,7 @@ fn read(name: &str) -> Result<String, Failure> {
         let text = format!("{name}: this is a folder; name a scenario file, or one of: {}", names.join(", "));
         return Err(Failure { exit: Exit::Io, text });
     }
-    let bytes = to_utf8(bytes(name, path)?);
+    let bytes = to_utf8(read_bytes(name, path)?);
     String::from_utf8(bytes).map_err(|error| {
         let valid =
             String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]).into_owned();
@@ -355,10 +355,10 @@ fn read(name: &str) -> Result<String, Failure> {
 }
 
 /// Maximum size of a scenario file, in bytes. It is enough for about two million operations.
-const MOST_BYTES: u64 = 256 << 20;
+const MAX_SCENARIO_BYTES: u64 = 256 << 20;
 
-/// Reads a file of at most [`MOST_BYTES`].
-fn bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
+/// Reads a file of at most [`MAX_SCENARIO_BYTES`].
+fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
     // Opening a named pipe blocks until a writer opens it, too. The pipes of <(...) have no name, and the shell starts their writer.
     if path.canonicalize().is_ok_and(|path| is_pipe(&path)) {
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");
@@ -367,13 +367,13 @@ fn bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
     let io = |error| Failure::io(name, &error);
     let file = File::open(path).map_err(io)?;
     let (length, mut bytes) = (file.metadata().map_err(io)?.len(), Vec::new());
-    if length <= MOST_BYTES {
-        file.take(MOST_BYTES + 1).read_to_end(&mut bytes).map_err(io)?;
+    if length <= MAX_SCENARIO_BYTES {
+        file.take(MAX_SCENARIO_BYTES + 1).read_to_end(&mut bytes).map_err(io)?;
     }
-    if length.max(bytes.len() as u64) > MOST_BYTES {
-        let most = MOST_BYTES >> 20;
+    if length.max(bytes.len() as u64) > MAX_SCENARIO_BYTES {
+        let max_mib = MAX_SCENARIO_BYTES >> 20;
         return Err(Failure::bad_scenario(format!(
-            "{name}: this file is too large; a scenario has at most {most} MiB"
+            "{name}: this file is too large; a scenario has at most {max_mib} MiB"
         )));
     }
     Ok(bytes)
@@ -382,7 +382,7 @@ fn bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
 #[cfg(unix)]
 fn is_pipe(path: &Path) -> bool {
     use std::os::unix::fs::FileTypeExt as _;
-    path.metadata().is_ok_and(|there| there.file_type().is_fifo())
+    path.metadata().is_ok_and(|metadata| metadata.file_type().is_fifo())
 }
 
 #[cfg(not(unix))]

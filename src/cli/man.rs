@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use super::{Done, Failure, print};
+use super::{CliResult, Failure, print};
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -17,10 +17,10 @@ const EXAMPLES: &str = "\
 Example:
   rumormill man ~/.local/share/man/man1";
 
-pub(super) fn man(command: clap::Command, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn man(command: clap::Command, args: &Args, out: &mut dyn Write) -> CliResult {
     let folder = &args.folder;
-    let written = std::fs::create_dir_all(folder).and_then(|()| clap_mangen::generate_to(command, folder));
-    written.map_err(|error| Failure::io(&format!("{}: cannot write man pages", folder.display()), &error))?;
+    let result = std::fs::create_dir_all(folder).and_then(|()| clap_mangen::generate_to(command, folder));
+    result.map_err(|error| Failure::io(&format!("{}: cannot write man pages", folder.display()), &error))?;
     print(out, &format!("{:<15} {}\n", "written", folder.join("rumormill.1").display()))?;
     Ok(0)
 }

@@ -3,14 +3,14 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::explore::{Shards, merged};
+use super::explore::{Shards, merge_shards};
 use super::interrupt::Interrupt;
 use super::stored_sweep::load_stored;
-use super::summary::{self, Exports, Swept};
-use super::{Done, Exit, Failure};
+use super::summary::{self, Exports, FinishedSweep};
+use super::{CliResult, Exit, Failure};
 use crate::protocol::Protocols;
 use crate::run::sweep::folder::{FolderError, MANIFEST};
-use crate::run::sweep::merge::{MergeError, Merged, merge as merge_parts, whole};
+use crate::run::sweep::merge::{MergeError, Merged, merge as merge_parts, read_parts};
 use crate::run::sweep::run_line::RunLine;
 
 const EXAMPLES: &str = "\
@@ -30,35 +30,36 @@ pub(super) struct Args {
     exports: Exports,
 }
 
-pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;
-    let (manifest, parts) = whole(&args.parts).map_err(refused)?;
+    let (manifest, parts) = read_parts(&args.parts).map_err(merge_failure)?;
     let name = args.parts[0].join(MANIFEST).display().to_string();
     let points = manifest.points().map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))?;
     let base = load_stored(protocols, &name, &manifest)??;
     if manifest.explore.is_some() {
-        let shards = Shards { manifest: &manifest, parts: &parts, to: &args.out };
-        return merged(&shards, &base, args.exports.json, &args.exports.html, out);
+        let shards = Shards { manifest: &manifest, parts: &parts, target: &args.out };
+        return merge_shards(&shards, &base, args.exports.json, &args.exports.html, out);
     }
-    let mut survey = args.exports.survey(&base, points.len(), &folders[..args.parts.len()])?;
-    let interrupt = Interrupt::watched()?;
-    let see = |point, record: &RunLine| survey.add(point, record);
-    let merged = merge_parts(&manifest, &parts, &points, &args.out, interrupt.flag(), see);
-    if let Merged::Stopped(runs) = merged.map_err(summary::folder)? {
+    let mut survey = args.exports.empty_summary(&base, points.len(), &folders[..args.parts.len()])?;
+    let interrupt = Interrupt::install()?;
+    let on_run = |point, record: &RunLine| survey.add(point, record);
+    let merged = merge_parts(&manifest, &parts, &points, &args.out, interrupt.flag(), on_run);
+    if let Merged::Stopped(runs) = merged.map_err(summary::folder_failure)? {
         let out = args.out.display();
         let text =
             format!("interrupted: {runs} runs are merged in {out}; the same command continues after them");
         return Err(Failure::interrupted(text));
     }
-    args.exports.whole(&survey, &args.out)?;
-    let swept = Swept { base: &base, manifest: &manifest, points: &points, survey: &survey, file: None };
-    summary::print_summary(protocols, &args.exports, &swept, out)
+    args.exports.check_figures_stored(&survey, &args.out)?;
+    let results =
+        FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &survey, file: None };
+    summary::print_summary(protocols, &args.exports, &results, out)
 }
 
-fn refused(error: MergeError) -> Failure {
+fn merge_failure(error: MergeError) -> Failure {
     match error {
-        MergeError::Folder(error @ FolderError::Io { .. }) => summary::folder(error),
+        MergeError::Folder(error @ FolderError::Io { .. }) => summary::folder_failure(error),
         other => Failure { exit: Exit::Usage, text: other.to_string() },
     }
 }

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 
-use crate::base::text::{printable, shell_word, undeceptive};
+use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::protocol::Protocols;
 use crate::run::report::Paint;
 
@@ -59,7 +59,7 @@ mod why;
 enum Exit {
     /// The reader closed the pipe on stdout, as `head` does. This is not an error.
     ClosedPipe = 0,
-    /// A program that is tested ends before the run.
+    /// The program under test exited before the run began.
     NodeFails = 1,
     Usage = 64,
     BadScenario = 65,
@@ -107,15 +107,15 @@ impl Failure {
         }
     }
 
-    fn io(what: &str, error: &io::Error) -> Failure {
-        Failure { exit: Exit::Io, text: format!("{what}: {error}") }
+    fn io(context: &str, error: &io::Error) -> Failure {
+        Failure { exit: Exit::Io, text: format!("{context}: {error}") }
     }
 }
 
 /// The exit code of a finished command, or the error that ended it.
-type Done = Result<u8, Failure>;
+type CliResult = Result<u8, Failure>;
 
-fn hints(program: &str) -> String {
+fn welcome_text(program: &str) -> String {
     format!(
         "rumormill runs a cluster of gossip nodes in virtual time, the same way every time.\n\n  \
          {program} run quickstart     run a scenario: 25 nodes, lost messages, one partition\n  \
@@ -241,19 +241,19 @@ fn run_args(
     protocols: &Protocols,
     args: impl Iterator<Item = OsString>,
     out: &mut dyn Write,
-    talk: &mut (impl Write + IsTerminal),
+    stderr: &mut (impl Write + IsTerminal),
 ) -> u8 {
     let matches = command().try_get_matches_from(strip_dashes_before_file(args.collect()));
     let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
-        Err(error) => return print_clap_error(&error, talk),
+        Err(error) => return print_clap_error(&error, stderr),
     };
     let Some(command) = args.command else {
-        _ = talk.write_all(hints(&load::program()).as_bytes());
+        _ = stderr.write_all(welcome_text(&load::program_path()).as_bytes());
         return Exit::Usage as u8;
     };
-    let paint = paint(args.color);
-    let done = match command {
+    let paint = choose_paint(args.color);
+    let result = match command {
         Command::Run(args) => run::run(protocols, &args, paint, out),
         Command::Replay(args) => replay::replay(protocols, &args, paint, out),
         Command::View(args) => view::view(protocols, &args, out),
@@ -275,7 +275,7 @@ fn run_args(
         Command::Completions(args) => completions::completions(protocols, Args::command(), &args, out),
         Command::Man(args) => man::man(self::command(), &args, out),
     };
-    match done.and_then(|code| program::shortage().map_or(Ok(code), Err)).and_then(|code| {
+    match result.and_then(|code| program::resource_failure().map_or(Ok(code), Err)).and_then(|code| {
         ignore_closed_pipe(out.flush()).map(|()| code).map_err(|error| Failure::stdout(&error))
     }) {
         Ok(code) => code,
@@ -283,24 +283,24 @@ fn run_args(
         Err(failure) => {
             let lines: Vec<String> = failure.text.lines().map(printable).collect();
             // An interrupt by the user is not an error.
-            let word = if failure.exit == Exit::Interrupted { "" } else { "error: " };
-            _ = writeln!(talk, "{word}{}", lines.join("\n"));
+            let prefix = if failure.exit == Exit::Interrupted { "" } else { "error: " };
+            _ = writeln!(stderr, "{prefix}{}", lines.join("\n"));
             failure.exit as u8
         }
     }
 }
 
 /// Commands that take a scenario as their first argument, and after `--` the arguments of the program in `--bin`.
-const WITH_PROGRAM: [&str; 7] = ["run", "replay", "view", "why", "sweep", "shrink", "explore"];
+const COMMANDS_WITH_BIN: [&str; 7] = ["run", "replay", "view", "why", "sweep", "shrink", "explore"];
 
 /// Rewrites `run -- FILE` to `run FILE`, which other programs accept, too. With `--bin` the arguments after `--` belong to that
 /// program and stay as they are.
 fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
     let Some(dashes) = args.iter().position(|arg| arg == "--") else { return args };
-    let (before, behind) = args.split_at(dashes);
-    let has_program = before.iter().any(|arg| arg.to_string_lossy().starts_with("--bin"));
-    let is_with_program = before.iter().skip(1).any(|arg| WITH_PROGRAM.iter().any(|name| arg == name));
-    let Some(file) = behind.get(1).filter(|_| is_with_program && !has_program) else { return args };
+    let (before, after) = args.split_at(dashes);
+    let has_bin = before.iter().any(|arg| arg.to_string_lossy().starts_with("--bin"));
+    let accepts_bin = before.iter().skip(1).any(|arg| COMMANDS_WITH_BIN.iter().any(|name| arg == name));
+    let Some(file) = after.get(1).filter(|_| accepts_bin && !has_bin) else { return args };
     // The name of the file may look like an option.
     let file =
         if file.to_string_lossy().starts_with('-') { Path::new(".").join(file).into() } else { file.clone() };
@@ -309,30 +309,30 @@ fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// Prints clap's message and returns the exit code: 0 for help and version, 64 for a wrong command line, where clap has 2.
-fn print_clap_error(error: &clap::Error, talk: &mut impl Write) -> u8 {
-    let printed = ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush()));
-    match printed {
+fn print_clap_error(error: &clap::Error, stderr: &mut impl Write) -> u8 {
+    let result = ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush()));
+    match result {
         _ if error.use_stderr() => Exit::Usage as u8,
         Ok(()) => 0,
         Err(error) => {
-            _ = writeln!(talk, "error: stdout: {error}");
+            _ = writeln!(stderr, "error: stdout: {error}");
             Exit::Io as u8
         }
     }
 }
 
-fn paint(colour: Colour) -> Paint {
+fn choose_paint(colour: Colour) -> Paint {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let no_color = std::env::var("NO_COLOR").is_ok_and(|value| !value.is_empty());
     match colour {
         Colour::Always => Paint::Colour,
-        Colour::Auto if moves_cursor(&io::stdout()) && !no_color => Paint::Colour,
+        Colour::Auto if supports_ansi(&io::stdout()) && !no_color => Paint::Colour,
         Colour::Auto | Colour::Never => Paint::Plain,
     }
 }
 
 /// Whether a stream is a terminal that supports escape sequences. `TERM=dumb`, as in Emacs and many build logs, does not.
-fn moves_cursor(stream: &impl IsTerminal) -> bool {
+fn supports_ansi(stream: &impl IsTerminal) -> bool {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let is_dumb = std::env::var("TERM").is_ok_and(|terminal| terminal == "dumb");
     stream.is_terminal() && !is_dumb
@@ -340,13 +340,14 @@ fn moves_cursor(stream: &impl IsTerminal) -> bool {
 
 /// Writes to stdout. Characters that reorder the text on a terminal are escaped. A closed pipe does not change the exit code.
 fn print(out: &mut dyn Write, text: &str) -> Result<(), Failure> {
-    ignore_closed_pipe(out.write_all(undeceptive(text).as_bytes())).map_err(|error| Failure::stdout(&error))
+    ignore_closed_pipe(out.write_all(escape_invisible(text).as_bytes()))
+        .map_err(|error| Failure::stdout(&error))
 }
 
 /// Treats a closed pipe as success.
-fn ignore_closed_pipe(written: io::Result<()>) -> io::Result<()> {
-    match written {
+fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
+    match result {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        written => written,
+        result => result,
     }
 }

@@ -4,8 +4,8 @@ use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::PathBuf;
 
-use super::load::program;
-use super::{Done, Exit, Failure, print};
+use super::load::program_path;
+use super::{CliResult, Exit, Failure, print};
 use crate::protocol::Protocols;
 
 mod own_crate;
@@ -30,15 +30,15 @@ pub(super) struct Args {
     regions: Option<u32>,
 }
 
-pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     if args.own_crate {
         own_crate::write(protocols, &args.name)?;
         print(out, &next_steps(&args.name))?;
         return Ok(0);
     }
     let name = args.name.strip_suffix(".json").unwrap_or(&args.name);
-    let plain = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
-    if !name.starts_with(char::is_alphanumeric) || !name.chars().all(plain) {
+    let is_allowed = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
+    if !name.starts_with(char::is_alphanumeric) || !name.chars().all(is_allowed) {
         let text = format!(
             "{:?} is not a valid name; use letters, digits, - and _, and begin with a letter or digit",
             args.name
@@ -47,18 +47,18 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Do
     }
     let path = PathBuf::from(format!("{name}.json"));
     let text = match args.regions {
-        Some(regions) => with_regions(regions),
+        Some(regions) => template_with_regions(regions),
         None => TEMPLATE.to_owned(),
     };
     let text = text.replace("NAME", name);
     let file = OpenOptions::new().write(true).create_new(true).open(&path);
-    let written = file.and_then(|mut file| {
+    let result = file.and_then(|mut file| {
         // A partial file, as on a full disk, is removed.
         file.write_all(text.as_bytes()).inspect_err(|_| _ = std::fs::remove_file(&path))
     });
-    match written {
+    match result {
         Ok(()) => {
-            print(out, &format!("{0} is written. Run it: {1} run {0}\n", path.display(), program()))?;
+            print(out, &format!("{0} is written. Run it: {1} run {0}\n", path.display(), program_path()))?;
             Ok(0)
         }
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
@@ -69,17 +69,21 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Do
     }
 }
 
-/// Number of nodes in each region.
-const REGION: u32 = 60;
+const NODES_PER_REGION: u32 = 60;
 
 /// Returns a scenario with regions. One of its faults cuts a region off, and one makes a link between two regions lose messages.
-fn with_regions(regions: u32) -> String {
+fn template_with_regions(regions: u32) -> String {
     let nodes = |region: u32| {
-        format!("\"region-{}\": [\"n{}..n{}\"]", region + 1, region * REGION, (region + 1) * REGION - 1)
+        format!(
+            "\"region-{}\": [\"n{}..n{}\"]",
+            region + 1,
+            region * NODES_PER_REGION,
+            (region + 1) * NODES_PER_REGION - 1
+        )
     };
     let nodes: Vec<String> = (0..regions).map(nodes).collect();
     TEMPLATE_WITH_REGIONS
-        .replace("COUNT", &(regions * REGION).to_string())
+        .replace("COUNT", &(regions * NODES_PER_REGION).to_string())
         .replace("REGIONS", &nodes.join(", "))
 }
 

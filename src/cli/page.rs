@@ -7,7 +7,7 @@ use crate::base::id::{Members, NodeSet};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::picture::run::{About, drawing, page};
-use crate::picture::{Look, Stretch};
+use crate::picture::{RunView, Stretch};
 use crate::run::atomic_file;
 use crate::run::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, QuietPanics, run_with_stories};
@@ -25,7 +25,7 @@ pub(super) struct Html {
 }
 
 /// A recorded run, with the settings of its page or drawing.
-pub(super) struct Shown<'a> {
+pub(super) struct RunPage<'a> {
     pub(super) recording: &'a Recording,
     pub(super) members: Members,
     pub(super) topology: Option<Topology>,
@@ -39,74 +39,87 @@ pub(super) struct Shown<'a> {
     pub(super) until: Option<Time>,
     /// The value that is selected when the page opens, as JSON.
     pub(super) value: Option<&'a str>,
-    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
-    pub(super) why: &'a [(Time, f64)],
+    /// The curve of `failure_curve`: for several times, the probability that the run still fails if all later random draws are replaced.
+    pub(super) failure_curve: &'a [(Time, f64)],
     /// Text of the command, such as its result.
     pub(super) note: &'a str,
     /// HTML of the command, which the page shows below the drawings.
-    pub(super) above: &'a str,
+    pub(super) extra_html: &'a str,
     /// The time that is selected when the page opens.
-    pub(super) at: Option<Time>,
+    pub(super) cursor: Option<Time>,
     /// The regions of the cluster with their nodes.
     pub(super) regions: Vec<(String, NodeSet)>,
 }
 
-impl<'a> Shown<'a> {
+impl<'a> RunPage<'a> {
     /// Creates the page of a judged run. The value of the first problem is selected, if there is one.
-    pub(super) fn of(scenario: &'a Scenario, recording: &'a Recording, told: &'a ReportSummary) -> Shown<'a> {
-        Shown {
+    pub(super) fn new(
+        scenario: &'a Scenario,
+        recording: &'a Recording,
+        report: &'a ReportSummary,
+    ) -> RunPage<'a> {
+        RunPage {
             recording,
             members: scenario.members(),
             topology: Some(scenario.topology),
             name: &scenario.name,
-            subject: &told.subject,
-            report: Some(told),
+            subject: &report.subject,
+            report: Some(report),
             from: None,
             until: None,
-            value: first_value(told),
-            why: &[],
+            value: first_problem_value(report),
+            failure_curve: &[],
             note: "",
-            above: "",
-            at: None,
+            extra_html: "",
+            cursor: None,
             regions: scenario.regions.as_ref().map_or_else(Vec::new, |regions| regions.with_nodes(&|_| true)),
         }
     }
 
-    fn drawn<T>(&self, draw: impl FnOnce(&Look<'_>, &About<'_>) -> T) -> T {
-        let Shown {
+    fn render<T>(&self, draw: impl FnOnce(&RunView<'_>, &About<'_>) -> T) -> T {
+        let RunPage {
             recording,
             members,
             topology,
             name,
             subject,
-            report: told,
+            report,
             from,
             until,
             value,
-            why,
+            failure_curve,
             note,
-            above,
-            at,
+            extra_html,
+            cursor,
             regions,
         } = self;
         let spread = Spread { regions: regions.clone(), ..Spread::of(recording, members) };
         let stretch =
             Stretch::new(from.unwrap_or_default(), until.unwrap_or(recording.ended).min(recording.ended));
-        let look = Look { run: recording, members, spread: &spread, stretch, why };
+        let view = RunView { run: recording, members, spread: &spread, stretch, why: failure_curve };
         draw(
-            &look,
-            &About { name, subject, told: *told, topology: *topology, value: *value, note, above, at: *at },
+            &view,
+            &About {
+                name,
+                subject,
+                told: *report,
+                topology: *topology,
+                value: *value,
+                note,
+                above: extra_html,
+                at: *cursor,
+            },
         )
     }
 
     /// Returns the page.
     pub(super) fn html(&self) -> String {
-        self.drawn(page)
+        self.render(page)
     }
 
     /// Returns the drawing.
     pub(super) fn svg(&self) -> String {
-        self.drawn(|look, about| drawing(look, about).file(960, about.name))
+        self.render(|view, about| drawing(view, about).file(960, about.name))
     }
 
     /// Writes the page if `--html` is given.
@@ -116,7 +129,7 @@ impl<'a> Shown<'a> {
 }
 
 /// A run that is repeated to record it for a page.
-pub(super) struct Again<'a> {
+pub(super) struct RerunPage<'a> {
     pub(super) protocol: &'a dyn Protocol,
     pub(super) scenario: &'a Scenario,
     pub(super) overridden: Overridden,
@@ -125,14 +138,14 @@ pub(super) struct Again<'a> {
     /// Text of the command, such as its result.
     pub(super) note: &'a str,
     /// HTML of the command, which the page shows below the drawings.
-    pub(super) above: &'a str,
-    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
-    pub(super) why: &'a [(Time, f64)],
+    pub(super) extra_html: &'a str,
+    /// The curve of `failure_curve`: for several times, the probability that the run still fails if all later random draws are replaced.
+    pub(super) failure_curve: &'a [(Time, f64)],
     /// The time that is selected when the page opens.
-    pub(super) at: Option<Time>,
+    pub(super) cursor: Option<Time>,
 }
 
-impl Again<'_> {
+impl RerunPage<'_> {
     /// Writes the page if `--html` is given.
     pub(super) fn write(&self, html: &Html) -> Result<(), Failure> {
         if html.html.is_none() {
@@ -141,16 +154,23 @@ impl Again<'_> {
         let _quiet = QuietPanics::begin();
         let mut recorder = Recorder::new(Window::ALL);
         let summary = run_with_stories(self.protocol, self.scenario, Some(&mut recorder));
-        let told = Report::new(self.scenario, &summary, self.overridden, self.replay).told();
+        let report = Report::new(self.scenario, &summary, self.overridden, self.replay).told();
         let recording = recorder.finish();
-        let Again { note, above, why, at, .. } = *self;
-        Shown { note, above, why, at, ..Shown::of(self.scenario, &recording, &told) }.write(html)
+        let RerunPage { note, extra_html, failure_curve, cursor, .. } = *self;
+        RunPage {
+            note,
+            extra_html,
+            failure_curve,
+            cursor,
+            ..RunPage::new(self.scenario, &recording, &report)
+        }
+        .write(html)
     }
 }
 
 /// Returns the value of the first problem that has one, as JSON.
-pub(super) fn first_value(told: &ReportSummary) -> Option<&str> {
-    told.problems.iter().find_map(|problem| problem.value.as_deref())
+pub(super) fn first_problem_value(report: &ReportSummary) -> Option<&str> {
+    report.problems.iter().find_map(|problem| problem.value.as_deref())
 }
 
 /// Writes a page or a drawing. The error advises to choose another path for `option`.

@@ -6,16 +6,16 @@ use crate::base::ratio::Chance;
 use crate::epidemic::{Answer, Method};
 
 /// Maximum cluster size.
-const MOST_NODES: u64 = 1_000_000_000_000;
+const MAX_CALCULATED_NODES: u64 = 1_000_000_000_000;
 
 /// Parses a number of nodes.
 pub(super) fn nodes(text: &str) -> Result<u64, String> {
-    let nodes = text.parse().ok().filter(|nodes| *nodes <= MOST_NODES);
-    nodes.ok_or_else(|| format!("write a whole number from 0 to {MOST_NODES}"))
+    let nodes = text.parse().ok().filter(|nodes| *nodes <= MAX_CALCULATED_NODES);
+    nodes.ok_or_else(|| format!("write a whole number from 0 to {MAX_CALCULATED_NODES}"))
 }
 
 /// Parses a fanout or a number of trials.
-pub(super) fn whole(text: &str) -> Result<u64, String> {
+pub(super) fn count(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u64::MAX))
 }
 
@@ -37,12 +37,12 @@ pub(super) fn target(text: &str) -> Result<f64, String> {
 }
 
 /// Converts a target to a probability. A negative target becomes 0.
-pub(super) fn chance_of(target: f64) -> Chance {
+pub(super) fn target_chance(target: f64) -> Chance {
     Chance::new(target.max(0.0)).unwrap_or(Chance::ALWAYS)
 }
 
 /// Returns the name of the method that computed an answer, and its error bound.
-pub(super) fn method_of(answer: &Answer) -> (&'static str, f64) {
+pub(super) fn method_and_bound(answer: &Answer) -> (&'static str, f64) {
     match answer.method {
         Method::Exact { error_bound } => ("exact", error_bound),
         Method::Approximate { error_bound } => ("approximate", error_bound),
@@ -50,10 +50,10 @@ pub(super) fn method_of(answer: &Answer) -> (&'static str, f64) {
 }
 
 /// Smallest probability that is distinguished from 0. The calculation discards smaller ones.
-const LEAST: f64 = 1e-22;
+const MIN_PROBABILITY: f64 = 1e-22;
 
 /// Formats the method and its error bound.
-pub(super) fn method_told(method: &str, bound: f64) -> String {
+pub(super) fn format_method(method: &str, bound: f64) -> String {
     match bound {
         0.0 => method.to_owned(),
         bound => format!("{method}; the error of a probability is below {bound:.0e}"),
@@ -65,16 +65,16 @@ pub(super) fn method_told(method: &str, bound: f64) -> String {
 pub(super) fn probability(probability: f64, answer: &Answer) -> String {
     match (probability, answer.method) {
         (0.0, Method::Exact { error_bound: 0.0 }) => "0".to_owned(),
-        (0.0, _) => format!("<{LEAST:.0e}"),
-        (probability, _) => figure(Some(probability)),
+        (0.0, _) => format!("<{MIN_PROBABILITY:.0e}"),
+        (probability, _) => five_digits(Some(probability)),
     }
 }
 
 /// Formats a probability with up to five significant digits.
-pub(super) fn figure(probability: Option<f64>) -> String {
+pub(super) fn five_digits(probability: Option<f64>) -> String {
     match probability {
         None => "-".to_owned(),
-        Some(least) if least > 0.0 && least < LEAST => format!("<{LEAST:.0e}"),
+        Some(tiny) if tiny > 0.0 && tiny < MIN_PROBABILITY => format!("<{MIN_PROBABILITY:.0e}"),
         Some(0.0) => "0".to_owned(),
         Some(small) if small < 1e-4 => format!("{small:.2e}"),
         Some(number) => {
@@ -86,15 +86,15 @@ pub(super) fn figure(probability: Option<f64>) -> String {
     }
 }
 
-pub(super) fn whole_or_dash(number: Option<u64>) -> String {
+pub(super) fn count_or_dash(number: Option<u64>) -> String {
     number.map_or_else(|| "-".to_owned(), |number| number.to_string())
 }
 
 /// Formats a share in percent. A share below 1 is never rounded to 100 %.
 pub(super) fn percent(share: f64) -> String {
     match format!("{:.3} %", 100.0 * share) {
-        all if all.starts_with("100") && share < 1.0 => ">99.999 %".to_owned(),
-        shown => shown,
+        text if text.starts_with("100") && share < 1.0 => ">99.999 %".to_owned(),
+        text => text,
     }
 }
 
@@ -109,21 +109,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_have_five_digits_that_count() {
-        let shown =
-            [0.0, 1.0, 0.5, 0.0074158333, 0.266010, 0.000220, 2.2e-5, 0.99999].map(|it| figure(Some(it)));
-        assert_eq!(shown, ["0", "1", "0.5", "0.0074158", "0.26601", "0.00022", "2.20e-5", "0.99999"]);
-        assert_eq!(figure(None), "-");
+    fn probabilities_have_five_significant_digits() {
+        let texts =
+            [0.0, 1.0, 0.5, 0.0074158333, 0.266010, 0.000220, 2.2e-5, 0.99999].map(|p| five_digits(Some(p)));
+        assert_eq!(texts, ["0", "1", "0.5", "0.0074158", "0.26601", "0.00022", "2.20e-5", "0.99999"]);
+        assert_eq!(five_digits(None), "-");
     }
 
     #[test]
-    fn numbers_are_read_or_refused() {
+    fn valid_numbers_parse_and_invalid_ones_fail() {
         assert_eq!((nodes("25"), nodes("0")), (Ok(25), Ok(0)));
         assert!(nodes("1000000000001").is_err() && nodes("-1").is_err() && nodes("2.5").is_err());
         assert_eq!((target("-3"), target("1")), (Ok(-3.0), Ok(1.0)));
         assert!(target("1.01").is_err() && target("nan").is_err() && target("-inf").is_err());
-        assert_eq!(chance_of(-3.0), Chance::NEVER);
+        assert_eq!(target_chance(-3.0), Chance::NEVER);
         assert!(chance("nan").is_err() && chance("-0.1").is_err() && chance("1.1").is_err());
-        assert!(rounds("4294967296").is_err() && whole("1e3").is_err());
+        assert!(rounds("4294967296").is_err() && count("1e3").is_err());
     }
 }

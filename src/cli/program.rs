@@ -44,7 +44,7 @@ pub(super) struct ExternalProgramArgs {}
 
 #[cfg(not(unix))]
 impl ExternalProgramArgs {
-    pub(super) fn of<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
+    pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         Ok(Cow::Borrowed(protocols))
     }
 
@@ -56,7 +56,7 @@ impl ExternalProgramArgs {
 #[cfg(unix)]
 impl ExternalProgramArgs {
     /// Returns the protocols. With `--bin` the program replaces each of them.
-    pub(super) fn of<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
+    pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         match &self.bin {
             None => Ok(Cow::Borrowed(protocols)),
             Some(path) => {
@@ -85,18 +85,18 @@ pub(super) fn replace_protocols(protocols: &Protocols, program: Program) -> Resu
         let words: Vec<String> = program.args.iter().map(|word| shell_word(word)).collect();
         arguments += &format!(" -- {}", words.join(" "));
     }
-    let company = ProgramPool::gather(program, arguments).map_err(|unfit| match unfit {
+    let pool = ProgramPool::gather(program, arguments).map_err(|error| match error {
         Unfit::NotStarted(error) => cannot_start(&path, &error),
-        Unfit::Unready(why) => {
+        Unfit::Unready(reason) => {
             // In real time, too, a node that ends fails the run.
-            let exit = if why.starts_with("ended") { Exit::NodeFails } else { Exit::Usage };
-            Failure { exit, text: format!("--virtual: {} {why}", path.display()) }
+            let exit = if reason.starts_with("ended") { Exit::NodeFails } else { Exit::Usage };
+            Failure { exit, text: format!("--virtual: {} {reason}", path.display()) }
         }
     })?;
     // Leaked, since `Protocols` needs a `'static` reference. There is one program per process.
-    let company: &ProgramPool = Box::leak(Box::new(company));
-    _ = VIRTUAL_PROGRAM.set((path, company));
-    Ok(protocols.clone().played_by(company))
+    let pool: &ProgramPool = Box::leak(Box::new(pool));
+    _ = VIRTUAL_PROGRAM.set((path, pool));
+    Ok(protocols.clone().played_by(pool))
 }
 
 /// The path and the processes of the program that runs in virtual time, for [`shortage`].
@@ -104,9 +104,9 @@ pub(super) fn replace_protocols(protocols: &Protocols, program: Program) -> Resu
 static VIRTUAL_PROGRAM: OnceLock<(PathBuf, &ProgramPool)> = OnceLock::new();
 
 /// Returns an error if the system ran out of processes, threads, files or memory for the nodes during a run.
-pub(super) fn shortage() -> Option<Failure> {
+pub(super) fn resource_failure() -> Option<Failure> {
     #[cfg(unix)]
-    return VIRTUAL_PROGRAM.get().and_then(|(path, company)| Some(cannot_start(path, company.shortage()?)));
+    return VIRTUAL_PROGRAM.get().and_then(|(path, pool)| Some(cannot_start(path, pool.shortage()?)));
     #[cfg(not(unix))]
     return None;
 }
@@ -115,17 +115,17 @@ pub(super) fn shortage() -> Option<Failure> {
 /// Returns an error if the path names a folder, or a script that the system would start in a misleading way.
 pub(super) fn check_program(path: &Path) -> Result<(), Failure> {
     // A name without a folder is looked up in PATH.
-    let problem = if path.components().count() > 1 { no_program(path) } else { None };
+    let problem = if path.components().count() > 1 { program_problem(path) } else { None };
     problem.map_or(Ok(()), |text| Err(Failure::usage(format!("--bin {}: {text}", path.display()))))
 }
 
 #[cfg(unix)]
-fn no_program(path: &Path) -> Option<&'static str> {
+fn program_problem(path: &Path) -> Option<&'static str> {
     if path.is_dir() {
         return Some("is a folder; name the program in it");
     }
-    let first = beginning(path);
-    let line = first.split(|byte| *byte == b'\n').next()?;
+    let head = read_head(path);
+    let line = head.split(|byte| *byte == b'\n').next()?;
     (line.starts_with(b"#!") && line.ends_with(b"\r")).then_some(
         "its lines end as on Windows, so the system looks for an interpreter whose name ends with a carriage return; save the file with Unix \
          line ends, for example with dos2unix",
@@ -134,7 +134,7 @@ fn no_program(path: &Path) -> Option<&'static str> {
 
 /// Returns the first bytes of a file; none if it cannot be read.
 #[cfg(unix)]
-fn beginning(path: &Path) -> Vec<u8> {
+fn read_head(path: &Path) -> Vec<u8> {
     let mut bytes = Vec::new();
     // Errors are ignored: the system reports them when the program is started.
     _ = std::fs::File::open(path).and_then(|file| file.take(256).read_to_end(&mut bytes));
@@ -144,12 +144,12 @@ fn beginning(path: &Path) -> Vec<u8> {
 #[cfg(unix)]
 /// Returns the error for a program that cannot be started, with advice.
 pub(super) fn cannot_start(path: &Path, error: &io::Error) -> Failure {
-    let says = |errno: Errno| error.raw_os_error() == Some(errno.raw_os_error());
+    let is_errno = |errno: Errno| error.raw_os_error() == Some(errno.raw_os_error());
     let hint = match error.kind() {
         ErrorKind::NotFound if path.components().count() == 1 && path.exists() => {
             format!("; for the file of that name in this folder write --bin ./{}", path.display())
         }
-        ErrorKind::NotFound if path.exists() && beginning(path).starts_with(b"\x7fELF") => {
+        ErrorKind::NotFound if path.exists() && read_head(path).starts_with(b"\x7fELF") => {
             "; its loader is not installed: it was built for another system (`file` names the loader)".to_owned()
         }
         ErrorKind::NotFound if path.exists() => {
@@ -163,14 +163,14 @@ pub(super) fn cannot_start(path: &Path, error: &io::Error) -> Failure {
             None => "; there is no such program".to_owned(),
         },
         ErrorKind::PermissionDenied => "; make it executable, for example with chmod +x".to_owned(),
-        _ if says(Errno::NOEXEC) => {
+        _ if is_errno(Errno::NOEXEC) => {
             "; it is not a program for this machine. If it is a script, its first line must be #! and the interpreter".to_owned()
         }
-        _ if says(Errno::AGAIN) || says(Errno::NOMEM) => {
+        _ if is_errno(Errno::AGAIN) || is_errno(Errno::NOMEM) => {
             "; the system has no more processes, threads or memory: raise the limits (ulimit -a), or run fewer nodes"
                 .to_owned()
         }
-        _ if says(Errno::MFILE) || says(Errno::NFILE) => {
+        _ if is_errno(Errno::MFILE) || is_errno(Errno::NFILE) => {
             "; too many files are open: raise the limit (ulimit -n), or run fewer nodes".to_owned()
         }
         _ => String::new(),

@@ -3,47 +3,47 @@
 use std::io::Write as _;
 use std::time::{Duration, Instant};
 
-use super::moves_cursor;
+use super::supports_ansi;
 
 /// Minimum time between two updates of the line.
-const PACE: Duration = Duration::from_millis(100);
+const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A progress line for many runs. Dropping it clears the line.
 #[derive(Debug)]
 pub(super) struct Bar {
     /// The unit of the counts, such as "seeds".
-    what: &'static str,
+    unit: &'static str,
     /// Number of all runs.
-    runs: u64,
+    total: u64,
     /// Number of runs that an earlier process made. The speed is computed without them.
-    before: u64,
+    initial: u64,
     /// When the line was created and last updated. `None` if stderr is not a terminal.
-    clock: Option<Clock>,
+    clock: Option<RedrawClock>,
 }
 
 #[derive(Debug)]
-struct Clock {
-    began: Instant,
-    drawn: Duration,
+struct RedrawClock {
+    started_at: Instant,
+    last_redraw: Duration,
 }
 
 impl Bar {
-    /// Creates a line for `runs` runs, of which an earlier process made `before`.
-    pub(super) fn new(what: &'static str, runs: u64, before: u64) -> Bar {
-        let clock = || Clock { began: now(), drawn: Duration::ZERO };
-        Bar { what, runs, before, clock: moves_cursor(&std::io::stderr()).then(clock) }
+    /// Creates a line for `total` runs, of which an earlier process made `initial`.
+    pub(super) fn new(unit: &'static str, total: u64, initial: u64) -> Bar {
+        let clock = || RedrawClock { started_at: now(), last_redraw: Duration::ZERO };
+        Bar { unit, total, initial, clock: supports_ansi(&std::io::stderr()).then(clock) }
     }
 
     pub(super) fn show(&mut self, done: u64, failures: Option<u64>) {
         let Some(clock) = &mut self.clock else { return };
-        let passed = now() - clock.began;
-        if passed - clock.drawn >= PACE {
-            clock.drawn = passed;
+        let elapsed = now() - clock.started_at;
+        if elapsed - clock.last_redraw >= REDRAW_INTERVAL {
+            clock.last_redraw = elapsed;
             // A failed write to stderr cannot be reported anywhere.
             _ = write!(
                 std::io::stderr(),
                 "\r\x1b[K{}",
-                line(self.what, [done, self.before, self.runs], failures, passed)
+                format_line(self.unit, [done, self.initial, self.total], failures, elapsed)
             );
         }
     }
@@ -65,7 +65,7 @@ pub(super) struct Spinner {
 
 impl Spinner {
     pub(super) fn show(text: &str) -> Spinner {
-        let is_shown = moves_cursor(&std::io::stderr());
+        let is_shown = supports_ansi(&std::io::stderr());
         if is_shown {
             _ = write!(std::io::stderr(), "\r\x1b[K{text}");
         }
@@ -87,12 +87,17 @@ pub(super) fn now() -> Instant {
     Instant::now()
 }
 
-fn line(what: &str, [done, before, runs]: [u64; 3], failures: Option<u64>, passed: Duration) -> String {
-    let rate = (done - before) as f64 / passed.as_secs_f64().max(1e-9);
-    let left = (runs - done) as f64 / rate.max(1e-9);
+fn format_line(
+    unit: &str,
+    [done, initial, total]: [u64; 3],
+    failures: Option<u64>,
+    elapsed: Duration,
+) -> String {
+    let rate = (done - initial) as f64 / elapsed.as_secs_f64().max(1e-9);
+    let seconds_left = (total - done) as f64 / rate.max(1e-9);
     let rate = if rate < 10.0 { format!("{rate:.1}") } else { format!("{rate:.0}") };
     let failed = failures.map_or_else(String::new, |failures| format!(", {failures} failed"));
-    format!("{done} of {runs} {what}{failed}; {rate} {what}/s, {} to go", format_seconds(left))
+    format!("{done} of {total} {unit}{failed}; {rate} {unit}/s, {} to go", format_seconds(seconds_left))
 }
 
 /// Formats a duration in seconds as text.
@@ -109,13 +114,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_line_says_how_fast_and_how_long() {
-        let at = |done, passed| line("seeds", [done, 0, 1_000], Some(2), Duration::from_secs(passed));
-        assert_eq!(at(400, 10), "400 of 1000 seeds, 2 failed; 40 seeds/s, 15 s to go");
-        assert_eq!(at(1, 2), "1 of 1000 seeds, 2 failed; 0.5 seeds/s, 33 min 18 s to go");
-        assert_eq!(at(1, 60), "1 of 1000 seeds, 2 failed; 0.0 seeds/s, 16 h 39 min to go");
-        assert_eq!(at(1_000, 25), "1000 of 1000 seeds, 2 failed; 40 seeds/s, 0 s to go");
-        let resumed = line("trials", [600, 500, 1_000], None, Duration::from_secs(10));
+    fn the_line_shows_rate_and_remaining_time() {
+        let line =
+            |done, elapsed| format_line("seeds", [done, 0, 1_000], Some(2), Duration::from_secs(elapsed));
+        assert_eq!(line(400, 10), "400 of 1000 seeds, 2 failed; 40 seeds/s, 15 s to go");
+        assert_eq!(line(1, 2), "1 of 1000 seeds, 2 failed; 0.5 seeds/s, 33 min 18 s to go");
+        assert_eq!(line(1, 60), "1 of 1000 seeds, 2 failed; 0.0 seeds/s, 16 h 39 min to go");
+        assert_eq!(line(1_000, 25), "1000 of 1000 seeds, 2 failed; 40 seeds/s, 0 s to go");
+        let resumed = format_line("trials", [600, 500, 1_000], None, Duration::from_secs(10));
         assert_eq!(resumed, "600 of 1000 trials; 10 trials/s, 40 s to go");
     }
 }

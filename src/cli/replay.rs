@@ -4,22 +4,22 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::difference::{Folder, first_difference, first_line};
-use super::interrupt::{Interrupt, Written};
+use super::difference::{TempFolder, first_difference, first_line};
+use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::{Loaded, Overrides};
 use super::program::ExternalProgramArgs;
 use super::run::write_temporary_trace;
 use super::tested_program::{load_to_run, note_unused};
-use super::{Done, Failure, print};
+use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
-use crate::base::text::decode::utf8;
+use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Time;
 use crate::protocol::Protocols;
 use crate::run::report::{Paint, Report, ReportSummary};
 use crate::run::{QuietPanics, Summary, run_with_stories};
 use crate::sim::ENGINE;
-use crate::watch::trace_reader::{Header, TraceReader, header, is_trace, tell};
+use crate::watch::trace_reader::{Header, TraceReader, header, is_trace, replay_trace};
 use crate::watch::transcript::{Transcript, Window};
 
 const EXAMPLES: &str = "\
@@ -36,7 +36,7 @@ pub(super) struct Args {
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     /// Only events from this time on, such as 5.01s.
     #[arg(long, value_name = "T", help_heading = super::WINDOW)]
     from: Option<Time>,
@@ -52,43 +52,43 @@ pub(super) struct Args {
     against: Option<PathBuf>,
 }
 
-pub(super) fn replay(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> Done {
+pub(super) fn replay(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
     let file = &*to_path(&args.scenario);
     if file.is_file() && is_trace(&first_line(file)?) {
-        note_unused(&args.in_place, "a trace is printed as it is");
+        note_unused(&args.external, "a trace is printed as it is");
         return print_stored_trace(args, file, out);
     }
-    let protocols = &*args.in_place.of(protocols)?;
+    let protocols = &*args.external.apply_to(protocols)?;
     let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
-    let interrupt = Interrupt::watched()?;
-    let (summary, compared) = match &args.against {
+    let interrupt = Interrupt::install()?;
+    let (summary, differs) = match &args.against {
         Some(trace) => {
-            let (summary, differs) = against(&loaded, trace, &interrupt, out)?;
+            let (summary, differs) = compare_with_trace(&loaded, trace, &interrupt, out)?;
             (summary, Some(differs))
         }
-        None => (print_events(&loaded, args.window(&loaded)?, &interrupt, out)?, None),
+        None => (print_events(&loaded, args.checked_window(&loaded)?, &interrupt, out)?, None),
     };
-    let replay = loaded.replay();
+    let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     print(out, &format!("\n{}", report.text_in_short(paint)))?;
     // With `--against` the exit code only says whether the traces differ, whatever the verdict.
-    Ok(match compared {
+    Ok(match differs {
         None => report.exit_code(),
-        Some(Differs::No) => 0,
-        Some(Differs::Yes) => 1,
+        Some(TraceDiffers::No) => 0,
+        Some(TraceDiffers::Yes) => 1,
     })
 }
 
 /// Whether the run's trace differs from the stored trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Differs {
+enum TraceDiffers {
     Yes,
     No,
 }
 
 impl Args {
     /// Returns the events that the options select.
-    fn asked(&self) -> Result<Window, Failure> {
+    fn window(&self) -> Result<Window, Failure> {
         let window = Window {
             from: self.from.unwrap_or(Window::ALL.from),
             until: self.until.unwrap_or(Window::ALL.until),
@@ -101,16 +101,16 @@ impl Args {
         Ok(window)
     }
 
-    fn window(&self, loaded: &Loaded<'_>) -> Result<Window, Failure> {
-        let window = self.asked()?;
+    fn checked_window(&self, loaded: &Loaded<'_>) -> Result<Window, Failure> {
+        let window = self.window()?;
         let scenario = &loaded.scenario;
         match self.node.filter(|node| !scenario.members().contains(*node)) {
             None => Ok(window),
             Some(node) => {
-                let less = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
+                let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
                 let last = scenario.nodes - 1;
                 Err(Failure::usage(format!(
-                    "--node {node}: there is no {node}; the nodes are n0 to n{last}{less}"
+                    "--node {node}: there is no {node}; the nodes are n0 to n{last}{absent_note}"
                 )))
             }
         }
@@ -118,31 +118,32 @@ impl Args {
 }
 
 /// Prints a stored trace without running anything. The verdict comes from the trace.
-fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> Done {
+fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
     if args.against.is_some() || args.overrides.seed.is_some() || !args.overrides.set.is_empty() {
         let text =
             format!("{path}: a trace is printed as it is; --seed, --set and --against need a scenario");
         return Err(Failure::usage(text));
     }
-    let window = args.asked()?;
-    let file = File::open(trace).and_then(utf8).map_err(|error| Failure::io(&path.to_string(), &error))?;
+    let window = args.window()?;
+    let file =
+        File::open(trace).and_then(utf8_reader).map_err(|error| Failure::io(&path.to_string(), &error))?;
     let mut transcript = Transcript::new(BufWriter::with_capacity(1 << 16, &mut *out), window);
-    let read = tell(file, &mut transcript);
-    let (told, events) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
-    let kept = read.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
-    let missing = kept.missing().map_or(String::new(), |missing| missing + "\n");
-    let TraceReader { header, result, .. } = kept;
+    let parsed = replay_trace(file, &mut transcript);
+    let (printed, events) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
+    let reader = parsed.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
+    let missing = reader.missing().map_or(String::new(), |missing| missing + "\n");
+    let TraceReader { header, result, .. } = reader;
     let nodes = header.members().present();
     let Header { scenario, seed, protocol, version, .. } = header;
     let verdict = result.and_then(|result| serde_json::from_str::<ReportSummary>(&result).ok());
     let verdict = match verdict {
-        Some(told) => {
-            format!("{}{}: {}", told.word().to_string().to_uppercase(), told.expected, told.verdicts)
+        Some(report) => {
+            format!("{}{}: {}", report.word().to_string().to_uppercase(), report.expected, report.verdicts)
         }
         None => "The trace ends before the run was judged.".to_owned(),
     };
-    let count = if window == Window::ALL { format!("{events}") } else { format!("{told} of {events}") };
+    let count = if window == Window::ALL { format!("{events}") } else { format!("{printed} of {events}") };
     print(
         out,
         &format!(
@@ -167,42 +168,45 @@ fn print_events(
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
         (summary, transcript.finish())
     };
-    let Written { done, written } = interrupt.writing(out, work)?;
-    written.map_err(|error| Failure::stdout(&error))?;
-    let Some((summary, finished)) = done else {
+    let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
+    write_result.map_err(|error| Failure::stdout(&error))?;
+    let Some((summary, counts)) = result else {
         return Err(Failure::interrupted(format!(
             "interrupted after {}: the run had not ended, so nothing can be judged",
-            interrupt.passed()
+            interrupt.elapsed_text()
         )));
     };
-    let (told, events) = finished.map_err(|error| Failure::stdout(&error))?;
+    let (printed, events) = counts.map_err(|error| Failure::stdout(&error))?;
     if window != Window::ALL {
-        print(out, &format!("\n{told} of {events} events\n"))?;
+        print(out, &format!("\n{printed} of {events} events\n"))?;
     }
     Ok(summary)
 }
 
 /// Runs the scenario, and compares its trace with a stored one.
-fn against(
+fn compare_with_trace(
     loaded: &Loaded<'_>,
     trace: &Path,
     interrupt: &Interrupt,
     out: &mut dyn Write,
-) -> Result<(Summary, Differs), Failure> {
+) -> Result<(Summary, TraceDiffers), Failure> {
     let engine = check_header(loaded, trace)?;
-    let folder = Folder::new()?;
+    let folder = TempFolder::new()?;
     let ours = folder.file("ours");
     let summary = write_temporary_trace(loaded, &ours, interrupt)?;
     let Some(difference) = first_difference([("theirs", trace), ("ours", &ours)])? else {
         print(out, &format!("{}: every event the same\n", trace.display()))?;
-        return Ok((summary, Differs::No));
+        return Ok((summary, TraceDiffers::No));
     };
-    let writer = match engine == ENGINE {
+    let engine_note = match engine == ENGINE {
         true => String::new(),
         false => format!(" (theirs is from engine {engine}, ours from engine {ENGINE})"),
     };
-    print(out, &format!("{}: event {} differs{writer}\n{difference}", trace.display(), difference.number))?;
-    Ok((summary, Differs::Yes))
+    print(
+        out,
+        &format!("{}: event {} differs{engine_note}\n{difference}", trace.display(), difference.number),
+    )?;
+    Ok((summary, TraceDiffers::Yes))
 }
 
 /// Checks that the trace has the same scenario, protocol, cluster size and seed. Returns the engine that made it.
@@ -211,17 +215,17 @@ fn check_header(loaded: &Loaded<'_>, trace: &Path) -> Result<u32, Failure> {
     let theirs = header(&first_line(trace)?);
     let theirs = theirs.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
     let ours = &loaded.scenario;
-    let other = |what: &str, theirs: &str, ours: &str| {
-        Err(Failure::usage(format!("{path}: the trace is of {what} {theirs}, and this run of {ours}")))
+    let mismatch = |field: &str, theirs: &str, ours: &str| {
+        Err(Failure::usage(format!("{path}: the trace is of {field} {theirs}, and this run of {ours}")))
     };
     if theirs.scenario != ours.name {
-        return other("the scenario", &theirs.scenario, &ours.name);
+        return mismatch("the scenario", &theirs.scenario, &ours.name);
     }
     if theirs.protocol != ours.nodes_are() {
-        return other("the protocol", &theirs.protocol, ours.nodes_are());
+        return mismatch("the protocol", &theirs.protocol, ours.nodes_are());
     }
     if theirs.nodes != ours.nodes {
-        return other("a cluster of", &theirs.nodes.to_string(), &ours.nodes.to_string());
+        return mismatch("a cluster of", &theirs.nodes.to_string(), &ours.nodes.to_string());
     }
     if theirs.seed != ours.seed {
         return Err(Failure::usage(format!(

@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use super::difference::{Folder, first_difference};
+use super::difference::{TempFolder, first_difference};
 use super::interrupt::Interrupt;
 use super::load::{Loaded, Overrides};
 use super::output_paths::check_conflicts;
-use super::page::{Html, Shown};
+use super::page::{Html, RunPage};
 use super::program::ExternalProgramArgs;
 use super::tested_program::load_to_run;
-use super::tracing::{self, Keep, Traced};
-use super::{Done, Failure, determinism, print};
+use super::tracing::{self, RecordOptions, TracedRun};
+use super::{CliResult, Failure, determinism, print};
 use crate::base::text::file_names::to_os;
 use crate::protocol::Protocols;
 use crate::run::report::{Paint, Report};
@@ -42,7 +42,7 @@ pub(super) struct Args {
     #[command(flatten)]
     html: Html,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     /// Repeat the run, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
     #[arg(long)]
     check_determinism: bool,
@@ -54,18 +54,18 @@ pub(super) struct Args {
 /// Exit code if a repeated run differs.
 const NOT_DETERMINISTIC: u8 = 3;
 
-pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> Done {
-    let protocols = &*args.in_place.of(protocols)?;
+pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
+    let protocols = &*args.external.apply_to(protocols)?;
     let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
     let html = args.html.html.as_deref();
     check_conflicts(&[loaded.file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
-    let interrupt = Interrupt::watched()?;
+    let interrupt = Interrupt::install()?;
     let picture = html.map(|_| Window::ALL);
-    let keep = Keep { trace: args.trace.as_deref(), result: Some(loaded.overridden), picture };
-    let Traced { summary, written, recording } = traced(&loaded, keep, &interrupt)?;
-    let out = &mut *tracing::report_to(args.trace.as_deref(), out);
+    let options = RecordOptions { trace: args.trace.as_deref(), result: Some(loaded.overridden), picture };
+    let TracedRun { summary, trace_result, recording } = run_traced(&loaded, options, &interrupt)?;
+    let out = &mut *tracing::report_writer(args.trace.as_deref(), out);
     let difference =
-        args.check_determinism.then(|| check_determinism_of(args, &loaded, &interrupt)).transpose();
+        args.check_determinism.then(|| find_nondeterminism(args, &loaded, &interrupt)).transpose();
     if let Ok(Some(Some(difference))) = &difference {
         match args.json {
             true => print(
@@ -74,9 +74,9 @@ pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dy
             )?,
             false => print(out, difference)?,
         }
-        return written.map(|()| NOT_DETERMINISTIC);
+        return trace_result.map(|()| NOT_DETERMINISTIC);
     }
-    let replay = loaded.replay();
+    let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     let is_deterministic = difference.as_ref().is_ok_and(Option::is_some);
     if args.json {
@@ -87,16 +87,20 @@ pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dy
             print(out, "determinism     three runs, one of them in a fresh process: every event the same\n")?;
         }
     }
-    let shown = recording.map_or(Ok(()), |recording| {
-        Shown::of(&loaded.scenario, &recording, &report.told()).write(&args.html)
+    let page_result = recording.map_or(Ok(()), |recording| {
+        RunPage::new(&loaded.scenario, &recording, &report.told()).write(&args.html)
     });
-    difference.and(written).and(shown).map(|()| report.exit_code())
+    difference.and(trace_result).and(page_result).map(|()| report.exit_code())
 }
 
-/// Runs a scenario, and records what `keep` asks for.
-fn traced(loaded: &Loaded<'_>, keep: Keep<'_>, interrupt: &Interrupt) -> Result<Traced, Failure> {
+/// Runs a scenario, and records what `options` asks for.
+fn run_traced(
+    loaded: &Loaded<'_>,
+    options: RecordOptions<'_>,
+    interrupt: &Interrupt,
+) -> Result<TracedRun, Failure> {
     let _quiet = QuietPanics::begin();
-    tracing::run(loaded.named.protocol, &loaded.scenario, keep, interrupt)
+    tracing::run(loaded.named.protocol, &loaded.scenario, options, interrupt)
 }
 
 /// Runs a scenario, and writes its trace to a temporary file for a comparison.
@@ -105,29 +109,32 @@ pub(super) fn write_temporary_trace(
     path: &Path,
     interrupt: &Interrupt,
 ) -> Result<Summary, Failure> {
-    match traced(loaded, Keep { trace: Some(path), ..Keep::default() }, interrupt) {
-        Ok(Traced { summary, written, .. }) => written.map(|()| summary),
-        Err(_) if interrupt.is_set() => Err(not_compared(interrupt)),
+    match run_traced(loaded, RecordOptions { trace: Some(path), ..RecordOptions::default() }, interrupt) {
+        Ok(TracedRun { summary, trace_result, .. }) => trace_result.map(|()| summary),
+        Err(_) if interrupt.is_set() => Err(comparison_interrupted(interrupt)),
         Err(failure) => Err(failure),
     }
 }
 
-fn not_compared(interrupt: &Interrupt) -> Failure {
-    Failure::interrupted(format!("interrupted after {}: the runs were not compared", interrupt.passed()))
+fn comparison_interrupted(interrupt: &Interrupt) -> Failure {
+    Failure::interrupted(format!(
+        "interrupted after {}: the runs were not compared",
+        interrupt.elapsed_text()
+    ))
 }
 
 /// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
-fn check_determinism_of(
+fn find_nondeterminism(
     args: &Args,
     loaded: &Loaded<'_>,
     interrupt: &Interrupt,
 ) -> Result<Option<String>, Failure> {
-    let folder = Folder::new()?;
+    let folder = TempFolder::new()?;
     let paths = ["first", "again", "fresh"].map(|name| folder.file(name));
     let warnings = write_temporary_trace(loaded, &paths[0], interrupt)?.warnings;
     write_temporary_trace(loaded, &paths[1], interrupt)?;
-    fresh(args, &paths[2], interrupt)?;
-    for (other, whose) in
+    trace_in_subprocess(args, &paths[2], interrupt)?;
+    for (other, label) in
         [(&paths[1], "a second run in the same process"), (&paths[2], "a run in a fresh process")]
     {
         if let Some(difference) = first_difference([("first run", &paths[0]), ("other run", other)])? {
@@ -139,7 +146,7 @@ fn check_determinism_of(
             };
             let number = difference.number;
             return Ok(Some(format!(
-                "NOT DETERMINISTIC: event {number} of {whose} differs\n{difference}{hint}\n"
+                "NOT DETERMINISTIC: event {number} of {label} differs\n{difference}{hint}\n"
             )));
         }
     }
@@ -147,13 +154,13 @@ fn check_determinism_of(
 }
 
 /// Traces the same run in a new process of this program.
-fn fresh(args: &Args, trace: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
+fn trace_in_subprocess(args: &Args, trace: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
     let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
     let mut command = Command::new(&program);
     command.arg("run").arg(to_os(&args.scenario)).arg("--trace").arg(trace);
     args.overrides.seed.iter().for_each(|seed| _ = command.arg("--seed").arg(seed.to_string()));
     args.overrides.set.iter().for_each(|assignment| _ = command.arg("--set").arg(assignment));
-    command.args(args.in_place.words());
+    command.args(args.external.words());
     let io = |error| Failure::io(&program.display().to_string(), &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(io)?;
     while !interrupt.is_set() && child.try_wait().map_err(io)?.is_none() {
@@ -165,13 +172,13 @@ fn fresh(args: &Args, trace: &Path, interrupt: &Interrupt) -> Result<(), Failure
     }
     let output = child.wait_with_output().map_err(io)?;
     match output.status.code() {
-        _ if interrupt.is_set() => Err(not_compared(interrupt)),
+        _ if interrupt.is_set() => Err(comparison_interrupted(interrupt)),
         Some(0..=2) => Ok(()),
         code => {
-            let said = String::from_utf8_lossy(&output.stderr);
+            let stderr = String::from_utf8_lossy(&output.stderr);
             Err(Failure::internal(format!(
                 "the run in a fresh process failed with exit code {code:?}: {}",
-                said.trim()
+                stderr.trim()
             )))
         }
     }

@@ -12,9 +12,9 @@ use crate::scenario::document::Document;
 
 /// Writes a scenario to a file, with all random choices written out.
 pub(super) fn write(protocol: &dyn Protocol, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
-    let text = written_out(protocol, scenario)?;
-    let unwritable = |error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error);
-    atomic_file::write(path, text.as_bytes()).map_err(unwritable)
+    let text = explicit_json(protocol, scenario)?;
+    let to_failure = |error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error);
+    atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
 
 /// Saves a failing scenario in `failures/`, and returns its path. It never overwrites a different scenario of the same name and
@@ -23,39 +23,39 @@ pub(super) fn save_failing_scenario(
     protocol: &dyn Protocol,
     scenario: &Scenario,
 ) -> Result<PathBuf, Failure> {
-    let text = written_out(protocol, scenario)?;
+    let text = explicit_json(protocol, scenario)?;
     let folder = Path::new("failures");
-    let unwritable = |error| Failure::io("failures/: cannot save the failing scenario", &error);
-    std::fs::create_dir_all(folder).map_err(unwritable)?;
+    let to_failure = |error| Failure::io("failures/: cannot save the failing scenario", &error);
+    std::fs::create_dir_all(folder).map_err(to_failure)?;
     let name = format!("{}-seed-{}", file_name(&scenario.name), scenario.seed);
     let path = |number: u32| match number {
         1 => folder.join(format!("{name}.json")),
         _ => folder.join(format!("{name}-{number}.json")),
     };
-    let is_other =
+    let is_taken =
         |path: &PathBuf| path.exists() && std::fs::read(path).ok().as_deref() != Some(text.as_bytes());
-    let path = (1..).map(path).find(|path| !is_other(path)).expect("not every numbered file exists");
+    let path = (1..).map(path).find(|path| !is_taken(path)).expect("not every numbered file exists");
     if !path.exists() {
-        atomic_file::write(&path, text.as_bytes()).map_err(unwritable)?;
+        atomic_file::write(&path, text.as_bytes()).map_err(to_failure)?;
     }
     Ok(path)
 }
 
-fn written_out(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String, Failure> {
+fn explicit_json(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String, Failure> {
     let mut explicit = explicit(protocol, scenario);
     explicit.about = tested_program::describe(&scenario.about, protocol, scenario);
     let json = serde_json::to_string(&explicit).map_err(|error| Failure::internal(error.to_string()))?;
     let document =
-        Document::parse("the scenario", &json).map_err(|misfit| Failure::internal(misfit.to_string()))?;
+        Document::parse("the scenario", &json).map_err(|error| Failure::internal(error.to_string()))?;
     Ok(document.root().pretty())
 }
 
 /// Converts a name to a part of a file name that is valid on any system: letters, digits, `-`, `_`, and dots except at the start.
 fn file_name(name: &str) -> String {
     /// Maximum length in characters. Most systems allow file names of 255 bytes, and a character has up to 4.
-    const MOST: usize = 50;
-    let plain = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
-    let name: String = name.trim_start_matches('.').chars().take(MOST).map(plain).collect();
+    const MAX_FILE_NAME_CHARS: usize = 50;
+    let sanitize = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
+    let name: String = name.trim_start_matches('.').chars().take(MAX_FILE_NAME_CHARS).map(sanitize).collect();
     if name.is_empty() { "scenario".to_owned() } else { name }
 }
 
@@ -64,8 +64,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_name_is_a_sane_part_of_a_files() {
-        for (name, sane) in [
+    fn any_name_becomes_a_safe_file_name() {
+        for (name, expected) in [
             ("broadcast-gossip", "broadcast-gossip"),
             ("v1.2_été", "v1.2_été"),
             ("", "scenario"),
@@ -73,7 +73,7 @@ mod tests {
             ("../../etc/passwd", "-..-etc-passwd"),
             ("a b\0c:\\d\n", "a-b-c--d-"),
         ] {
-            assert_eq!(file_name(name), sane, "{name:?}");
+            assert_eq!(file_name(name), expected, "{name:?}");
         }
         assert_eq!(file_name(&"\u{10400}".repeat(300)).len(), 200);
     }

@@ -4,7 +4,7 @@ use std::hash::{BuildHasher, Hasher};
 use std::io;
 
 use super::fanout_requests::FanoutRequests;
-use super::{Done, Exit, Failure};
+use super::{CliResult, Exit, Failure};
 use crate::node::stdio;
 use crate::protocol::Protocols;
 use crate::scenario::document::Document;
@@ -29,17 +29,17 @@ pub(super) struct Args {
     seed: Option<u64>,
 }
 
-pub(super) fn serve(protocols: &Protocols, args: &Args) -> Done {
-    let mut knobs = Document::parse("knobs", "{}").map_err(Failure::bad_scenario)?;
+pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
+    let mut config = Document::parse("knobs", "{}").map_err(Failure::bad_scenario)?;
     for assignment in &args.set {
-        knobs.set(assignment).map_err(|misfit| Failure::usage(misfit.to_string()))?;
+        config.set(assignment).map_err(|error| Failure::usage(error.to_string()))?;
     }
     let Some(named) = protocols.find(&args.protocol) else {
-        let misfit = super::load::unknown(protocols, &args.protocol).standing("serve");
-        return Err(Failure::usage(misfit.to_string()));
+        let error = super::load::unknown_protocol(protocols, &args.protocol).standing("serve");
+        return Err(Failure::usage(error.to_string()));
     };
     let seed = args.seed.unwrap_or_else(system_seed);
-    let node = (named.serve)(&knobs, seed).map_err(|misfit| Failure::usage(misfit.to_string()))?;
+    let node = (named.serve)(&config, seed).map_err(|error| Failure::usage(error.to_string()))?;
     let node = if named.workload == Broadcast::NAME { node.beside(&FanoutRequests) } else { node };
     match stdio::serve(node, Box::new(io::stdin()), &mut io::stdout().lock(), &mut io::stderr()) {
         Ok(()) => Ok(0),
@@ -47,7 +47,7 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> Done {
         Err(failure @ stdio::Failure::NoThread(_)) => {
             Err(Failure { exit: Exit::Io, text: failure.to_string() })
         }
-        Err(stdio::Failure::Stranded(stranded)) => Err(Failure::internal(stranded.to_string())),
+        Err(stdio::Failure::Stranded(error)) => Err(Failure::internal(error.to_string())),
     }
 }
 

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
-use super::load::{Overrides, program, run_again};
+use super::load::{Overrides, program_path, run_command};
 use super::output_paths::check_conflicts;
-use super::page::{Again, Html};
+use super::page::{Html, RerunPage};
 use super::program::ExternalProgramArgs;
 use super::progress::now;
 use super::tested_program::load_to_run;
-use super::{Done, Exit, Failure, moves_cursor, print, shell_word, tested_program};
+use super::{CliResult, Exit, Failure, print, shell_word, supports_ansi, tested_program};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{printable, wrapped};
 use crate::base::time::Span;
@@ -40,9 +40,9 @@ pub(super) struct Args {
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     /// Stop after this time, and write the smallest scenario found so far.
-    #[arg(long, value_name = "LENGTH", default_value = BUDGET, help_heading = super::EFFORT)]
+    #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = super::EFFORT)]
     budget: Span,
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = super::load::jobs, help_heading = super::EFFORT)]
@@ -55,13 +55,13 @@ pub(super) struct Args {
 }
 
 /// Default time limit of a search.
-pub(super) const BUDGET: &str = "60s";
+pub(super) const DEFAULT_BUDGET: &str = "60s";
 
-pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
-    let protocols = &*args.in_place.of(built_in)?;
+pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+    let protocols = &*args.external.apply_to(built_in)?;
     let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
     let _quiet = QuietPanics::begin();
-    let path = args.out.clone().unwrap_or_else(|| beside(&args.scenario));
+    let path = args.out.clone().unwrap_or_else(|| default_output_path(&args.scenario));
     // An unusable path is reported before the search, which can take long.
     check_conflicts(&[loaded.file()], &[("--out", Some(&path)), ("--html", args.html.html.as_deref())])?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -71,28 +71,28 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
         return Err(Failure { exit: Exit::Io, text });
     }
     let protocol = loaded.named.protocol;
-    let interrupt = Interrupt::watched()?;
+    let interrupt = Interrupt::install()?;
     let failing = explicit(protocol, &loaded.scenario);
-    let shrunk = Shrunk::of(built_in, protocol, failing, args.budget, args.jobs, &interrupt)?;
-    let written = shrunk.write(&path);
-    let told = shrunk.describe(&path, &written);
-    print(out, &told)?;
-    let replay = run_again(protocol, &shell_word(&from_os(path.as_os_str())));
-    let page = Again {
+    let shrunk = Shrunk::search(built_in, protocol, failing, args.budget, args.jobs, &interrupt)?;
+    let write_result = shrunk.write(&path);
+    let text = shrunk.describe(&path, &write_result);
+    print(out, &text)?;
+    let replay = run_command(protocol, &shell_word(&from_os(path.as_os_str())));
+    let page = RerunPage {
         protocol,
         scenario: &shrunk.after.0,
         overridden: Overridden::No,
         replay: &replay,
-        note: &told,
-        above: "",
-        why: &[],
-        at: None,
+        note: &text,
+        extra_html: "",
+        failure_curve: &[],
+        cursor: None,
     };
-    written.and(shrunk.ended(&interrupt)).and(page.write(&args.html)).map(|()| 0)
+    write_result.and(shrunk.check_finished(&interrupt)).and(page.write(&args.html)).map(|()| 0)
 }
 
 /// Returns the default output path: next to the scenario file, or in the current folder for a built-in scenario.
-fn beside(scenario: &str) -> PathBuf {
+fn default_output_path(scenario: &str) -> PathBuf {
     to_path(scenario).with_extension("small.json")
 }
 
@@ -103,17 +103,17 @@ pub(super) struct Shrunk {
     reason: String,
     end: End,
     /// Why the search stopped early, if `end` says that it did.
-    cut_short: &'static str,
+    stop_reason: &'static str,
     tried: u64,
     /// A sequence diagram of the smallest run.
-    story: String,
+    diagram: String,
     protocol: &'static dyn Protocol,
 }
 
 impl Shrunk {
-    /// Shrinks a failing scenario. The result is run twice from its text, to check the file that will be written. One of the protocols in
-    /// `built_in` shows which scenarios a correct node can pass.
-    pub(super) fn of(
+    /// Shrinks a failing scenario. The result is run twice from its text, to check the file that will be written. A protocol from `built_in` is the
+    /// reference: candidates that it cannot pass are rejected.
+    pub(super) fn search(
         built_in: &Protocols,
         protocol: &'static dyn Protocol,
         failing: Scenario,
@@ -121,52 +121,55 @@ impl Shrunk {
         jobs: Option<usize>,
         interrupt: &Interrupt,
     ) -> Result<Shrunk, Failure> {
-        let first = failing.clone();
-        let first = interrupt.run_interruptible(move || Reason::of(protocol, &first))?;
-        let first = first.ok_or_else(|| {
-            let passed = interrupt.passed();
-            Failure::interrupted(format!("interrupted after {passed}, before it was known why the run fails"))
+        let scenario = failing.clone();
+        let first_run = interrupt.run_interruptible(move || Reason::of(protocol, &scenario))?;
+        let first_run = first_run.ok_or_else(|| {
+            let elapsed = interrupt.elapsed_text();
+            Failure::interrupted(format!(
+                "interrupted after {elapsed}, before it was known why the run fails"
+            ))
         })?;
-        let (reason, before) = first.ok_or_else(|| passes(&failing))?;
+        let (reason, before) = first_run.ok_or_else(|| does_not_fail(&failing))?;
         // A program that is not deterministic must fail twice, so that a candidate is not accepted by chance.
-        let is_steady =
+        let is_repeatable =
             failing.program.is_none() || protocol.run(&failing, None, None).digest == before.digest;
-        let times = if is_steady { 1 } else { 2 };
+        let repeats = if is_repeatable { 1 } else { 2 };
         let reference = built_in
             .one_for_each_workload()
             .find(|named| named.workload == failing.workload.name)
             .and_then(|named| Reference::new(named.protocol, named.name, &failing));
-        let is_solvable = |candidate: &Scenario| reference.as_ref().is_none_or(|it| it.passes(candidate));
+        let is_solvable = |candidate: &Scenario| reference.as_ref().is_none_or(|node| node.passes(candidate));
         let fails = |candidate: &Scenario| {
-            (0..times).all(|_| reason.holds(protocol, candidate)) && is_solvable(candidate)
+            (0..repeats).all(|_| reason.holds(protocol, candidate)) && is_solvable(candidate)
         };
-        let mut watch = Watch::begin(budget);
-        let total = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
-        let mut shrinker = Shrinker::new(total.filter(fails).unwrap_or_else(|| failing.clone()));
-        let goes_on = |smallest: &Scenario| watch.has_time_left(smallest) && !interrupt.is_set();
-        let end = search(&mut shrinker, jobs.unwrap_or_else(crate::base::thread_pool::cores), fails, goes_on);
-        drop(watch);
-        let cut_short = if interrupt.is_set() {
+        let mut timer = ShrinkTimer::start(budget);
+        let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
+        let mut shrinker = Shrinker::new(full_mesh.filter(fails).unwrap_or_else(|| failing.clone()));
+        let keep_going = |smallest: &Scenario| timer.has_time_left(smallest) && !interrupt.is_set();
+        let end =
+            search(&mut shrinker, jobs.unwrap_or_else(crate::base::thread_pool::cores), fails, keep_going);
+        drop(timer);
+        let stop_reason = if interrupt.is_set() {
             "then the search was interrupted; a smaller scenario may exist"
         } else {
             "then the budget was used up; try a longer --budget"
         };
         let reason = reason.fingerprint().to_owned();
-        let smallest = named(protocol, shrinker.smallest(), &failing, &reason);
+        let smallest = annotate(protocol, shrinker.smallest(), &failing, &reason);
         let (smallest, after) = run_twice(protocol, smallest, &reason)?;
         let tried = shrinker.decided();
         let values: Vec<Value> = after.problems.iter().filter_map(|problem| problem.value.clone()).collect();
-        let mut lanes = SequenceDiagram::new(&values);
-        protocol.run(&smallest, None, Some(&mut lanes));
-        let story = lanes.tell(&smallest.members());
+        let mut observer = SequenceDiagram::new(&values);
+        protocol.run(&smallest, None, Some(&mut observer));
+        let diagram = observer.tell(&smallest.members());
         Ok(Shrunk {
             before: (failing, before),
             after: (smallest, after),
             reason,
             end,
-            cut_short,
+            stop_reason,
             tried,
-            story,
+            diagram,
             protocol,
         })
     }
@@ -178,7 +181,7 @@ impl Shrunk {
     }
 
     /// Returns an error if the search was interrupted.
-    pub(super) fn ended(&self, interrupt: &Interrupt) -> Result<(), Failure> {
+    pub(super) fn check_finished(&self, interrupt: &Interrupt) -> Result<(), Failure> {
         match self.end {
             End::Stopped if interrupt.is_set() => {
                 let text = format!(
@@ -192,7 +195,7 @@ impl Shrunk {
     }
 
     /// Returns the result as text. It includes the scenario itself if the file could not be written.
-    pub(super) fn describe(&self, path: &Path, written: &Result<(), Failure>) -> String {
+    pub(super) fn describe(&self, path: &Path, write_result: &Result<(), Failure>) -> String {
         let size = |(scenario, summary): &(Scenario, Summary)| {
             let operations = scenario.operations.as_ref().map_or(0, Vec::len);
             [
@@ -203,56 +206,56 @@ impl Shrunk {
                 ("events", summary.counters.events.to_string()),
             ]
         };
-        let mut told = format!("{}\n\n", printable(&self.reason));
-        let mut row = |label: &str, row: &str| told.push_str(&format!("{label:<15} {}\n", printable(row)));
-        for ((what, before), (_, after)) in size(&self.before).iter().zip(size(&self.after)) {
-            row(what, &format!("{before} -> {after}"));
+        let mut text = format!("{}\n\n", printable(&self.reason));
+        let mut row = |label: &str, row: &str| text.push_str(&format!("{label:<15} {}\n", printable(row)));
+        for ((label, before), (_, after)) in size(&self.before).iter().zip(size(&self.after)) {
+            row(label, &format!("{before} -> {after}"));
         }
         let [before, after] = [&self.before.0, &self.after.0].map(|scenario| scenario.deviations.len());
         if before > 0 {
             // `explore` may have reported that fewer deviations do not break the protocol. That holds for the larger scenario.
-            let why = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
-            row("deviations", &format!("{before} -> {after}{why}"));
+            let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
+            row("deviations", &format!("{before} -> {after}{note}"));
         }
         let tried = self.tried;
         match self.end {
             End::FixedPoint => {
                 row("search", &format!("{tried} scenarios tried; no smaller one fails the same way"))
             }
-            End::Stopped => row("search", &format!("{tried} scenarios tried, {}", self.cut_short)),
+            End::Stopped => row("search", &format!("{tried} scenarios tried, {}", self.stop_reason)),
         }
-        told.push('\n');
+        text.push('\n');
         for problem in &self.after.1.problems {
-            told.push_str(&wrapped(&format!("  - {}", printable(&problem.text)), 4));
-            told.push('\n');
+            text.push_str(&wrapped(&format!("  - {}", printable(&problem.text)), 4));
+            text.push('\n');
         }
-        told.push_str(&format!("\n{}", self.story));
+        text.push_str(&format!("\n{}", self.diagram));
         let path = from_os(path.as_os_str());
-        told.push_str(&format!("\n{:<15} {}\n", "digest", self.after.1.digest));
-        if written.is_err() {
+        text.push_str(&format!("\n{:<15} {}\n", "digest", self.after.1.digest));
+        if write_result.is_err() {
             // The search may have taken long, so its result is printed instead.
             return format!(
-                "{told}the file could not be written; this is the scenario:\n\n{}\n",
+                "{text}the file could not be written; this is the scenario:\n\n{}\n",
                 self.after.0.concise()
             );
         }
-        told.push_str(&format!("{:<15} {}\n", "written", printable(&path)));
-        told.push_str(&format!("{:<15} {}\n", "replay", run_again(self.protocol, &shell_word(&path))));
-        told
+        text.push_str(&format!("{:<15} {}\n", "written", printable(&path)));
+        text.push_str(&format!("{:<15} {}\n", "replay", run_command(self.protocol, &shell_word(&path))));
+        text
     }
 }
 
-fn passes(scenario: &Scenario) -> Failure {
+fn does_not_fail(scenario: &Scenario) -> Failure {
     let Scenario { name, seed, .. } = scenario;
     Failure::usage(format!(
         "{name} with seed {seed} does not fail, so there is nothing to shrink; to find a seed that fails, use \
          `{} test ... --seeds 0..1000`, which saves the first failing scenario in failures/",
-        program()
+        program_path()
     ))
 }
 
 /// Returns the smallest scenario with a description of its origin, and with only those expectations that it fails.
-fn named(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, reason: &str) -> Scenario {
+fn annotate(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, reason: &str) -> Scenario {
     let bounds = failing.expect.bounds.clone().into_iter();
     let bounds = bounds.filter(|(name, _)| reason == format!("bound: {name}")).collect();
     let about = format!(
@@ -273,21 +276,21 @@ fn run_twice(
     reason: &str,
 ) -> Result<(Scenario, Summary), Failure> {
     let text = smallest.concise();
-    let once = || {
+    let run_once = || {
         let scenario = read(protocol, "the smaller scenario", &text)
-            .map_err(|misfit| Failure::internal(format!("a smaller scenario cannot be read: {misfit}")))?;
+            .map_err(|error| Failure::internal(format!("a smaller scenario cannot be read: {error}")))?;
         let summary = run_with_stories(protocol, &scenario, None);
         Ok::<_, Failure>((summary.fingerprint(&scenario), summary))
     };
-    let runs = [once()?, once()?];
-    let is_steady = runs[0].1.digest == runs[1].1.digest;
+    let runs = [run_once()?, run_once()?];
+    let is_repeatable = runs[0].1.digest == runs[1].1.digest;
     let digests = runs.each_ref().map(|(_, summary)| summary.digest);
     let mut failing =
-        runs.into_iter().filter(|(why, _)| why.as_deref() == Some(reason)).map(|(_, summary)| summary);
-    let Some(summary) = failing.next().filter(|_| is_steady || smallest.program.is_some()) else {
-        let [one, other] = digests;
+        runs.into_iter().filter(|(cause, _)| cause.as_deref() == Some(reason)).map(|(_, summary)| summary);
+    let Some(summary) = failing.next().filter(|_| is_repeatable || smallest.program.is_some()) else {
+        let [first, second] = digests;
         let text = format!(
-            "the smaller scenario is not deterministic: two runs have the digests {one} and {other}. To find the cause, use \
+            "the smaller scenario is not deterministic: two runs have the digests {first} and {second}. To find the cause, use \
              `run --check-determinism`"
         );
         return Err(Failure { exit: Exit::Internal, text });
@@ -295,28 +298,28 @@ fn run_twice(
     let verdict = (summary.verdict != Verdict::Pass).then_some(summary.verdict);
     // No digest is expected of a program that is not deterministic.
     let mut expect = Expect { verdict, digest: None, engine: None, ..smallest.expect.clone() };
-    if is_steady {
+    if is_repeatable {
         expect.pin(summary.digest.to_string());
     }
     Ok((Scenario { expect, ..smallest }, summary))
 }
 
 /// The time limit of a search, and its progress line on a terminal.
-struct Watch {
-    began: Instant,
+struct ShrinkTimer {
+    started_at: Instant,
     budget: Duration,
-    shown: bool,
+    is_visible: bool,
 }
 
-impl Watch {
-    fn begin(budget: Span) -> Watch {
+impl ShrinkTimer {
+    fn start(budget: Span) -> ShrinkTimer {
         let budget = Duration::from_nanos(budget.as_nanos());
-        Watch { began: now(), budget, shown: moves_cursor(&std::io::stderr()) }
+        ShrinkTimer { started_at: now(), budget, is_visible: supports_ansi(&std::io::stderr()) }
     }
 
     fn has_time_left(&mut self, smallest: &Scenario) -> bool {
-        let passed = now() - self.began;
-        if self.shown {
+        let elapsed = now() - self.started_at;
+        if self.is_visible {
             let operations = smallest.operations.as_ref().map_or(0, Vec::len);
             // A failed write to stderr cannot be reported anywhere.
             _ = write!(
@@ -324,17 +327,17 @@ impl Watch {
                 "\r\x1b[K{} faults, {operations} operations, {} nodes; {} of {} s",
                 smallest.faults.len(),
                 smallest.members().present(),
-                passed.as_secs(),
+                elapsed.as_secs(),
                 self.budget.as_secs()
             );
         }
-        passed < self.budget
+        elapsed < self.budget
     }
 }
 
-impl Drop for Watch {
+impl Drop for ShrinkTimer {
     fn drop(&mut self) {
-        if self.shown {
+        if self.is_visible {
             _ = write!(std::io::stderr(), "\r\x1b[K");
         }
     }
@@ -352,12 +355,12 @@ mod tests {
     use crate::sim::Observer;
 
     /// Gossip, with a simulated signal during the tenth run.
-    struct Interrupted {
+    struct InterruptingGossip {
         signal: Interrupt,
         runs: AtomicU32,
     }
 
-    impl Protocol for Interrupted {
+    impl Protocol for InterruptingGossip {
         fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
             of::<Gossip>().in_full(scenario, document)
         }
@@ -368,12 +371,12 @@ mod tests {
             &self,
             scenario: &Scenario,
             reseed: Option<Reseed>,
-            onlooker: Option<&mut dyn Observer>,
+            observer: Option<&mut dyn Observer>,
         ) -> Summary {
             if self.runs.fetch_add(1, Ordering::Relaxed) == 9 {
                 self.signal.flag().store(true, Ordering::Relaxed);
             }
-            of::<Gossip>().run(scenario, reseed, onlooker)
+            of::<Gossip>().run(scenario, reseed, observer)
         }
         fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
             of::<Gossip>().trials(scenario)
@@ -381,20 +384,21 @@ mod tests {
     }
 
     #[test]
-    fn interrupted_it_has_the_smallest_so_far() {
+    fn an_interrupted_search_keeps_the_smallest_scenario_so_far() {
         let signal = Interrupt::new();
-        let protocol = Box::leak(Box::new(Interrupted { signal: signal.clone(), runs: AtomicU32::new(0) }));
+        let protocol =
+            Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
         let text = include_str!("../../scenarios/lossy-without-repair.json");
         let failing = explicit(protocol, &read(protocol, "lossy", text).unwrap());
-        let (built_in, budget) = (crate::protocol::all(), BUDGET.parse().unwrap());
-        let shrunk = Shrunk::of(&built_in, protocol, failing, budget, Some(1), &signal).unwrap();
+        let (built_in, budget) = (crate::protocol::all(), DEFAULT_BUDGET.parse().unwrap());
+        let shrunk = Shrunk::search(&built_in, protocol, failing, budget, Some(1), &signal).unwrap();
         let operations = |(scenario, _): &(Scenario, Summary)| scenario.operations.as_ref().unwrap().len();
         assert!(operations(&shrunk.after) < operations(&shrunk.before));
-        let told = shrunk.describe(Path::new("small.json"), &Ok(()));
+        let text = shrunk.describe(Path::new("small.json"), &Ok(()));
         assert!(
-            told.contains(" tried, then the search was interrupted; a smaller scenario may exist\n"),
-            "{told}"
+            text.contains(" tried, then the search was interrupted; a smaller scenario may exist\n"),
+            "{text}"
         );
-        assert_eq!(shrunk.ended(&signal).unwrap_err().exit, Exit::Interrupted);
+        assert_eq!(shrunk.check_finished(&signal).unwrap_err().exit, Exit::Interrupted);
     }
 }

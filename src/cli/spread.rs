@@ -6,9 +6,9 @@ use std::path::PathBuf;
 
 use super::interrupt::Interrupt;
 use super::page::write;
-use super::probability_format::{self, method_of, percent};
+use super::probability_format::{self, method_and_bound, percent};
 use super::progress::Bar;
-use super::{Done, Failure, print, topology};
+use super::{CliResult, Failure, print, topology};
 use crate::base::ratio::Chance;
 use crate::base::text::{counted, plus_minus};
 use crate::base::topology::Topology;
@@ -21,7 +21,7 @@ use clap::ValueEnum;
 
 mod json;
 
-use json::{Json, RoundJson, RoundsJson, SimulatedJson};
+use json::{RoundJson, RoundsJson, SimulatedJson, SpreadJson};
 
 const EXAMPLES: &str = "\
 Example:
@@ -34,7 +34,7 @@ pub(super) struct Args {
     #[arg(short, long, value_name = "N", value_parser = probability_format::nodes, allow_hyphen_values = true)]
     nodes: u64,
     /// Number of different peers that a node contacts in a round, K.
-    #[arg(short = 'k', long, value_name = "K", value_parser = probability_format::whole, allow_hyphen_values = true)]
+    #[arg(short = 'k', long, value_name = "K", value_parser = probability_format::count, allow_hyphen_values = true)]
     fanout: u64,
     /// Number of rounds. Optional in the modes push-once and limited, in which nodes stop sending by themselves.
     #[arg(short, long, value_name = "R", value_parser = probability_format::rounds, allow_hyphen_values = true)]
@@ -56,7 +56,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "SHAPE", value_parser = super::topology::parse, default_value = "total")]
     topology: Topology,
     /// Also run this many random simulations.
-    #[arg(long, value_name = "T", value_parser = probability_format::whole, allow_hyphen_values = true, help_heading = "Trials")]
+    #[arg(long, value_name = "T", value_parser = probability_format::count, allow_hyphen_values = true, help_heading = "Trials")]
     trials: Option<u64>,
     /// Seed of the trials.
     #[arg(long, value_name = "N", default_value_t = 0, requires = "trials", value_parser = super::load::seed, allow_hyphen_values = true, help_heading = "Trials")]
@@ -73,7 +73,7 @@ pub(super) struct Args {
 }
 
 /// Number of trials if there is no exact result.
-const USUAL_TRIALS: u64 = 10_000;
+const DEFAULT_TRIALS: u64 = 10_000;
 
 /// Default of `--retransmit-mult`, as in memberlist.
 const RETRANSMIT_MULT: u32 = 4;
@@ -109,8 +109,8 @@ impl Args {
             ModeName::PushPull => Mode::PushPull,
             ModeName::Limited => Mode::limited(self.retransmit_mult.unwrap_or(RETRANSMIT_MULT), self.nodes),
         };
-        let silent = matches!(mode, Mode::PushOnce(_) | Mode::Limited { .. });
-        if self.rounds.is_none() && !silent {
+        let terminates = matches!(mode, Mode::PushOnce(_) | Mode::Limited { .. });
+        if self.rounds.is_none() && !terminates {
             let text =
                 "--rounds: missing; in this mode nodes never stop sending, so give the number of rounds";
             return Err(Failure::usage(text));
@@ -119,42 +119,42 @@ impl Args {
     }
 }
 
-pub(super) fn spread(args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     let setting = args.setting()?;
-    let interrupt = Interrupt::watched()?;
-    let truth = if args.topology == Topology::Total {
-        let truth = interrupt.run_interruptible(move || answer(&setting))?;
-        let truth = truth.ok_or_else(|| {
-            let passed = interrupt.passed();
-            Failure::interrupted(format!("interrupted after {passed}, before there was a result"))
+    let interrupt = Interrupt::install()?;
+    let exact = if args.topology == Topology::Total {
+        let exact = interrupt.run_interruptible(move || answer(&setting))?;
+        let exact = exact.ok_or_else(|| {
+            let elapsed = interrupt.elapsed_text();
+            Failure::interrupted(format!("interrupted after {elapsed}, before there was a result"))
         })?;
-        truth.map_err(|reason| reason.to_string())
+        exact.map_err(|reason| reason.to_string())
     } else {
         topology::check(args.topology, args.nodes)?;
         Err("none: exact results exist only if all nodes can contact each other".to_owned())
     };
-    let count = args.trials.or((args.topology != Topology::Total).then_some(USUAL_TRIALS));
-    let played = count.map(|count| play(args, &setting, count, &interrupt)).transpose()?.flatten();
-    let spread = Spread { args, setting, truth, trials: played };
+    let count = args.trials.or((args.topology != Topology::Total).then_some(DEFAULT_TRIALS));
+    let trials = count.map(|count| run_trials(args, &setting, count, &interrupt)).transpose()?.flatten();
+    let spread = SpreadReport { args, setting, exact, trials };
     match args.json {
         true => print(out, &probability_format::json(&spread.json()))?,
         false => print(out, &spread.format_report())?,
     }
-    if let (Some(path), Ok(answer)) = (&args.svg, &spread.truth) {
-        let title = spread.head().trim().to_owned();
+    if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
+        let title = spread.heading().trim().to_owned();
         write(path, "--svg", &rounds(&title, &answer.rounds, spread.trials.as_ref()).file(760, &title))?;
     }
-    let played = spread.trials.as_ref().map_or(0, |played| played.trials);
+    let completed = spread.trials.as_ref().map_or(0, |completed| completed.trials);
     match count {
-        Some(asked) if played < asked => {
-            Err(Failure::interrupted(format!("interrupted: {played} of {asked} trials were run")))
+        Some(requested) if completed < requested => {
+            Err(Failure::interrupted(format!("interrupted: {completed} of {requested} trials were run")))
         }
         Some(_) | None => Ok(0),
     }
 }
 
 /// Runs the trials. After a signal it returns those that were finished; `None` if there are none.
-fn play(
+fn run_trials(
     args: &Args,
     setting: &Setting,
     count: u64,
@@ -162,30 +162,37 @@ fn play(
 ) -> Result<Option<Trials>, Failure> {
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
     let mut bar = Bar::new("trials", count, 0);
-    let mut told = |done| bar.show(done, None);
-    let played =
-        monte_carlo::watched_on(args.topology, setting, count, args.seed, jobs, interrupt.flag(), &mut told);
+    let mut progress = |done| bar.show(done, None);
+    let result = monte_carlo::watched_on(
+        args.topology,
+        setting,
+        count,
+        args.seed,
+        jobs,
+        interrupt.flag(),
+        &mut progress,
+    );
     drop(bar);
-    match played {
-        Ok(played) => Ok(Some(played)),
+    match result {
+        Ok(trials) => Ok(Some(trials)),
         Err(Refusal::Stopped) => Ok(None),
-        Err(refusal) => Err(Failure::usage(format!("--trials: {refusal}"))),
+        Err(error) => Err(Failure::usage(format!("--trials: {error}"))),
     }
 }
 
 /// The settings and all results.
-struct Spread<'a> {
+struct SpreadReport<'a> {
     args: &'a Args,
     setting: Setting,
-    truth: Result<Answer, String>,
+    exact: Result<Answer, String>,
     trials: Option<Trials>,
 }
 
-impl Spread<'_> {
-    fn json(&self) -> Json {
-        let Spread { args, setting, truth, .. } = self;
-        let answer = truth.as_ref().ok();
-        let of = |figure: fn(&Answer) -> f64| answer.map(figure);
+impl SpreadReport<'_> {
+    fn json(&self) -> SpreadJson {
+        let SpreadReport { args, setting, exact, .. } = self;
+        let answer = exact.as_ref().ok();
+        let field = |figure: fn(&Answer) -> f64| answer.map(figure);
         let round = |(round, state): (usize, &Round)| RoundJson {
             round: round as u32,
             share_informed: state.share_informed,
@@ -196,7 +203,7 @@ impl Spread<'_> {
             Mode::Limited { copies } => Some(copies),
             Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => None,
         };
-        Json {
+        SpreadJson {
             format: report::FORMAT,
             version: env!("CARGO_PKG_VERSION"),
             nodes: setting.nodes,
@@ -206,50 +213,51 @@ impl Spread<'_> {
             not_back_to_sender: args.not_back_to_sender,
             copies,
             loss: setting.loss,
-            per_round: answer.iter().flat_map(|it| it.rounds.iter().enumerate().map(round)).collect(),
-            per_node_miss: of(|it| it.per_node_miss),
-            p_not_all: of(|it| it.p_not_all),
-            mean_informed: of(|it| it.mean_informed),
-            var_informed: of(|it| it.var_informed),
-            expected_messages: of(|it| it.expected_messages),
-            expected_answers: of(|it| it.expected_answers),
-            rounds_to_all: answer.and_then(|it| it.rounds_to_all.as_ref()).map(RoundsJson::from),
+            per_round: answer.iter().flat_map(|exact| exact.rounds.iter().enumerate().map(round)).collect(),
+            per_node_miss: field(|exact| exact.per_node_miss),
+            p_not_all: field(|exact| exact.p_not_all),
+            mean_informed: field(|exact| exact.mean_informed),
+            var_informed: field(|exact| exact.var_informed),
+            expected_messages: field(|exact| exact.expected_messages),
+            expected_answers: field(|exact| exact.expected_answers),
+            rounds_to_all: answer.and_then(|exact| exact.rounds_to_all.as_ref()).map(RoundsJson::from),
             rounds_to_all_if_reached: answer
-                .and_then(|it| it.rounds_to_all_if_reached.as_ref())
+                .and_then(|exact| exact.rounds_to_all_if_reached.as_ref())
                 .map(RoundsJson::from),
-            method: answer.map(|it| method_of(it).0),
-            error_bound: answer.map(|it| method_of(it).1),
-            reason: truth.as_ref().err().map(ToString::to_string),
+            method: answer.map(|exact| method_and_bound(exact).0),
+            error_bound: answer.map(|exact| method_and_bound(exact).1),
+            reason: exact.as_ref().err().map(ToString::to_string),
             simulated: self.trials.as_ref().map(|trials| self.simulated(trials)),
         }
     }
 
     /// Returns the results of the trials, with their distance from the computed values in standard errors (z).
     fn simulated(&self, trials: &Trials) -> SimulatedJson {
-        let answer = self.truth.as_ref().ok();
-        let z = |estimate: Estimate, truth: Option<f64>| truth.and_then(|truth| estimate.z(truth));
+        let answer = self.exact.as_ref().ok();
+        let z = |estimate: Estimate, exact: Option<f64>| exact.and_then(|exact| estimate.z(exact));
         let rounds = trials.rounds_to_all.as_ref();
-        let mean_rounds = answer.and_then(|it| it.rounds_to_all_if_reached.as_ref()).map(|it| it.mean);
+        let mean_rounds =
+            answer.and_then(|exact| exact.rounds_to_all_if_reached.as_ref()).map(|exact| exact.mean);
         SimulatedJson {
             trials: trials.trials,
             seed: self.args.seed,
             delivery_rate: trials.delivery_rate.mean,
             delivery_rate_error: trials.delivery_rate.standard_error,
-            delivery_rate_z: z(trials.delivery_rate, answer.map(|it| 1.0 - it.per_node_miss)),
+            delivery_rate_z: z(trials.delivery_rate, answer.map(|exact| 1.0 - exact.per_node_miss)),
             atomic_rate: trials.atomic_rate.mean,
             atomic_rate_error: trials.atomic_rate.standard_error,
-            atomic_rate_z: z(trials.atomic_rate, answer.map(|it| 1.0 - it.p_not_all)),
+            atomic_rate_z: z(trials.atomic_rate, answer.map(|exact| 1.0 - exact.p_not_all)),
             trials_reached_all: trials.trials_reached_all,
-            avg_rounds_to_all: rounds.map(|it| it.mean.mean),
-            avg_rounds_to_all_error: rounds.and_then(|it| it.mean.standard_error),
-            avg_rounds_to_all_z: rounds.and_then(|it| z(it.mean, mean_rounds)),
-            p50: rounds.map(|it| it.p50),
-            p90: rounds.map(|it| it.p90),
-            p99: rounds.map(|it| it.p99),
-            max: rounds.map(|it| it.max),
+            avg_rounds_to_all: rounds.map(|rounds| rounds.mean.mean),
+            avg_rounds_to_all_error: rounds.and_then(|rounds| rounds.mean.standard_error),
+            avg_rounds_to_all_z: rounds.and_then(|rounds| z(rounds.mean, mean_rounds)),
+            p50: rounds.map(|rounds| rounds.p50),
+            p90: rounds.map(|rounds| rounds.p90),
+            p99: rounds.map(|rounds| rounds.p99),
+            max: rounds.map(|rounds| rounds.max),
             messages: trials.messages.mean,
             messages_error: trials.messages.standard_error,
-            messages_z: z(trials.messages, answer.map(|it| it.expected_messages)),
+            messages_z: z(trials.messages, answer.map(|exact| exact.expected_messages)),
         }
     }
 
@@ -258,21 +266,21 @@ impl Spread<'_> {
     }
 
     fn format_report(&self) -> String {
-        let mut text = self.head();
-        match &self.truth {
+        let mut text = self.heading();
+        match &self.exact {
             Ok(answer) => {
                 text += &self.plot(answer);
-                text += &figures(answer);
+                text += &format_figures(answer);
             }
             Err(reason) => _ = writeln!(text, "{:<18} {reason}", "exact"),
         }
         if let Some(trials) = &self.trials {
-            text += &self.trials_told(trials);
+            text += &self.format_trials(trials);
         }
         text
     }
 
-    fn head(&self) -> String {
+    fn heading(&self) -> String {
         let Setting { nodes, fanout, rounds, loss, mode } = self.setting;
         let mut text = format!("{} among {}, fanout {fanout}", self.mode(), counted(nodes, "node"));
         match mode {
@@ -296,33 +304,34 @@ impl Spread<'_> {
     /// Returns a line for each round, up to the last one with a visible change.
     fn plot(&self, answer: &Answer) -> String {
         /// Maximum number of lines.
-        const MOST_LINES: usize = 40;
+        const MAX_PLOT_LINES: usize = 40;
         /// Smallest change of a probability that counts as visible.
-        const LEAST: f64 = 1e-6;
+        const MIN_CHANGE: f64 = 1e-6;
         const WIDTH: f64 = 40.0;
         let Some(last) = answer.rounds.last() else { return String::new() };
-        let settled = |state: &Round| {
-            last.share_informed - state.share_informed < LEAST && state.p_not_all - last.p_not_all < LEAST
+        let is_settled = |state: &Round| {
+            last.share_informed - state.share_informed < MIN_CHANGE
+                && state.p_not_all - last.p_not_all < MIN_CHANGE
         };
-        let lines = answer.rounds.iter().position(settled).map_or(answer.rounds.len(), |at| at + 1);
-        let lines = lines.min(MOST_LINES);
+        let lines = answer.rounds.iter().position(is_settled).map_or(answer.rounds.len(), |index| index + 1);
+        let lines = lines.min(MAX_PLOT_LINES);
         let mut text = format!("{:>5} {:>9} {:>10}\n", "round", "informed", "not all");
         for (round, state) in answer.rounds.iter().enumerate().take(lines) {
             let bar = "█".repeat((state.share_informed * WIDTH).round() as usize);
-            let (share, left) =
+            let (share, not_all) =
                 (percent(state.share_informed), probability_format::probability(state.p_not_all, answer));
-            _ = writeln!(text, "{round:>5} {share:>9} {left:>10}  {bar}");
+            _ = writeln!(text, "{round:>5} {share:>9} {not_all:>10}  {bar}");
         }
-        let more = answer.rounds.len() - lines;
-        if more > 0 {
-            _ = writeln!(text, "  ... {}; --json has them", counted(more as u64, "more round"));
+        let omitted = answer.rounds.len() - lines;
+        if omitted > 0 {
+            _ = writeln!(text, "  ... {}; --json has them", counted(omitted as u64, "more round"));
         }
         text + "\n"
     }
 
-    fn trials_told(&self, trials: &Trials) -> String {
-        let told = self.simulated(trials);
-        let mut text = format!("\n{} trials, seed {}\n\n", told.trials, told.seed);
+    fn format_trials(&self, trials: &Trials) -> String {
+        let stats = self.simulated(trials);
+        let mut text = format!("\n{} trials, seed {}\n\n", stats.trials, stats.seed);
         let mut row = |label: &str, figure: String, error: Option<f64>, z: Option<f64>| {
             let error = error.map_or_else(String::new, plus_minus);
             let z = z.map_or_else(String::new, |z| format!(", off by {z:+.1} standard errors"));
@@ -330,33 +339,38 @@ impl Spread<'_> {
         };
         row(
             "delivery rate",
-            format!("{:.6}", told.delivery_rate),
-            told.delivery_rate_error,
-            told.delivery_rate_z,
+            format!("{:.6}", stats.delivery_rate),
+            stats.delivery_rate_error,
+            stats.delivery_rate_z,
         );
-        row("atomic rate", format!("{:.6}", told.atomic_rate), told.atomic_rate_error, told.atomic_rate_z);
-        match (told.avg_rounds_to_all, &trials.rounds_to_all) {
+        row("atomic rate", format!("{:.6}", stats.atomic_rate), stats.atomic_rate_error, stats.atomic_rate_z);
+        match (stats.avg_rounds_to_all, &trials.rounds_to_all) {
             (Some(mean), Some(rounds)) => {
                 row(
                     "rounds to all",
                     format!("{mean:.4}"),
-                    told.avg_rounds_to_all_error,
-                    told.avg_rounds_to_all_z,
+                    stats.avg_rounds_to_all_error,
+                    stats.avg_rounds_to_all_z,
                 );
                 let monte_carlo::RoundsToAll { p50, p90, p99, max, .. } = rounds;
                 let quantiles = format!("50 % {p50}, 90 % {p90}, 99 % {p99}, max {max}");
-                row("", quantiles + &format!("; {} trials reached all", told.trials_reached_all), None, None);
+                row(
+                    "",
+                    quantiles + &format!("; {} trials reached all", stats.trials_reached_all),
+                    None,
+                    None,
+                );
             }
             _ => row("rounds to all", "no trial reached all nodes".to_owned(), None, None),
         }
-        row("messages", format!("{:.2}", told.messages), told.messages_error, told.messages_z);
+        row("messages", format!("{:.2}", stats.messages), stats.messages_error, stats.messages_z);
         text
     }
 }
 
-fn figures(answer: &Answer) -> String {
+fn format_figures(answer: &Answer) -> String {
     let mut text = String::new();
-    let mut row = |label: &str, told: String| _ = writeln!(text, "{label:<18} {told}");
+    let mut row = |label: &str, value: String| _ = writeln!(text, "{label:<18} {value}");
     row("a node is missed", probability_format::probability(answer.per_node_miss, answer));
     row("not all reached", probability_format::probability(answer.p_not_all, answer));
     row(
@@ -372,24 +386,27 @@ fn figures(answer: &Answer) -> String {
         _ = write!(messages, ", and {:.1} responses", answer.expected_answers);
     }
     row("messages", messages);
-    let mut rounds = |it: &RoundsToAll, label: &str, condition: &str| {
+    let mut rounds_row = |stats: &RoundsToAll, label: &str, condition: &str| {
         row(
             label,
-            format!("mean {:.3}; 50 % {}, 90 % {}, 99 % {}{condition}", it.mean, it.p50, it.p90, it.p99),
+            format!(
+                "mean {:.3}; 50 % {}, 90 % {}, 99 % {}{condition}",
+                stats.mean, stats.p50, stats.p90, stats.p99
+            ),
         );
     };
     let reached = answer.rounds_to_all_if_reached.as_ref();
     match (answer.rounds_to_all.as_ref(), reached) {
         (Some(all), reached) => {
-            rounds(all, "rounds to all", "");
+            rounds_row(all, "rounds to all", "");
             // Trials with a limited number of rounds only measure the mean of the trials that reach all nodes in time, so it is shown, too.
-            let seen = reached.filter(|reached| (reached.mean - all.mean).abs() >= 5e-4);
-            seen.into_iter().for_each(|seen| rounds(seen, "", " (if reached in time)"));
+            let in_time = reached.filter(|reached| (reached.mean - all.mean).abs() >= 5e-4);
+            in_time.into_iter().for_each(|in_time| rounds_row(in_time, "", " (if reached in time)"));
         }
-        (None, Some(reached)) => rounds(reached, "rounds to all", " (if all are reached)"),
+        (None, Some(reached)) => rounds_row(reached, "rounds to all", " (if all are reached)"),
         (None, None) => {}
     }
-    let (method, bound) = method_of(answer);
-    row("method", probability_format::method_told(method, bound));
+    let (method, bound) = method_and_bound(answer);
+    row("method", probability_format::format_method(method, bound));
     text
 }

@@ -2,17 +2,17 @@
 
 use std::path::Path;
 
-use super::load::{Loaded, Overrides, built_in, typed};
+use super::load::{Loaded, Overrides, builtin_text, load_document};
 use super::{Exit, Failure, summary};
 use crate::protocol::Protocols;
-use crate::run::sweep::folder::{MANIFEST, look, manifest};
+use crate::run::sweep::folder::{MANIFEST, manifest, read_available};
 use crate::run::sweep::manifest::{Manifest, id};
 use crate::run::sweep::run_line::RunLine;
 use crate::run::sweep::vary::Point;
 use crate::scenario::document::Document;
 
 /// Loads the scenario in a manifest; `None` if this program cannot run it.
-fn stored<'a>(
+fn load_if_runnable<'a>(
     protocols: &'a Protocols,
     folder: &Path,
     manifest: &Manifest,
@@ -28,7 +28,7 @@ pub(super) fn load_stored<'a>(
     manifest: &Manifest,
 ) -> Result<Result<Loaded<'a>, Failure>, Failure> {
     let document = Document::parse(name, &manifest.scenario.0).map_err(Failure::bad_scenario)?;
-    Ok(typed(protocols, name, document, &Overrides::default()).map(|mut loaded| {
+    Ok(load_document(protocols, name, document, &Overrides::default()).map(|mut loaded| {
         let scenario = &mut loaded.scenario;
         if scenario.program.is_none() {
             scenario.program = manifest.protocol.clone().filter(|name| *name != scenario.protocol.name);
@@ -39,32 +39,37 @@ pub(super) fn load_stored<'a>(
 
 /// Returns the old version of a built-in scenario that has changed since the stored sweep began. Returns `None` if it has not changed,
 /// or if the folder holds another sweep.
-pub(super) fn as_begun<'a>(
+pub(super) fn original_scenario<'a>(
     protocols: &'a Protocols,
     folder: &Path,
     name: &str,
-    now: &Loaded<'_>,
+    current: &Loaded<'_>,
     overrides: &Overrides,
 ) -> Result<Option<Loaded<'a>>, Failure> {
-    let there = manifest(folder).map_err(summary::folder)?.filter(|_| built_in(name).is_some());
-    let Some(there) = there else { return Ok(None) };
-    let Some(begun) = stored(protocols, folder, &there)? else { return Ok(None) };
+    let on_disk = manifest(folder).map_err(summary::folder_failure)?.filter(|_| builtin_text(name).is_some());
+    let Some(on_disk) = on_disk else { return Ok(None) };
+    let Some(original) = load_if_runnable(protocols, folder, &on_disk)? else { return Ok(None) };
     // The stored scenario includes the values of `--set`. If they differ from those of this command, this is another sweep.
-    let mut set = begun.document.clone();
-    let is_set = overrides.set.iter().all(|assignment| set.set(assignment).is_ok())
-        && set.root().json() == begun.document.root().json();
-    let has_changed = id(&begun.scenario) != id(&now.scenario);
-    Ok((is_set && has_changed && begun.scenario.name == now.scenario.name).then_some(begun))
+    let mut patched = original.document.clone();
+    let same_overrides = overrides.set.iter().all(|assignment| patched.set(assignment).is_ok())
+        && patched.root().json() == original.document.root().json();
+    let has_changed = id(&original.scenario) != id(&current.scenario);
+    Ok((same_overrides && has_changed && original.scenario.name == current.scenario.name).then_some(original))
 }
 
 /// Returns the manifest for continuing the sweep in this folder. It names the engines that made the stored runs. If another
 /// version of the program wrote the same scenario with other keys, the manifest keeps the stored text and id.
-pub(super) fn as_kept(protocols: &Protocols, folder: &Path, here: Manifest) -> Result<Manifest, Failure> {
-    let Some(there) = manifest(folder).map_err(summary::folder)? else { return Ok(here) };
-    let is_same = there.id == here.id
-        || stored(protocols, folder, &there)?.is_some_and(|stored| id(&stored.scenario) == here.id);
-    let here = Manifest { engines: there.engines, ..here };
-    Ok(if is_same { Manifest { id: there.id, scenario: there.scenario, ..here } } else { here })
+pub(super) fn resume_manifest(
+    protocols: &Protocols,
+    folder: &Path,
+    current: Manifest,
+) -> Result<Manifest, Failure> {
+    let Some(on_disk) = manifest(folder).map_err(summary::folder_failure)? else { return Ok(current) };
+    let is_same = on_disk.id == current.id
+        || load_if_runnable(protocols, folder, &on_disk)?
+            .is_some_and(|stored| id(&stored.scenario) == current.id);
+    let current = Manifest { engines: on_disk.engines, ..current };
+    Ok(if is_same { Manifest { id: on_disk.id, scenario: on_disk.scenario, ..current } } else { current })
 }
 
 /// A stored sweep: its scenario, manifest and points.
@@ -77,7 +82,7 @@ pub(super) struct StoredSweep<'a> {
 impl<'a> StoredSweep<'a> {
     /// Opens the sweep in a folder.
     pub(super) fn open(protocols: &'a Protocols, folder: &Path) -> Result<StoredSweep<'a>, Failure> {
-        let manifest = manifest(folder).map_err(summary::folder)?.ok_or_else(|| {
+        let manifest = manifest(folder).map_err(summary::folder_failure)?.ok_or_else(|| {
             let text = format!(
                 "{}: this folder contains no sweep; `sweep ... --out DIR` writes one",
                 folder.display()
@@ -97,8 +102,12 @@ impl<'a> StoredSweep<'a> {
         Ok(StoredSweep { base, manifest, points })
     }
 
-    /// Calls `see` for each stored run, with the index of its combination of varied settings.
-    pub(super) fn runs(&self, folder: &Path, see: impl FnMut(usize, &RunLine)) -> Result<(), Failure> {
-        look(folder, &self.manifest, &self.points, see).map_err(summary::folder)
+    /// Calls `visit` for each stored run, with the index of its combination of varied settings.
+    pub(super) fn for_each_run(
+        &self,
+        folder: &Path,
+        visit: impl FnMut(usize, &RunLine),
+    ) -> Result<(), Failure> {
+        read_available(folder, &self.manifest, &self.points, visit).map_err(summary::folder_failure)
     }
 }

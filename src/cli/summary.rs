@@ -3,11 +3,11 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::load::{self, Loaded, Overrides, run_again};
-use super::output_paths::{Taken, check_conflicts};
+use super::load::{self, Loaded, Overrides, run_command};
+use super::output_paths::{ReservedFile, check_conflicts};
 use super::page::Html;
 use super::sweep::note;
-use super::{Done, Exit, Failure, print, save, shell_word, tested_program};
+use super::{CliResult, Exit, Failure, print, save, shell_word, tested_program};
 use crate::base::figure::Figure;
 use crate::base::time::Span;
 use crate::picture::sweep::{drawing, page};
@@ -58,19 +58,19 @@ impl Exports {
     /// Returns an error if an output would overwrite the scenario, a file in these folders, or another output.
     pub(super) fn check_output_paths(
         &self,
-        scenario: Option<Taken<'_>>,
+        scenario: Option<ReservedFile<'_>>,
         folders: &[&Path],
     ) -> Result<(), Failure> {
-        let kept =
+        let reserved =
             folders.iter().flat_map(|folder| FILES.map(|name| ("a file of the sweep", folder.join(name))));
-        let written = [
+        let outputs = [
             ("--export-json", self.export_json.as_deref()),
             ("--export-csv", self.export_csv.as_deref()),
             ("--export-markdown", self.export_markdown.as_deref()),
             ("--html", self.html.html.as_deref()),
             ("--svg", self.svg.as_deref()),
         ];
-        check_conflicts(&scenario.into_iter().chain(kept).collect::<Vec<_>>(), &written)
+        check_conflicts(&scenario.into_iter().chain(reserved).collect::<Vec<_>>(), &outputs)
     }
 }
 
@@ -87,7 +87,7 @@ const CHART_FIGURES: [&str; 7] = [
 
 impl Exports {
     /// Returns options that select the figures for charts, without writing a file.
-    pub(super) fn drawn(within: Option<Span>) -> Exports {
+    pub(super) fn for_charts(within: Option<Span>) -> Exports {
         let html = Html { html: Some(PathBuf::new()) };
         Exports {
             figures: Vec::new(),
@@ -104,8 +104,8 @@ impl Exports {
 
     /// Returns an error if a figure in `--figures` is missing in some runs of a folder. Missing default figures are no error: their cells
     /// stay empty.
-    pub(super) fn whole(&self, survey: &SweepSummary, folder: &Path) -> Result<(), Failure> {
-        let Some(name) = survey.lacking.as_ref().filter(|_| !self.figures.is_empty()) else { return Ok(()) };
+    pub(super) fn check_figures_stored(&self, summary: &SweepSummary, folder: &Path) -> Result<(), Failure> {
+        let Some(name) = summary.lacking.as_ref().filter(|_| !self.figures.is_empty()) else { return Ok(()) };
         let text = format!(
             "--figures {name}: the runs in {} were stored without this figure; leave it out, or repeat the runs in another folder",
             folder.display()
@@ -113,56 +113,58 @@ impl Exports {
         Err(Failure::usage(text))
     }
 
-    /// Returns an empty survey with the figures for the summary and the charts. `folders` hold runs that will be included.
-    pub(super) fn survey(
+    /// Returns an empty summary with the figures for the table and the charts. `folders` hold runs that will be included.
+    pub(super) fn empty_summary(
         &self,
         base: &Loaded<'_>,
         points: usize,
         folders: &[&Path],
     ) -> Result<SweepSummary, Failure> {
-        let columns = load::columns_of_kept(&self.figures, base, folders)?;
-        let has = |name: &&&str| Figure::find(base.named.figures.iter().chain(METRICS), name).is_some();
-        let more: Vec<String> = CHART_FIGURES.iter().filter(has).map(|name| (*name).to_owned()).collect();
+        let columns = load::stored_columns(&self.figures, base, folders)?;
+        let has_figure =
+            |name: &&&str| Figure::find(base.named.figures.iter().chain(METRICS), name).is_some();
+        let extra: Vec<String> =
+            CHART_FIGURES.iter().filter(has_figure).map(|name| (*name).to_owned()).collect();
         // `--within` needs the latency and the cost, which are among these figures.
-        let is_drawn = self.html.html.is_some() || self.svg.is_some() || self.within.is_some();
-        let more = if is_drawn && !more.is_empty() { load::columns(&more, base)? } else { Vec::new() };
-        Ok(SweepSummary::new(points, columns).with(more))
+        let needs_extra = self.html.html.is_some() || self.svg.is_some() || self.within.is_some();
+        let extra = if needs_extra && !extra.is_empty() { load::columns(&extra, base)? } else { Vec::new() };
+        Ok(SweepSummary::new(points, columns).with(extra))
     }
 }
 
 /// A finished sweep: its settings and its results.
-pub(super) struct Swept<'a> {
+pub(super) struct FinishedSweep<'a> {
     /// The scenario with the changes of `--set`, but without those of `--vary`.
     pub(super) base: &'a Loaded<'a>,
     pub(super) manifest: &'a Manifest,
     pub(super) points: &'a [Point],
-    pub(super) survey: &'a SweepSummary,
+    pub(super) summary: &'a SweepSummary,
     /// The file or name of the scenario; `None` if the sweep was read from a folder.
     pub(super) file: Option<&'a str>,
 }
 
-impl Swept<'_> {
+impl FinishedSweep<'_> {
     /// Returns the findings of the sweep. `kept` is the saved scenario of the first failure.
-    pub(super) fn findings(&self, kept: Option<Kept>, within: Option<Span>) -> Findings<'_> {
-        let Swept { base, manifest, points, survey, file } = self;
-        let command = file.map_or(String::new(), |file| run_again(base.named.protocol, &shell_word(file)));
-        Findings { scenario: &base.scenario, manifest, points, survey, kept, within, command }
+    pub(super) fn findings(&self, saved: Option<Kept>, within: Option<Span>) -> Findings<'_> {
+        let FinishedSweep { base, manifest, points, summary, file } = self;
+        let command = file.map_or(String::new(), |file| run_command(base.named.protocol, &shell_word(file)));
+        Findings { scenario: &base.scenario, manifest, points, survey: summary, kept: saved, within, command }
     }
 }
 
 /// Loads the scenario with one combination of the varied settings. Errors name `--vary`.
-pub(super) fn at<'a>(
+pub(super) fn load_point<'a>(
     protocols: &'a Protocols,
     document: &Document,
     point: &Point,
 ) -> Result<Loaded<'a>, Failure> {
     let overrides = Overrides { set: point.assignments(), ..Overrides::default() };
-    load::typed(protocols, "the sweep", document.clone(), &overrides)
-        .map_err(|failure| varied(failure, point))
+    load::load_document(protocols, "the sweep", document.clone(), &overrides)
+        .map_err(|failure| blame_vary_option(failure, point))
 }
 
 /// Replaces `--set` in an error by `--vary`, for the settings that the sweep varies.
-fn varied(mut failure: Failure, point: &Point) -> Failure {
+fn blame_vary_option(mut failure: Failure, point: &Point) -> Failure {
     for assignment in point.assignments() {
         failure.text = failure.text.replace(&format!("--set {assignment}"), &format!("--vary {assignment}"));
     }
@@ -170,7 +172,7 @@ fn varied(mut failure: Failure, point: &Point) -> Failure {
 }
 
 /// Converts an error of a sweep's folder, with its exit code.
-pub(super) fn folder(error: FolderError) -> Failure {
+pub(super) fn folder_failure(error: FolderError) -> Failure {
     let exit = match &error {
         FolderError::Differs { .. } | FolderError::Unnamed(_) => Exit::Usage,
         FolderError::Io { .. }
@@ -186,27 +188,27 @@ pub(super) fn folder(error: FolderError) -> Failure {
 pub(super) fn print_summary(
     protocols: &Protocols,
     exports: &Exports,
-    swept: &Swept<'_>,
+    sweep: &FinishedSweep<'_>,
     out: &mut dyn Write,
-) -> Done {
-    let survey = swept.survey;
-    let kept = survey.first.as_ref().map(|first| match save_first_failure(protocols, swept, first) {
+) -> CliResult {
+    let summary = sweep.summary;
+    let saved = summary.first.as_ref().map(|first| match save_first_failure(protocols, sweep, first) {
         Ok(path) => {
             let path = path.display().to_string();
-            let replay = tested_program::run_again(swept.base, &shell_word(&path));
+            let replay = tested_program::run_command(sweep.base, &shell_word(&path));
             Kept::Saved { path, replay }
         }
         Err(failure) => Kept::Unsaved { why: failure.text },
     });
-    // Without values that spread, there is no time that could be too long.
-    let spreads = Figure::find(swept.base.named.figures, LATENCY).is_some();
-    if exports.within.is_some() && !spreads {
-        let name = &swept.base.scenario.workload.name;
+    // `--within` bounds the time in which values spread, which not every workload has.
+    let has_latency = Figure::find(sweep.base.named.figures, LATENCY).is_some();
+    if exports.within.is_some() && !has_latency {
+        let name = &sweep.base.scenario.workload.name;
         note(&format!(
             "--within is ignored: the workload {name} has no values that spread; bound one of its figures in `expect` instead"
         ));
     }
-    let report = swept.findings(kept, exports.within.filter(|_| spreads));
+    let report = sweep.findings(saved, exports.within.filter(|_| has_latency));
     print(out, &if exports.json { report.json() } else { report.text() })?;
     // All exports are tried before the first error is returned.
     let exported = [
@@ -217,25 +219,29 @@ pub(super) fn print_summary(
         export(exports.svg.as_deref(), "--svg", || drawing(&report).file(960, &report.scenario.name)),
     ];
     exported.into_iter().collect::<Result<(), Failure>>()?;
-    Ok(if survey.failures() == 0 { 0 } else { exports.fail_exit })
+    Ok(if summary.failures() == 0 { 0 } else { exports.fail_exit })
 }
 
 fn export(path: Option<&Path>, option: &str, text: impl FnOnce() -> String) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
-    let what = format!("{}: cannot be written; choose another {option} FILE", path.display());
-    atomic_file::write(path, text().as_bytes()).map_err(|error| Failure::io(&what, &error))
+    let context = format!("{}: cannot be written; choose another {option} FILE", path.display());
+    atomic_file::write(path, text().as_bytes()).map_err(|error| Failure::io(&context, &error))
 }
 
 /// Saves the first failing scenario with all random choices written out, and with the digest of its run.
-fn save_first_failure(protocols: &Protocols, swept: &Swept<'_>, first: &First) -> Result<PathBuf, Failure> {
-    let loaded = at(protocols, &swept.base.document, &swept.points[first.point])?;
+fn save_first_failure(
+    protocols: &Protocols,
+    sweep: &FinishedSweep<'_>,
+    first: &First,
+) -> Result<PathBuf, Failure> {
+    let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
     let protocol = loaded.named.protocol;
     // A stored sweep names its program, which `merge` does not run.
-    let program = loaded.scenario.program.clone().or_else(|| swept.base.scenario.program.clone());
+    let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
     tested_program::check_requests_known(protocol, &scenario)?;
     scenario.expect.digest = Some(first.digest.clone());
-    scenario.expect.engine = match swept.manifest.engines.as_slice() {
+    scenario.expect.engine = match sweep.manifest.engines.as_slice() {
         [engine] => Some(*engine),
         _ => None,
     };

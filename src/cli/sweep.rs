@@ -8,14 +8,14 @@ use super::interrupt::Interrupt;
 use super::load::{self, Loaded, Overrides, load};
 use super::program::ExternalProgramArgs;
 use super::progress::Bar;
-use super::stored_sweep::{as_begun, as_kept};
-use super::summary::{self, Exports, Swept, at};
+use super::stored_sweep::{original_scenario, resume_manifest};
+use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{check_program_given, stored_document};
-use super::{Done, Exit, Failure};
+use super::{CliResult, Exit, Failure};
 use crate::protocol::Protocols;
 use crate::run::QuietPanics;
 use crate::run::sweep::columns::Column;
-use crate::run::sweep::folder::{Folder, Found};
+use crate::run::sweep::folder::{Folder, FolderState};
 use crate::run::sweep::manifest::{self, Manifest};
 use crate::run::sweep::run_line::RunLine;
 use crate::run::sweep::shard::Shard;
@@ -55,7 +55,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "DIR", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     #[command(flatten)]
     exports: Exports,
 }
@@ -72,28 +72,33 @@ docs/clusters.md describes the stored files, and how to run shards on a cluster.
 /// The exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
 
-pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let overrides = Overrides { seed: None, set: args.set.clone(), bytes: args.bytes };
-    let protocols = &*args.in_place.of(protocols)?;
+    let protocols = &*args.external.apply_to(protocols)?;
     let mut base = load(protocols, &args.scenario, &overrides)?;
     let set = args.set.iter().filter_map(|assignment| assignment.split('=').next());
     check_program_given(&base, set.chain(args.vary.iter().map(|vary| vary.key.as_str())))?;
     let mut file = Some(args.scenario.as_str());
     if let Some(folder) = &args.out
-        && let Some(begun) = as_begun(protocols, folder, &args.scenario, &base, &overrides)?
+        && let Some(original) = original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
     {
         let (name, folder) = (&args.scenario, folder.display());
         note(&format!(
             "{folder}: {name} has changed since this sweep began; the sweep continues with the old scenario"
         ));
-        (base, file) = (begun, None);
+        (base, file) = (original, None);
     }
     sweep_loaded(protocols, args, base, file, out)
 }
 
 impl Args {
     /// Returns the options of a sweep that compares protocols.
-    pub(super) fn of_protocols(seeds: Range<u64>, jobs: Option<usize>, vary: Vary, exports: Exports) -> Args {
+    pub(super) fn for_protocols(
+        seeds: Range<u64>,
+        jobs: Option<usize>,
+        vary: Vary,
+        exports: Exports,
+    ) -> Args {
         Args {
             scenario: String::new(),
             seeds,
@@ -103,7 +108,7 @@ impl Args {
             vary: vec![vary],
             shard: None,
             out: None,
-            in_place: ExternalProgramArgs::default(),
+            external: ExternalProgramArgs::default(),
             exports,
         }
     }
@@ -116,20 +121,20 @@ pub(super) fn sweep_loaded(
     base: Loaded<'_>,
     file: Option<&str>,
     out: &mut dyn Write,
-) -> Done {
+) -> CliResult {
     args.exports
         .check_output_paths(Some(base.file()), &args.out.as_deref().into_iter().collect::<Vec<_>>())?;
     let points = grid(&args.vary).map_err(|error| Failure::usage(format!("--vary: {error}")))?;
     let key = |assignment: &String| assignment.split('=').next().map(str::to_owned);
-    if let Some(twice) =
+    if let Some(duplicate) =
         args.set.iter().filter_map(key).find(|key| args.vary.iter().any(|vary| vary.key == *key))
     {
         return Err(Failure::usage(format!(
-            "--set {twice}: --vary changes the same key; remove one of them"
+            "--set {duplicate}: --vary changes the same key; remove one of them"
         )));
     }
     let id = manifest::id(&base.scenario);
-    let loaded = points.iter().map(|point| at(protocols, &base.document, point));
+    let loaded = points.iter().map(|point| load_point(protocols, &base.document, point));
     let loaded = loaded.collect::<Result<Vec<Loaded<'_>>, Failure>>()?;
     let manifest = Manifest {
         format: manifest::FORMAT,
@@ -152,16 +157,20 @@ pub(super) fn sweep_loaded(
         return Err(Failure::usage(text));
     }
     let mut manifest = match &args.out {
-        Some(folder) => as_kept(protocols, folder, manifest)?,
+        Some(folder) => resume_manifest(protocols, folder, manifest)?,
         None => manifest,
     };
-    let survey =
-        args.exports.survey(&base, points.len(), &args.out.as_deref().into_iter().collect::<Vec<_>>())?;
+    let summary = args.exports.empty_summary(
+        &base,
+        points.len(),
+        &args.out.as_deref().into_iter().collect::<Vec<_>>(),
+    )?;
     let quiet = QuietPanics::begin();
-    let (survey, stopped) = runs(args, &mut manifest, &points, &loaded, survey)?;
+    let (summary, stopped) = run_remaining(args, &mut manifest, &points, &loaded, summary)?;
     drop(quiet);
-    let swept = Swept { base: &base, manifest: &manifest, points: &points, survey: &survey, file };
-    let code = summary::print_summary(protocols, &args.exports, &swept, out)?;
+    let results =
+        FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
+    let code = summary::print_summary(protocols, &args.exports, &results, out)?;
     Ok(if stopped == Stopped::Yes { INTERRUPTED } else { code })
 }
 
@@ -173,65 +182,65 @@ enum Stopped {
 }
 
 /// Makes all runs that are not stored yet.
-fn runs(
+fn run_remaining(
     args: &Args,
     manifest: &mut Manifest,
     points: &[Point],
     loaded: &[Loaded<'_>],
-    mut survey: SweepSummary,
+    mut summary: SweepSummary,
 ) -> Result<(SweepSummary, Stopped), Failure> {
-    let stop = Interrupt::watched()?;
-    let columns = survey.columns.clone();
-    let none = survey.clone();
-    // A sample of the stored runs, which is repeated: the runs number 1, 2, 4, 8 and so on, and the last one.
+    let interrupt = Interrupt::install()?;
+    let columns = summary.columns.clone();
+    let empty = summary.clone();
+    // Stored runs to repeat as a check: numbers 1, 2, 4, 8 and so on, and the last one.
     let (mut count, mut samples) = (0_u64, Vec::new());
-    let found = match &args.out {
+    let opened = match &args.out {
         None => None,
         Some(path) => {
-            let found = Folder::open(path, manifest, points, |point, record| {
-                survey.add(point, record);
+            let opened = Folder::open(path, manifest, points, |point, record| {
+                summary.add(point, record);
                 count += 1;
                 if !(count - 1).is_power_of_two() {
                     samples.pop();
                 }
                 samples.push((point, record.clone()));
             });
-            let found = found.map_err(summary::folder)?;
-            args.exports.whole(&survey, path)?;
-            Some((path, found))
+            let opened = opened.map_err(summary::folder_failure)?;
+            args.exports.check_figures_stored(&summary, path)?;
+            Some((path, opened))
         }
     };
-    let share = manifest.share();
-    let each = share.end - share.start;
-    let all = each.saturating_mul(points.len() as u64);
-    let mut folder = match found {
+    let seeds = manifest.share();
+    let per_point = seeds.end - seeds.start;
+    let total = per_point.saturating_mul(points.len() as u64);
+    let mut folder = match opened {
         None => None,
-        Some((path, Found::Complete)) => {
-            note(&format!("{}: all {all} runs are stored already", path.display()));
-            return Ok((survey, Stopped::No));
+        Some((path, FolderState::Complete)) => {
+            note(&format!("{}: all {total} runs are stored already", path.display()));
+            return Ok((summary, Stopped::No));
         }
-        Some((path, Found::Open(mut folder))) => {
+        Some((path, FolderState::Open(mut folder))) => {
             let is_of_this_engine = folder.manifest.is_of_this_engine();
             let samples = samples.iter().rev().take(if is_of_this_engine { 1 } else { usize::MAX });
-            let mut repeated = Again::Same;
+            let mut outcome = RerunOutcome::Same;
             for (point, record) in samples {
-                repeated = repeat_run(&points[*point], &loaded[*point], record, &folder.manifest);
-                if !matches!(repeated, Again::Same) {
+                outcome = repeat_run(&points[*point], &loaded[*point], record, &folder.manifest);
+                if !matches!(outcome, RerunOutcome::Same) {
                     break;
                 }
             }
-            match repeated {
-                Again::Same if folder.manifest.format == manifest.format => {
+            match outcome {
+                RerunOutcome::Same if folder.manifest.format == manifest.format => {
                     if !is_of_this_engine {
-                        folder.add_this_engine().map_err(summary::folder)?;
+                        folder.add_this_engine().map_err(summary::folder_failure)?;
                     }
-                    begin(path, &folder, all);
+                    note_resume(path, &folder, total);
                 }
-                Again::Same | Again::OtherEngine => {
-                    begin_again(path, &mut folder, manifest)?;
-                    survey = none;
+                RerunOutcome::Same | RerunOutcome::OtherEngine => {
+                    restart_sweep(path, &mut folder, manifest)?;
+                    summary = empty;
                 }
-                Again::Changed(text) => {
+                RerunOutcome::Changed(text) => {
                     return Err(Failure { exit: Exit::Io, text: format!("{}: {text}", path.display()) });
                 }
             }
@@ -239,57 +248,57 @@ fn runs(
             Some(folder)
         }
     };
-    let (mut made, mut failures) = (survey.runs(), survey.failures());
-    let mut bar = Bar::new("seeds", all, made);
+    let (mut done, mut failures) = (summary.runs(), summary.failures());
+    let mut bar = Bar::new("seeds", total, done);
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
     // The runs are numbered in the order of the folder: all seeds of the first point, then those of the second one.
     let run = |number: u64| {
-        let (index, seed) = ((number / each) as usize, share.start + number % each);
+        let (index, seed) = ((number / per_point) as usize, seeds.start + number % per_point);
         Ok((index, run_seed(&loaded[index], &points[index], seed, &columns)))
     };
-    run_numbered(made..all, jobs, stop.flag(), run, |(index, line): (usize, RunLine)| {
-        folder.as_mut().map_or(Ok(()), |folder| folder.append(&line)).map_err(summary::folder)?;
-        survey.add(index, &line);
-        (made, failures) = (made + 1, failures + u64::from(line.fingerprint.is_some()));
-        bar.show(made, Some(failures));
+    run_numbered(done..total, jobs, interrupt.flag(), run, |(index, line): (usize, RunLine)| {
+        folder.as_mut().map_or(Ok(()), |folder| folder.append(&line)).map_err(summary::folder_failure)?;
+        summary.add(index, &line);
+        (done, failures) = (done + 1, failures + u64::from(line.fingerprint.is_some()));
+        bar.show(done, Some(failures));
         Ok::<_, Failure>(())
     })?;
     drop(bar);
-    if survey.runs() == all {
-        folder.map_or(Ok(()), Folder::finish).map_err(summary::folder)?;
-        return Ok((survey, Stopped::No));
+    if summary.runs() == total {
+        folder.map_or(Ok(()), Folder::finish).map_err(summary::folder_failure)?;
+        return Ok((summary, Stopped::No));
     }
-    interrupted(args, folder, survey.runs(), all)?;
-    Ok((survey, Stopped::Yes))
+    report_interrupt(args, folder, summary.runs(), total)?;
+    Ok((summary, Stopped::Yes))
 }
 
 /// Prints how many runs are stored, and which are damaged.
-fn begin(path: &Path, folder: &Folder, all: u64) {
+fn note_resume(path: &Path, folder: &Folder, total: u64) {
     let path = path.display();
     if folder.behind > 0 {
-        let (damaged, behind) = (folder.runs + 1, folder.behind);
+        let (damaged, later) = (folder.runs + 1, folder.behind);
         note(&format!(
-            "{path}: run {damaged} is damaged; it is repeated, and so are the {behind} complete runs after it"
+            "{path}: run {damaged} is damaged; it is repeated, and so are the {later} complete runs after it"
         ));
     } else if folder.cut_off > 0 {
         note(&format!("{path}: the last run is incomplete ({} bytes); it is repeated", folder.cut_off));
     }
     if folder.runs > 0 {
-        note(&format!("{path}: {} of {all} runs are stored; continuing", folder.runs));
+        note(&format!("{path}: {} of {total} runs are stored; continuing", folder.runs));
     }
 }
 
-fn interrupted(args: &Args, folder: Option<Folder>, runs: u64, all: u64) -> Result<(), Failure> {
+fn report_interrupt(args: &Args, folder: Option<Folder>, runs: u64, total: u64) -> Result<(), Failure> {
     match (folder, &args.out) {
         (Some(mut folder), Some(path)) => {
             let path = path.display();
             folder.sync().map_err(|error| Failure::io(&path.to_string(), &error))?;
             note(&format!(
-                "interrupted: {runs} of {all} runs are stored in {path}; the same command continues after them"
+                "interrupted: {runs} of {total} runs are stored in {path}; the same command continues after them"
             ));
         }
         (None, _) | (_, None) => {
-            note(&format!("interrupted after {runs} of {all} runs; with --out DIR they would be stored"));
+            note(&format!("interrupted after {runs} of {total} runs; with --out DIR they would be stored"));
         }
     }
     Ok(())
@@ -302,19 +311,19 @@ pub(super) fn note(text: &str) {
 }
 
 /// Moves the runs of an earlier engine to a file of their own, so that one engine makes all runs of the sweep.
-pub(super) fn begin_again(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
+pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
     let (runs, engine) = (folder.runs, folder.manifest.engine_names(" and "));
-    let aside = folder.begin_again(manifest).map_err(summary::folder)?;
+    let backup = folder.begin_again(manifest).map_err(summary::folder_failure)?;
     note(&format!(
         "{}: the {runs} stored runs are from engine {engine}, and this program has engine {ENGINE}, so they are repeated; the old runs are moved to {}",
         path.display(),
-        aside.display()
+        backup.display()
     ));
     Ok(())
 }
 
 /// Result of repeating a stored run.
-enum Again {
+enum RerunOutcome {
     Same,
     /// The result differs, and an earlier engine made the stored run.
     OtherEngine,
@@ -323,20 +332,23 @@ enum Again {
 }
 
 /// Repeats a stored run, to find out whether this build of the program makes the same runs as the one that began the sweep.
-fn repeat_run(point: &Point, loaded: &Loaded<'_>, kept: &RunLine, manifest: &Manifest) -> Again {
-    let now = run_seed(loaded, point, kept.seed, &[]);
+fn repeat_run(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest: &Manifest) -> RerunOutcome {
+    let rerun = run_seed(loaded, point, stored.seed, &[]);
     // Figures with a limit in their names are only present if they were requested.
-    let same = |(key, value): (&String, &Option<f64>)| now.figures.get(key).is_none_or(|now| now == value);
-    if (&now.digest, &now.fingerprint) == (&kept.digest, &kept.fingerprint) && kept.figures.iter().all(same) {
-        return Again::Same;
+    let is_same =
+        |(key, value): (&String, &Option<f64>)| rerun.figures.get(key).is_none_or(|rerun| rerun == value);
+    if (&rerun.digest, &rerun.fingerprint) == (&stored.digest, &stored.fingerprint)
+        && stored.figures.iter().all(is_same)
+    {
+        return RerunOutcome::Same;
     }
     if !manifest.is_of_this_engine() {
-        return Again::OtherEngine;
+        return RerunOutcome::OtherEngine;
     }
-    Again::Changed(format!(
+    RerunOutcome::Changed(format!(
         "seed {} has another result than the stored run (stored digest {}, new digest {}): the program has changed; \
          start again with another --out DIR",
-        kept.seed, kept.digest, now.digest
+        stored.seed, stored.digest, rerun.digest
     ))
 }
 

@@ -9,8 +9,8 @@ use super::interrupt::Interrupt;
 use super::load::{self, Loaded, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
-use super::shrink::{BUDGET, Shrunk};
-use super::{Done, Failure, fault_tolerance, print, save, shell_word};
+use super::shrink::{DEFAULT_BUDGET, Shrunk};
+use super::{CliResult, Failure, fault_tolerance, print, save, shell_word};
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
 use crate::protocol::Protocols;
@@ -81,7 +81,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::seconds, allow_hyphen_values = true, help_heading = FAULTS)]
     nemesis_interval: f64,
     /// Share of the operations that must succeed: a number from 0 to 1, or "total" for all.
-    #[arg(long, value_name = "SHARE", value_parser = options::share, allow_hyphen_values = true, help_heading = CLIENTS)]
+    #[arg(long, value_name = "SHARE", value_parser = options::parse_share, allow_hyphen_values = true, help_heading = CLIENTS)]
     availability: Option<String>,
     /// Consistency models that transactions must satisfy, separated by commas, such as strict-serializable.
     #[arg(long, value_name = "MODELS", value_delimiter = ',', help_heading = TRANSACTIONS)]
@@ -138,7 +138,7 @@ pub(super) struct Args {
     #[arg(long, help_heading = FAILURES)]
     shrink: bool,
     /// Stop shrinking after this time, and keep the smallest scenario found so far.
-    #[arg(long, value_name = "LENGTH", default_value = BUDGET, requires = "shrink", help_heading = FAILURES)]
+    #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, requires = "shrink", help_heading = FAILURES)]
     budget: Span,
     #[cfg(unix)]
     #[command(flatten)]
@@ -164,9 +164,9 @@ pub(super) struct Args {
 
 impl Args {
     /// Whether the nodes are real processes in real time.
-    fn is_real(&self) -> bool {
+    fn is_real_time(&self) -> bool {
         #[cfg(unix)]
-        return self.bin.is_real();
+        return self.bin.is_real_time();
         #[cfg(not(unix))]
         return false;
     }
@@ -199,9 +199,9 @@ impl Args {
     }
 }
 
-pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> Done {
+pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
     #[cfg(unix)]
-    let protocols = &*args.bin.of(built_in, args.seeds.is_some() || args.test_count.is_some())?;
+    let protocols = &*args.bin.apply_to(built_in, args.seeds.is_some() || args.test_count.is_some())?;
     #[cfg(not(unix))]
     let protocols = built_in;
     let document = options::scenario(protocols, args)?;
@@ -210,18 +210,18 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dy
         seed..seed.saturating_add(args.test_count.unwrap_or(1))
     });
     let overrides = Overrides { seed: Some(seeds.start), set: args.set.clone(), bytes: args.bytes };
-    let loaded = load::typed(protocols, "the command line", document, &overrides)?;
+    let loaded = load::load_document(protocols, "the command line", document, &overrides)?;
     let html = args.html.html.as_deref();
     check_conflicts(
         &[],
         &[("--trace", args.trace.as_deref()), ("--save", args.save.as_deref()), ("--html", html)],
     )?;
-    fault_tolerance::note(loaded.named, &options::kinds(args));
+    fault_tolerance::note_unsupported(loaded.named, &options::nemesis_kinds(args));
     let _quiet = QuietPanics::begin();
     #[cfg(unix)]
-    if args.is_real() {
-        let again = [("--shrink", args.shrink), ("--save", args.save.is_some())];
-        if let Some((name, _)) = again.iter().find(|(_, given)| *given) {
+    if args.is_real_time() {
+        let virtual_only = [("--shrink", args.shrink), ("--save", args.save.is_some())];
+        if let Some((name, _)) = virtual_only.iter().find(|(_, given)| *given) {
             let text = format!("{name}: a run in real time cannot be repeated; add --virtual");
             return Err(Failure::usage(text));
         }
@@ -232,9 +232,9 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dy
         return real_time::test(args, &loaded, seeds, paint, out);
     }
     #[cfg(unix)]
-    args.bin.nothing_else()?;
+    args.bin.reject_unused_options()?;
     let saved = args.save.as_deref().map(|path| save::write(loaded.named.protocol, &loaded.scenario, path));
-    let interrupt = Interrupt::watched()?;
+    let interrupt = Interrupt::install()?;
     let code = match seeds.end - seeds.start {
         0 | 1 => single_seed::test(built_in, args, &loaded, paint, &interrupt, out)?,
         _ => many_seeds::test(built_in, args, &loaded, seeds, &interrupt, out)?,
@@ -249,7 +249,7 @@ fn shrink(
     args: &Args,
     loaded: &Loaded<'_>,
     failing: &Scenario,
-    kept: &Path,
+    saved_path: &Path,
     interrupt: &Interrupt,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
@@ -258,13 +258,13 @@ fn shrink(
     }
     let protocol = loaded.named.protocol;
     let failing = explicit(protocol, failing);
-    let shrunk = Shrunk::of(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
-    let path = kept.with_extension("small.json");
+    let shrunk = Shrunk::search(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
+    let path = saved_path.with_extension("small.json");
     let written = shrunk.write(&path);
     if !args.json {
         print(out, &format!("\n{}", shrunk.describe(&path, &written)))?;
     }
-    written.and(shrunk.ended(interrupt))
+    written.and(shrunk.check_finished(interrupt))
 }
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
@@ -272,17 +272,17 @@ fn replay_command(seed: u64) -> String {
     let mut words: Vec<String> = Vec::new();
     let mut skip = false;
     for word in std::env::args_os().map(|word| from_os(&word)) {
-        let own = ["--seeds", "--seed", "--test-count", "--save", "--jobs"];
-        if skip || own.iter().any(|name| word.starts_with(&format!("{name}="))) {
+        let dropped = ["--seeds", "--seed", "--test-count", "--save", "--jobs"];
+        if skip || dropped.iter().any(|name| word.starts_with(&format!("{name}="))) {
             skip = false;
-        } else if own.contains(&word.as_str()) {
+        } else if dropped.contains(&word.as_str()) {
             skip = true;
         } else {
             words.push(shell_word(&word));
         }
     }
     // Arguments after -- belong to the program of --bin.
-    let own = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    words.splice(own..own, ["--seed".to_owned(), seed.to_string()]);
+    let dashes = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(dashes..dashes, ["--seed".to_owned(), seed.to_string()]);
     words.join(" ")
 }

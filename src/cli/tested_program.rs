@@ -1,6 +1,6 @@
 //! Scenarios that were saved from a run of an external program: the commands that run a scenario ask for this program.
 
-use super::load::{Loaded, Overrides, load, program};
+use super::load::{Loaded, Overrides, load, program_path};
 use super::program::ExternalProgramArgs;
 use super::sweep::note;
 use super::{Failure, shell_word};
@@ -22,17 +22,16 @@ pub(super) fn load_to_run<'a>(
     Ok(loaded)
 }
 
-/// Returns an error if the scenario was saved from a run of a program, and the command names neither a program nor, among the keys that it
-/// changes, a protocol.
+/// Returns an error if the scenario was saved from a run of a program, unless the command gives a program or overrides `protocol`.
 pub(super) fn check_program_given<'a>(
     loaded: &Loaded<'_>,
-    mut changed: impl Iterator<Item = &'a str>,
+    mut changed_keys: impl Iterator<Item = &'a str>,
 ) -> Result<(), Failure> {
     let is_given = loaded.scenario.program.is_some();
     let Some(tested) = TestedProgram::find(&loaded.scenario.about).filter(|_| !is_given) else {
         return Ok(());
     };
-    if changed.any(|key| key == "protocol") {
+    if changed_keys.any(|key| key == "protocol") {
         return Ok(());
     }
     let (file, TestedProgram { name, arguments }) = (&loaded.arguments[0], tested);
@@ -63,20 +62,20 @@ pub(super) fn arguments<'a>(protocol: &'a dyn Protocol, scenario: &'a Scenario) 
     }
 }
 
-/// Returns the shell command that runs a saved scenario with the nodes of `loaded`. `words` are the scenario and its options, quoted.
-pub(super) fn run_again(loaded: &Loaded<'_>, words: &str) -> String {
+/// Returns the shell command that runs a saved scenario with the nodes of `loaded`. `args` are the scenario and its options, quoted.
+pub(super) fn run_command(loaded: &Loaded<'_>, args: &str) -> String {
     let nodes = arguments(loaded.named.protocol, &loaded.scenario);
-    format!("{} run {words} {nodes}", program()).trim_end().to_owned()
+    format!("{} run {args} {nodes}", program_path()).trim_end().to_owned()
 }
 
 /// Returns the name of the program that made a stored run, if this command cannot run it.
-pub(super) fn missing<'a>(protocol: &dyn Protocol, scenario: &'a Scenario) -> Option<&'a str> {
+pub(super) fn unavailable<'a>(protocol: &dyn Protocol, scenario: &'a Scenario) -> Option<&'a str> {
     scenario.program.as_deref().filter(|_| protocol.arguments().is_empty())
 }
 
-/// Returns an error if the requests of a run are only known after a run, and the program of the run is not given.
+/// Returns an error if the clients' requests depend on the responses of a program that this command cannot run.
 pub(super) fn check_requests_known(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), Failure> {
-    let Some(name) = missing(protocol, scenario) else { return Ok(()) };
+    let Some(name) = unavailable(protocol, scenario) else { return Ok(()) };
     match protocol.drawn(scenario).when_busy {
         WhenBusy::NextFree | WhenBusy::AnyFree => Err(Failure::usage(format!(
             "the requests depend on the answers of the program {name}; to save the scenario, repeat the run: run FILE --seed {} {}",
@@ -100,8 +99,8 @@ pub(super) fn stored_document(loaded: &Loaded<'_>) -> Document {
 }
 
 /// Prints a note if a program is given to a command that runs nothing.
-pub(super) fn note_unused(given: &ExternalProgramArgs, why: &str) {
-    if !given.words().is_empty() {
-        note(&format!("--bin is not used: {why}"));
+pub(super) fn note_unused(args: &ExternalProgramArgs, reason: &str) {
+    if !args.words().is_empty() {
+        note(&format!("--bin is not used: {reason}"));
     }
 }

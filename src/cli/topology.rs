@@ -24,10 +24,10 @@ pub(super) fn parse(text: &str) -> Result<Topology, String> {
 
 /// Checks that a cluster of this size can have the topology, and is small enough for trials on it.
 pub(super) fn check(topology: Topology, nodes: u64) -> Result<(), Failure> {
-    const MOST: u64 = 1_000_000;
-    let small = u32::try_from(nodes).ok().filter(|nodes| u64::from(*nodes) <= MOST);
-    let problem = match small {
-        None => Some(format!("at most {MOST} nodes are possible with neighbours")),
+    const MAX_TOPOLOGY_NODES: u64 = 1_000_000;
+    let count = u32::try_from(nodes).ok().filter(|nodes| u64::from(*nodes) <= MAX_TOPOLOGY_NODES);
+    let problem = match count {
+        None => Some(format!("at most {MAX_TOPOLOGY_NODES} nodes are possible with neighbours")),
         Some(nodes) => topology.problem(nodes),
     };
     problem.map_or(Ok(()), |text| Err(Failure::usage(format!("--topology: {text}"))))

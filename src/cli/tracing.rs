@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 use super::Failure;
-use super::interrupt::{Interrupt, Written};
+use super::interrupt::{Interrupt, WorkerOutput};
 use crate::base::time::Time;
 use crate::run::atomic_file::Draft;
 use crate::run::report::{Overridden, Report, ReportSummary};
@@ -17,7 +17,7 @@ use crate::watch::transcript::Window;
 
 /// What to record of a run.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Keep<'a> {
+pub(super) struct RecordOptions<'a> {
     /// The path of the trace.
     pub(super) trace: Option<&'a Path>,
     /// If given, the trace ends with the report of the run. Traces that are only compared do not need the report.
@@ -26,10 +26,10 @@ pub(super) struct Keep<'a> {
     pub(super) picture: Option<Window>,
 }
 
-/// A finished run. An error of the trace is stored, so that the command can print the result first.
-pub(super) struct Traced {
+/// A finished run. An error in writing the trace is deferred, so that the command can print the result first.
+pub(super) struct TracedRun {
     pub(super) summary: Summary,
-    pub(super) written: Result<(), Failure>,
+    pub(super) trace_result: Result<(), Failure>,
     pub(super) recording: Option<Recording>,
 }
 
@@ -37,43 +37,43 @@ pub(super) struct Traced {
 pub(super) fn run(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
-    keep: Keep<'_>,
+    options: RecordOptions<'_>,
     interrupt: &Interrupt,
-) -> Result<Traced, Failure> {
-    let Keep { trace, result, picture } = keep;
-    let mut draft = trace.map(begun).transpose()?;
+) -> Result<TracedRun, Failure> {
+    let RecordOptions { trace, result, picture } = options;
+    let mut draft = trace.map(open_draft).transpose()?;
     let (scenario, is_traced) = (scenario.clone(), draft.is_some());
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &header(&scenario)));
         let mut recorder = picture.map(Recorder::new);
-        let summary = run_with_stories(protocol, &scenario, watching(&mut tracer, &mut recorder).if_any());
+        let summary = run_with_stories(protocol, &scenario, observers(&mut tracer, &mut recorder).if_any());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, result) {
             tracer.result(
                 summary.ended,
-                &trace_result(&Report::new(&scenario, &summary, overridden, "").told()),
+                &result_json(&Report::new(&scenario, &summary, overridden, "").told()),
             );
         }
-        // Writing to `Lines` cannot fail. `Interrupt::writing` returns the errors of the file.
+        // Writing to a `LineSender` cannot fail. `Interrupt::run_with_output` returns the errors of the file.
         _ = tracer.map(Tracer::finish);
         (summary, recorder.map(Recorder::finish))
     };
-    let mut nowhere = io::sink();
-    let out = draft.as_mut().map_or(&mut nowhere as &mut dyn Write, |draft| draft);
-    let Written { done, written } = interrupt.writing(out, work)?;
-    let written = match (draft, trace) {
+    let mut sink = io::sink();
+    let out = draft.as_mut().map_or(&mut sink as &mut dyn Write, |draft| draft);
+    let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
+    let trace_result = match (draft, trace) {
         (Some(draft), Some(path)) => {
-            written.and_then(|()| draft.keep()).map_err(|error| unwritable(path, &error))
+            write_result.and_then(|()| draft.commit()).map_err(|error| write_failure(path, &error))
         }
         (None, _) | (_, None) => Ok(()),
     };
-    match done {
-        Some((summary, recording)) => Ok(Traced { summary, written, recording }),
-        None => Err(cut_short(interrupt, trace, written)),
+    match result {
+        Some((summary, recording)) => Ok(TracedRun { summary, trace_result, recording }),
+        None => Err(interrupted_failure(interrupt, trace, trace_result)),
     }
 }
 
 /// Combines the tracer and the recorder, if they are present, to one observer.
-pub(super) fn watching<'a, W: Write>(
+pub(super) fn observers<'a, W: Write>(
     tracer: &'a mut Option<Tracer<W>>,
     recorder: &'a mut Option<Recorder>,
 ) -> MultiObserver<'a> {
@@ -83,16 +83,22 @@ pub(super) fn watching<'a, W: Write>(
 }
 
 /// Returns the result for the trace as JSON. It has no `replay` command, since the trace may be read elsewhere.
-fn trace_result(told: &ReportSummary) -> String {
-    let told = ReportSummary { replay: String::new(), ..told.clone() };
-    serde_json::to_string(&told).expect("a result can be written as JSON")
+fn result_json(report: &ReportSummary) -> String {
+    let report = ReportSummary { replay: String::new(), ..report.clone() };
+    serde_json::to_string(&report).expect("a result can be written as JSON")
 }
 
 /// Returns the error for an interrupted run. It cannot be judged, since the final reads are missing.
-fn cut_short(interrupt: &Interrupt, path: Option<&Path>, written: Result<(), Failure>) -> Failure {
-    let mut text =
-        format!("interrupted after {}: the run had not ended, so nothing can be judged", interrupt.passed());
-    match (path, written) {
+fn interrupted_failure(
+    interrupt: &Interrupt,
+    path: Option<&Path>,
+    trace_result: Result<(), Failure>,
+) -> Failure {
+    let mut text = format!(
+        "interrupted after {}: the run had not ended, so nothing can be judged",
+        interrupt.elapsed_text()
+    );
+    match (path, trace_result) {
         (Some(path), Ok(())) => text += &format!("; the events until then are in {}", path.display()),
         (_, Err(failure)) => text += &format!("\n{}", failure.text),
         (None, Ok(())) => {}
@@ -105,7 +111,7 @@ pub(super) type FileTracer = Tracer<BufWriter<Draft>>;
 
 /// Starts a trace at `path`, if one is given.
 pub(super) fn begin(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
-    let draft = path.map(begun).transpose()?;
+    let draft = path.map(open_draft).transpose()?;
     Ok(draft.map(|draft| Tracer::new(BufWriter::with_capacity(1 << 16, draft), &header(scenario))))
 }
 
@@ -116,24 +122,24 @@ pub(super) fn end(
     result: Option<(Time, &ReportSummary)>,
 ) -> Result<(), Failure> {
     let (Some(mut tracer), Some(path)) = (tracer, path) else { return Ok(()) };
-    if let Some((at, told)) = result {
-        tracer.result(at, &trace_result(told));
+    if let Some((time, report)) = result {
+        tracer.result(time, &result_json(report));
     }
     let draft = tracer.finish().and_then(|out| out.into_inner().map_err(io::Error::from));
-    draft.and_then(Draft::keep).map_err(|error| unwritable(path, &error))
+    draft.and_then(Draft::commit).map_err(|error| write_failure(path, &error))
 }
 
 /// Returns the output for the report: stderr if the trace goes to stdout, or else `out`.
-pub(super) fn report_to<'a>(trace: Option<&Path>, out: &'a mut dyn Write) -> Box<dyn Write + 'a> {
+pub(super) fn report_writer<'a>(trace: Option<&Path>, out: &'a mut dyn Write) -> Box<dyn Write + 'a> {
     if trace == Some(Path::new(STDOUT)) { Box::new(io::stderr()) } else { Box::new(out) }
 }
 
 /// The path that stands for stdout.
 const STDOUT: &str = "-";
 
-fn begun(path: &Path) -> Result<Draft, Failure> {
+fn open_draft(path: &Path) -> Result<Draft, Failure> {
     let file = if path == Path::new(STDOUT) { Path::new("/dev/stdout") } else { path };
-    Draft::begin(file).map_err(|error| unwritable(path, &error))
+    Draft::create(file).map_err(|error| write_failure(path, &error))
 }
 
 fn header(scenario: &Scenario) -> Header<'_> {
@@ -149,7 +155,7 @@ fn header(scenario: &Scenario) -> Header<'_> {
     }
 }
 
-fn unwritable(path: &Path, error: &io::Error) -> Failure {
+fn write_failure(path: &Path, error: &io::Error) -> Failure {
     let text = format!("{}: cannot write the trace; choose another --trace FILE", path.display());
     Failure::io(&text, error)
 }

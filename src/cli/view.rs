@@ -5,19 +5,19 @@ use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use super::difference::first_line;
-use super::interrupt::{Interrupt, Written};
+use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::{Loaded, Overrides};
 use super::output_paths::check_conflicts;
-use super::page::{Shown, first_value, write, written_page_line};
+use super::page::{RunPage, first_problem_value, write, written_page_line};
 use super::program::ExternalProgramArgs;
 use super::stored_sweep::StoredSweep;
-use super::summary::{Exports, Swept};
+use super::summary::{Exports, FinishedSweep};
 use super::tested_program::{load_to_run, note_unused};
-use super::tracing::{self, Keep};
-use super::{Done, Failure, print};
+use super::tracing::{self, RecordOptions};
+use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
 use crate::base::text::counted;
-use crate::base::text::decode::utf8;
+use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
@@ -28,7 +28,7 @@ use crate::run::atomic_file::Draft;
 use crate::run::report::{Report, ReportSummary};
 use crate::watch::export::{Exporter, Format, Part, Unwritten};
 use crate::watch::recording::Recorder;
-use crate::watch::trace_reader::{TraceReader, is_trace, tell};
+use crate::watch::trace_reader::{TraceReader, is_trace, replay_trace};
 use crate::watch::transcript::Window;
 
 const EXAMPLES: &str = "\
@@ -45,7 +45,7 @@ pub(super) struct Args {
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     /// Write the page to FILE (default: the name of the input with the extension .html, in the current folder).
     #[arg(short, long, value_name = "FILE", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
@@ -84,7 +84,7 @@ enum FormatName {
     Perfetto,
 }
 
-pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
+pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     if let (Some(from), Some(until)) = (args.from, args.until)
         && from >= until
     {
@@ -95,83 +95,89 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> D
         return export(protocols, args, format, out);
     }
     if file.is_dir() {
-        note_unused(&args.in_place, "the runs of a sweep are shown as they are stored");
-        return swept(protocols, args, file, out);
+        note_unused(&args.external, "the runs of a sweep are shown as they are stored");
+        return view_sweep(protocols, args, file, out);
     }
-    let page = args.page();
-    let written =
+    let page = args.page_path();
+    let output =
         if args.svg.is_some() { ("--svg", args.svg.as_deref()) } else { ("--out", Some(page.as_path())) };
-    check_conflicts(&[("the input", file.to_owned())], &[written])?;
+    check_conflicts(&[("the input", file.to_owned())], &[output])?;
     if file.is_file() && is_trace(&first_line(file)?) {
-        note_unused(&args.in_place, TRACE_IS_SHOWN);
+        note_unused(&args.external, TRACE_IS_SHOWN);
         return view_trace(args, file, out);
     }
-    let protocols = &*args.in_place.of(protocols)?;
+    let protocols = &*args.external.apply_to(protocols)?;
     let loaded = load_to_run(protocols, &args.what, &args.overrides)?;
-    let interrupt = Interrupt::watched()?;
+    let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
-    let keep = Keep { picture: Some(args.window()), ..Keep::default() };
-    let ran = tracing::run(loaded.named.protocol, &loaded.scenario, keep, &interrupt)?;
+    let options = RecordOptions { picture: Some(args.window()), ..RecordOptions::default() };
+    let run = tracing::run(loaded.named.protocol, &loaded.scenario, options, &interrupt)?;
     drop(quiet);
-    let told = Report::new(&loaded.scenario, &ran.summary, loaded.overridden, &loaded.replay()).told();
-    let recording = ran.recording.unwrap_or_default();
-    args.show(&Shown::of(&loaded.scenario, &recording, &told), out)
+    let report =
+        Report::new(&loaded.scenario, &run.summary, loaded.overridden, &loaded.replay_command()).told();
+    let recording = run.recording.unwrap_or_default();
+    args.show(&RunPage::new(&loaded.scenario, &recording, &report), out)
 }
 
 impl Args {
     /// Returns the path for the page.
-    fn page(&self) -> PathBuf {
-        let beside = || to_path(&self.what).with_extension("html").file_name().map(PathBuf::from);
-        self.out.clone().or_else(beside).unwrap_or_else(|| "run.html".into())
+    fn page_path(&self) -> PathBuf {
+        let default = || to_path(&self.what).with_extension("html").file_name().map(PathBuf::from);
+        self.out.clone().or_else(default).unwrap_or_else(|| "run.html".into())
     }
 
     fn window(&self) -> Window {
         Window { from: self.from.unwrap_or(Time::ZERO), until: self.until.unwrap_or(Time::MAX), node: None }
     }
 
-    fn show(&self, shown: &Shown<'_>, out: &mut dyn Write) -> Done {
-        let value = self.value.as_deref().or(shown.value);
-        let shown = Shown {
+    fn show(&self, page: &RunPage<'_>, out: &mut dyn Write) -> CliResult {
+        let value = self.value.as_deref().or(page.value);
+        let page = RunPage {
             from: self.from,
             until: self.until,
             value,
-            members: shown.members.clone(),
-            regions: shown.regions.clone(),
-            ..*shown
+            members: page.members.clone(),
+            regions: page.regions.clone(),
+            ..*page
         };
-        if self.from.is_some_and(|from| from >= shown.recording.ended) {
+        if self.from.is_some_and(|from| from >= page.recording.ended) {
             let text =
-                format!("--from: the run ends at {}, so there is nothing to show", shown.recording.ended);
+                format!("--from: the run ends at {}, so there is nothing to show", page.recording.ended);
             return Err(Failure::usage(text));
         }
-        let told = match shown.report {
-            Some(told) => {
-                format!("{}{}  {}: ", told.word().to_string().to_uppercase(), told.expected, told.scenario)
+        let prefix = match page.report {
+            Some(report) => {
+                format!(
+                    "{}{}  {}: ",
+                    report.word().to_string().to_uppercase(),
+                    report.expected,
+                    report.scenario
+                )
             }
             None => String::new(),
         };
-        print(out, &format!("{told}{}\n", shown.subject))?;
-        if !shown.note.is_empty() {
-            print(out, &format!("{}\n", shown.note))?;
+        print(out, &format!("{prefix}{}\n", page.subject))?;
+        if !page.note.is_empty() {
+            print(out, &format!("{}\n", page.note))?;
         }
-        self.put(out, || shown.svg(), || shown.html(), &self.page())
+        self.write_picture(out, || page.svg(), || page.html(), &self.page_path())
     }
 
-    /// Writes the drawing for `--svg`, or else the page. `otherwise` is the path of the page without `--out`.
-    fn put(
+    /// Writes the drawing for `--svg`, or else the page. `default_path` is the path of the page without `--out`.
+    fn write_picture(
         &self,
         out: &mut dyn Write,
         svg: impl FnOnce() -> String,
         html: impl FnOnce() -> String,
-        otherwise: &Path,
-    ) -> Done {
+        default_path: &Path,
+    ) -> CliResult {
         match &self.svg {
             Some(path) => {
                 write(path, "--svg", &svg())?;
                 print(out, &format!("{:<15} {}\n", "written", path.display()))?;
             }
             None => {
-                let path = self.out.as_deref().unwrap_or(otherwise);
+                let path = self.out.as_deref().unwrap_or(default_path);
                 write(path, "--out", &html())?;
                 print(out, &written_page_line(path))?;
             }
@@ -181,23 +187,24 @@ impl Args {
 }
 
 /// Shows the sweep stored in a folder.
-fn swept(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn Write) -> Done {
+fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn Write) -> CliResult {
     let stored = StoredSweep::open(protocols, folder)?;
-    let mut survey = Exports::drawn(args.within).survey(&stored.base, stored.points.len(), &[folder])?;
-    stored.runs(folder, |point, run| survey.add(point, run))?;
-    let swept = Swept {
+    let mut summary =
+        Exports::for_charts(args.within).empty_summary(&stored.base, stored.points.len(), &[folder])?;
+    stored.for_each_run(folder, |point, run| summary.add(point, run))?;
+    let sweep = FinishedSweep {
         base: &stored.base,
         manifest: &stored.manifest,
         points: &stored.points,
-        survey: &survey,
+        summary: &summary,
         file: None,
     };
-    let findings = swept.findings(None, args.within);
+    let findings = sweep.findings(None, args.within);
     print(out, findings.head().split("\n\n").next().unwrap_or_default())?;
     print(out, "\n")?;
     let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
     let name = folder.file_name().map_or_else(|| "sweep".into(), |name| name.to_string_lossy().into_owned());
-    args.put(
+    args.write_picture(
         out,
         || drawing(&findings).file(960, &name),
         || page(&findings),
@@ -206,41 +213,43 @@ fn swept(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn Write)
 }
 
 /// Exports the events of a scenario or a trace.
-fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn Write) -> Done {
+fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn Write) -> CliResult {
     let file = &*to_path(&args.what);
     check_conflicts(&[("the input", file.to_owned())], &[("--out", args.out.as_deref())])?;
     let value = args.value.as_deref().map(Value::parse).transpose();
     let value = value.map_err(|error| Failure::usage(format!("--value: {error}")))?;
-    let part = Part { window: Window { node: args.node, ..args.window() }, value };
+    let filter = Part { window: Window { node: args.node, ..args.window() }, value };
     let format = match format {
         FormatName::Csv => Format::Csv,
         FormatName::Mermaid => Format::Mermaid,
         FormatName::Perfetto => Format::Perfetto,
     };
     let source = if file.is_file() && is_trace(&first_line(file)?) {
-        note_unused(&args.in_place, TRACE_IS_SHOWN);
+        note_unused(&args.external, TRACE_IS_SHOWN);
         None
     } else {
-        Some(args.in_place.of(protocols)?)
+        Some(args.external.apply_to(protocols)?)
     };
     // A scenario or a program that cannot be run is reported before the output begins.
     let loaded = source.as_ref().map(|protocols| load_to_run(protocols, &args.what, &args.overrides));
     let loaded = loaded.transpose()?;
-    let draft = args.out.as_deref().map(|path| Draft::begin(path).map_err(|error| unwritable(path, &error)));
+    let draft =
+        args.out.as_deref().map(|path| Draft::create(path).map_err(|error| write_failure(path, &error)));
     let mut draft = draft.transpose()?;
-    let to = draft.as_mut().map_or(&mut *out as &mut dyn Write, |draft| draft);
+    let writer = draft.as_mut().map_or(&mut *out as &mut dyn Write, |draft| draft);
     match loaded {
-        Some(loaded) => export_run(args, &loaded, format, part, to)?,
+        Some(loaded) => export_run(args, &loaded, format, filter, writer)?,
         None => {
-            let trace = File::open(file).and_then(utf8).map_err(|error| Failure::io(&args.what, &error))?;
-            let mut exporter = Exporter::new(BufWriter::with_capacity(1 << 16, to), format, part);
-            tell(trace, &mut exporter)
+            let trace =
+                File::open(file).and_then(utf8_reader).map_err(|error| Failure::io(&args.what, &error))?;
+            let mut exporter = Exporter::new(BufWriter::with_capacity(1 << 16, writer), format, filter);
+            replay_trace(trace, &mut exporter)
                 .map_err(|error| Failure::bad_scenario(format!("{}: {error}", args.what)))?;
-            exporter.finish().map_err(|error| not_written(args, &error))?;
+            exporter.finish().map_err(|error| export_failure(args, &error))?;
         }
     }
     if let (Some(draft), Some(path)) = (draft, &args.out) {
-        draft.keep().map_err(|error| unwritable(path, &error))?;
+        draft.commit().map_err(|error| write_failure(path, &error))?;
     }
     Ok(0)
 }
@@ -250,31 +259,31 @@ fn export_run(
     args: &Args,
     loaded: &Loaded<'_>,
     format: Format,
-    part: Part,
-    to: &mut dyn Write,
+    filter: Part,
+    writer: &mut dyn Write,
 ) -> Result<(), Failure> {
     let (protocol, scenario) = (loaded.named.protocol, loaded.scenario.clone());
-    let interrupt = Interrupt::watched()?;
+    let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
-    let Written { done, written } = interrupt.writing(to, move |lines| {
-        let mut exporter = Exporter::new(lines, format, part);
+    let WorkerOutput { result, write_result } = interrupt.run_with_output(writer, move |lines| {
+        let mut exporter = Exporter::new(lines, format, filter);
         protocol.run(&scenario, None, Some(&mut exporter));
         exporter.finish()
     })?;
-    written.map_err(|error| not_written(args, &Unwritten::Io(error)))?;
-    let done =
-        done.ok_or_else(|| Failure::interrupted(format!("interrupted after {}", interrupt.passed())))?;
-    done.map_err(|error| not_written(args, &error))
+    write_result.map_err(|error| export_failure(args, &Unwritten::Io(error)))?;
+    let result = result
+        .ok_or_else(|| Failure::interrupted(format!("interrupted after {}", interrupt.elapsed_text())))?;
+    result.map_err(|error| export_failure(args, &error))
 }
 
 /// Why a program is not used for a trace.
 const TRACE_IS_SHOWN: &str = "a trace is shown as it is";
 
-fn unwritable(path: &Path, error: &std::io::Error) -> Failure {
+fn write_failure(path: &Path, error: &std::io::Error) -> Failure {
     Failure::io(&format!("{}: cannot be written; choose another --out FILE", path.display()), error)
 }
 
-fn not_written(args: &Args, error: &Unwritten) -> Failure {
+fn export_failure(args: &Args, error: &Unwritten) -> Failure {
     match error {
         Unwritten::Io(error) if args.out.is_none() => Failure::stdout(error),
         Unwritten::Io(error) => Failure::io("--out", error),
@@ -283,19 +292,20 @@ fn not_written(args: &Args, error: &Unwritten) -> Failure {
 }
 
 /// Shows a trace without running anything. The result of the run is the last line of the trace.
-fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> Done {
+fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
     if args.overrides.seed.is_some() || !args.overrides.set.is_empty() {
         let text = format!("{path}: a trace is shown as it is; --seed and --set need a scenario");
         return Err(Failure::usage(text));
     }
-    let file = File::open(trace).and_then(utf8).map_err(|error| Failure::io(&path.to_string(), &error))?;
+    let file =
+        File::open(trace).and_then(utf8_reader).map_err(|error| Failure::io(&path.to_string(), &error))?;
     let mut recorder = Recorder::new(args.window());
-    let stored =
-        tell(file, &mut recorder).map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
+    let stored = replay_trace(file, &mut recorder)
+        .map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
     let missing = stored.missing().unwrap_or_default();
     let TraceReader { header, result, .. } = stored;
-    let told: Option<ReportSummary> = result
+    let report: Option<ReportSummary> = result
         .map(|result| serde_json::from_str(&result))
         .transpose()
         .map_err(|error| Failure::bad_scenario(format!("{path}: its last line cannot be read: {error}")))?;
@@ -303,21 +313,21 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> Done {
     let nodes = counted(members.present().into(), "node");
     let subject = format!("{}, {nodes}, seed {}", header.protocol, header.seed);
     let recording = recorder.finish();
-    let shown = Shown {
+    let page = RunPage {
         recording: &recording,
         members,
         topology: header.topology,
         name: &header.scenario,
-        subject: told.as_ref().map_or(&subject, |told| &told.subject),
-        report: told.as_ref(),
+        subject: report.as_ref().map_or(&subject, |report| &report.subject),
+        report: report.as_ref(),
         from: None,
         until: None,
-        value: told.as_ref().and_then(first_value),
-        why: &[],
-        above: "",
+        value: report.as_ref().and_then(first_problem_value),
+        failure_curve: &[],
+        extra_html: "",
         note: &missing,
-        at: None,
+        cursor: None,
         regions: Vec::new(),
     };
-    args.show(&shown, out)
+    args.show(&page, out)
 }

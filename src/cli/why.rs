@@ -6,13 +6,13 @@ use std::num::{NonZeroU32, NonZeroUsize};
 use serde::Serialize;
 
 use super::interrupt::Interrupt;
-use super::load::{Loaded, Overrides, program};
+use super::load::{Loaded, Overrides, program_path};
 use super::output_paths::check_conflicts;
-use super::page::{Again, Html};
+use super::page::{Html, RerunPage};
 use super::program::ExternalProgramArgs;
 use super::progress::Bar;
 use super::tested_program::load_to_run;
-use super::{Done, Failure, print, shell_word};
+use super::{CliResult, Failure, print, shell_word};
 use crate::base::rng::Reseed;
 use crate::base::text::{counted, printable, wrapped};
 use crate::base::time::Time;
@@ -38,7 +38,7 @@ pub(super) struct Args {
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
-    in_place: ExternalProgramArgs,
+    external: ExternalProgramArgs,
     /// Number of runs for each instant. More runs show smaller differences.
     #[arg(long, value_name = "M", default_value = "20", value_parser = at_least_1, help_heading = super::EFFORT)]
     samples: NonZeroU32,
@@ -58,9 +58,9 @@ pub(super) struct Args {
 /// The version of the JSON that is printed.
 const FORMAT: u32 = 1;
 /// Width of the bar for a probability of 1, in characters.
-const BAR: usize = 40;
+const BAR_WIDTH: usize = 40;
 /// Maximum number of lines of the transcript.
-const MOST_LINES: usize = 24;
+const MAX_TRANSCRIPT_LINES: usize = 24;
 /// Number of instants in the transcript before and after the decisive one.
 const CONTEXT_INSTANTS: isize = 3;
 
@@ -68,67 +68,71 @@ fn at_least_1(text: &str) -> Result<NonZeroU32, String> {
     text.parse().map_err(|_| "write a whole number, 1 or more".to_owned())
 }
 
-pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Done {
-    let protocols = &*args.in_place.of(protocols)?;
+pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+    let protocols = &*args.external.apply_to(protocols)?;
     let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
     check_conflicts(&[loaded.file()], &[("--html", args.html.html.as_deref())])?;
     let jobs = args.jobs.map_or_else(crate::base::thread_pool::cores, NonZeroUsize::get);
-    let effort = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
-    let interrupt = Interrupt::watched()?;
+    let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
+    let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
-    let found = Found::of(&loaded, effort, &interrupt)?;
+    let analysis = WhyAnalysis::search(&loaded, budget, &interrupt)?;
     drop(quiet);
-    print(out, &if args.json { found.json(&loaded) } else { found.text(&loaded) })?;
-    found.page(&loaded, &args.html)?;
-    match found.decided {
+    print(out, &if args.json { analysis.json(&loaded) } else { analysis.text(&loaded) })?;
+    analysis.write_page(&loaded, &args.html)?;
+    match analysis.decided {
         Some(_) => Ok(0),
         None => Err(Failure::interrupted(format!(
             "interrupted after {}: {} instants were examined, but the decisive one was not found",
-            interrupt.passed(),
-            found.points.len()
+            interrupt.elapsed_text(),
+            analysis.points.len()
         ))),
     }
 }
 
 /// The result of the search for the instant at which the failure was decided.
-struct Found {
+struct WhyAnalysis {
     fingerprint: String,
     samples: u32,
     /// The measured points of the curve, in order of time.
     points: Vec<Point>,
     /// When the failure was decided; `None` if a signal ended the search.
     decided: Option<Decided>,
-    then: Option<Then>,
+    excerpt: Option<TranscriptExcerpt>,
 }
 
 /// The events around the decisive instant.
-struct Then {
+struct TranscriptExcerpt {
     window: Window,
     transcript: String,
 }
 
-impl Found {
-    fn of(loaded: &Loaded<'_>, effort: SearchBudget, interrupt: &Interrupt) -> Result<Found, Failure> {
+impl WhyAnalysis {
+    fn search(
+        loaded: &Loaded<'_>,
+        budget: SearchBudget,
+        interrupt: &Interrupt,
+    ) -> Result<WhyAnalysis, Failure> {
         let (protocol, scenario) = (loaded.named.protocol, loaded.scenario.clone());
-        let first = interrupt.run_interruptible(move || {
-            let full = explicit(protocol, &scenario);
+        let first_run = interrupt.run_interruptible(move || {
+            let expanded = explicit(protocol, &scenario);
             let mut instants = Instants::default();
-            let summary = protocol.run(&full, None, Some(&mut instants));
-            (full, instants, summary)
+            let summary = protocol.run(&expanded, None, Some(&mut instants));
+            (expanded, instants, summary)
         })?;
-        let (full, instants, summary) = first.ok_or_else(|| {
-            let passed = interrupt.passed();
+        let (expanded, instants, summary) = first_run.ok_or_else(|| {
+            let elapsed = interrupt.elapsed_text();
             Failure::interrupted(format!(
-                "interrupted after {passed}, before it was known whether the run fails"
+                "interrupted after {elapsed}, before it was known whether the run fails"
             ))
         })?;
-        let fingerprint = summary.fingerprint(&full).ok_or_else(|| does_not_fail(loaded, &summary))?;
-        let future = || {
-            let mut runs = protocol.trials(&full);
-            let (full, fingerprint) = (&full, &fingerprint);
+        let fingerprint = summary.fingerprint(&expanded).ok_or_else(|| does_not_fail(loaded, &summary))?;
+        let make_replayer = || {
+            let mut runs = protocol.trials(&expanded);
+            let (expanded, fingerprint) = (&expanded, &fingerprint);
             move |reseed: Reseed| {
-                let alone = |_| protocol.run(full, Some(reseed), None).fingerprint(full);
-                match runs.fails_with(reseed).unwrap_or_else(alone) {
+                let run_directly = |_| protocol.run(expanded, Some(reseed), None).fingerprint(expanded);
+                match runs.fails_with(reseed).unwrap_or_else(run_directly) {
                     None => ReplayOutcome::Passes,
                     Some(other) if other == *fingerprint => ReplayOutcome::Same,
                     Some(_) => ReplayOutcome::Other,
@@ -136,32 +140,40 @@ impl Found {
             }
         };
         // The binary search examines about log2 of the number of instants; 32 is an upper estimate.
-        let most = u64::from(effort.samples) * (u64::from(effort.grid) + 32);
-        let (mut tally, mut bar) = (Tally::default(), Bar::new("seeds", most, 0));
+        let max_runs = u64::from(budget.samples) * (u64::from(budget.grid) + 32);
+        let (mut counts, mut bar) = (Tally::default(), Bar::new("seeds", max_runs, 0));
         let mut points = Vec::new();
-        let curve = find_out(full.seed, &instants, effort, interrupt.flag(), future, |point| {
+        let curve = find_out(expanded.seed, &instants, budget, interrupt.flag(), make_replayer, |point| {
             points.push(*point);
-            tally.runs += u64::from(point.samples);
-            tally.failures += u64::from(point.same);
-            bar.show(tally.runs, Some(tally.failures));
+            counts.runs += u64::from(point.samples);
+            counts.failures += u64::from(point.same);
+            bar.show(counts.runs, Some(counts.failures));
         });
         drop(bar);
         let Some(Curve { points, decided }) = curve else {
             points.sort_by_key(|point| point.from);
-            return Ok(Found { fingerprint, samples: effort.samples, points, decided: None, then: None });
+            return Ok(WhyAnalysis {
+                fingerprint,
+                samples: budget.samples,
+                points,
+                decided: None,
+                excerpt: None,
+            });
         };
-        let then = |decided, from, until| {
+        let excerpt = |decided, from, until| {
             let window = Window { from, until, node: None };
-            Some(Then { window, transcript: transcript(protocol, &full, window, decided) })
+            Some(TranscriptExcerpt { window, transcript: transcript(protocol, &expanded, window, decided) })
         };
-        let then = match decided {
+        let excerpt = match decided {
             Decided::FromTheStart | Decided::Gradually(..) => None,
-            Decided::At(Point { from, .. }, _) => {
-                then(from, instants.beside(from, -CONTEXT_INSTANTS), instants.beside(from, CONTEXT_INSTANTS))
-            }
-            Decided::Between(low, high) => then(low.from, low.from, instants.beside(high.from, -1)),
+            Decided::At(Point { from, .. }, _) => excerpt(
+                from,
+                instants.beside(from, -CONTEXT_INSTANTS),
+                instants.beside(from, CONTEXT_INSTANTS),
+            ),
+            Decided::Between(low, high) => excerpt(low.from, low.from, instants.beside(high.from, -1)),
         };
-        Ok(Found { fingerprint, samples: effort.samples, points, decided: Some(decided), then })
+        Ok(WhyAnalysis { fingerprint, samples: budget.samples, points, decided: Some(decided), excerpt })
     }
 }
 
@@ -174,47 +186,49 @@ fn does_not_fail(loaded: &Loaded<'_>, summary: &Summary) -> Failure {
 }
 
 /// Returns the transcript of a time window, with a mark at the decisive instant.
-fn transcript(protocol: &dyn Protocol, full: &Scenario, window: Window, decided: Time) -> String {
+fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, decided: Time) -> String {
     let mut text = Vec::new();
-    protocol.run(full, None, Some(&mut Transcript::new(&mut text, window)));
+    protocol.run(expanded, None, Some(&mut Transcript::new(&mut text, window)));
     let text = String::from_utf8(text).expect("a transcript is UTF-8");
     let lines: Vec<&str> = text.lines().collect();
-    let decisive = |line: &str| line.trim_start().starts_with(&format_micros(decided));
-    let middle = lines.iter().position(|line| decisive(line)).unwrap_or_default();
-    let first = middle.saturating_sub(MOST_LINES / 2).min(lines.len().saturating_sub(MOST_LINES));
-    let mark = |line: &&str| format!("{} {line}", if decisive(line) { ">" } else { " " });
-    let mut shown: Vec<String> = lines.iter().skip(first).take(MOST_LINES).map(mark).collect();
-    if shown.len() < lines.len() {
-        shown.push(format!(
+    let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decided));
+    let middle = lines.iter().position(|line| is_decisive(line)).unwrap_or_default();
+    let first =
+        middle.saturating_sub(MAX_TRANSCRIPT_LINES / 2).min(lines.len().saturating_sub(MAX_TRANSCRIPT_LINES));
+    let mark = |line: &&str| format!("{} {line}", if is_decisive(line) { ">" } else { " " });
+    let mut output: Vec<String> = lines.iter().skip(first).take(MAX_TRANSCRIPT_LINES).map(mark).collect();
+    if output.len() < lines.len() {
+        output.push(format!(
             "  ... and {} before and after these",
-            counted((lines.len() - shown.len()) as u64, "more event")
+            counted((lines.len() - output.len()) as u64, "more event")
         ));
     }
-    shown.join("\n") + "\n"
+    output.join("\n") + "\n"
 }
 
-impl Found {
+impl WhyAnalysis {
     /// Writes the page of the run, with the curve above it.
-    fn page(&self, loaded: &Loaded<'_>, html: &Html) -> Result<(), Failure> {
+    fn write_page(&self, loaded: &Loaded<'_>, html: &Html) -> Result<(), Failure> {
         let measured = self.points.iter().filter(|point| point.from != Time::MAX);
-        let why: Vec<(Time, f64)> = measured.map(|point| (point.from, point.share())).collect();
-        let at = match &self.decided {
+        let failure_curve: Vec<(Time, f64)> = measured.map(|point| (point.from, point.share())).collect();
+        let cursor = match &self.decided {
             Some(Decided::At(point, _) | Decided::Between(point, _) | Decided::Gradually(point, _)) => {
                 Some(point.from)
             }
             Some(Decided::FromTheStart) | None => None,
         };
-        let told = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
-        let (protocol, scenario, replay) = (loaded.named.protocol, &loaded.scenario, &loaded.replay());
-        Again {
+        let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
+        let (protocol, scenario, replay) =
+            (loaded.named.protocol, &loaded.scenario, &loaded.replay_command());
+        RerunPage {
             protocol,
             scenario,
             overridden: loaded.overridden,
             replay,
-            note: &told,
-            above: "",
-            why: &why,
-            at,
+            note: &note,
+            extra_html: "",
+            failure_curve: &failure_curve,
+            cursor,
         }
         .write(html)
     }
@@ -225,19 +239,19 @@ impl Found {
         if let Some(decided) = &self.decided {
             text += &format!("{}\n", wrapped(&self.describe(decided), 2));
         }
-        let times = self.samples;
+        let samples = self.samples;
         let question = format!(
-            "Share of runs that still fail for the same reason if all random draws from an instant on are replaced ({times} runs for each instant):"
+            "Share of runs that still fail for the same reason if all random draws from an instant on are replaced ({samples} runs for each instant):"
         );
         text += &format!("\n{}\n\n", wrapped(&question, 0));
         text += &format!("{:>12}  {:>5}\n", "redrawn from", "fails");
-        text += &curve(&self.points);
-        if let Some(Then { window, transcript }) = &self.then {
+        text += &format_curve(&self.points);
+        if let Some(TranscriptExcerpt { window, transcript }) = &self.excerpt {
             let words: Vec<String> = loaded.arguments.iter().map(|word| shell_word(word)).collect();
             text += &format!(
                 "\nwhat happened then\n{transcript}\n{:<15} {} replay {} --from {} --until {}{}\n",
                 "replay",
-                program(),
+                program_path(),
                 words.join(" "),
                 window.from,
                 window.until,
@@ -248,66 +262,66 @@ impl Found {
     }
 
     fn describe(&self, decided: &Decided) -> String {
-        let of = |point: &Point| format!("{} of {}", point.same, point.samples);
+        let ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
         let redrawn = |point: &Point| match point.from {
-            Time::MAX => format!("with the original draws, {}", of(point)),
-            from => format!("with new random draws from {} on, {}", format_micros(from), of(point)),
+            Time::MAX => format!("with the original draws, {}", ratio(point)),
+            from => format!("with new random draws from {} on, {}", format_micros(from), ratio(point)),
         };
-        let till = |point: &Point| match point.from {
+        let end_label = |point: &Point| match point.from {
             Time::MAX => "the end".to_owned(),
             from => format_micros(from),
         };
         match decided {
             Decided::FromTheStart => format!(
                 "decided from the start: with all random draws replaced, {} runs still fail; the cause is in the operations, faults or settings",
-                of(&self.points[0])
+                ratio(&self.points[0])
             ),
             Decided::At(low, high) => format!(
                 "decided at {}: with new random draws from this instant on, {} runs fail; with new draws only after it, {}",
                 format_micros(low.from),
-                of(low),
-                of(high)
+                ratio(low),
+                ratio(high)
             ),
             Decided::Between(low, high) => format!(
                 "decided between {} and {}: {} runs fail; {}",
                 format_micros(low.from),
-                till(high),
+                end_label(high),
                 redrawn(low),
                 redrawn(high)
             ),
             Decided::Gradually(low, high) => format!(
                 "not decided at a single moment: between {} and {} the number of failing runs grows gradually, from {} to {}",
                 format_micros(low.from),
-                till(high),
-                of(low),
-                of(high)
+                end_label(high),
+                ratio(low),
+                ratio(high)
             ),
         }
     }
 
     fn json(&self, loaded: &Loaded<'_>) -> String {
         let from = |point: &Point| (point.from != Time::MAX).then(|| point.from.as_nanos());
-        let (how, ends) = match &self.decided {
+        let (kind, ends) = match &self.decided {
             None => ("unknown", None),
             Some(Decided::FromTheStart) => ("from-the-start", None),
             Some(Decided::At(low, high)) => ("at", Some([from(low), from(high)])),
             Some(Decided::Between(low, high)) => ("between", Some([from(low), from(high)])),
             Some(Decided::Gradually(low, high)) => ("gradually", Some([from(low), from(high)])),
         };
-        let points = self.points.iter().map(|point| Measured {
+        let points = self.points.iter().map(|point| PointJson {
             redrawn_from_ns: from(point),
             samples: point.samples,
             same: point.same,
             other: point.other,
             share: point.share(),
         });
-        let json = Json {
+        let json = WhyJson {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION"),
             scenario: &loaded.scenario.name,
             seed: loaded.scenario.seed,
             fingerprint: &self.fingerprint,
-            decided: how,
+            decided: kind,
             between_ns: ends,
             points: points.collect(),
         };
@@ -318,37 +332,37 @@ impl Found {
 }
 
 /// Returns the lines of the curve. Of several equal points in a row only the first and the last are shown.
-fn curve(points: &[Point]) -> String {
-    let same = |one: &Point, other: &Point| (one.same, one.other) == (other.same, other.other);
+fn format_curve(points: &[Point]) -> String {
+    let same = |a: &Point, b: &Point| (a.same, a.other) == (b.same, b.other);
     let lines = points.chunk_by(same).map(|points| match points {
         [first, between @ .., last] if between.len() > 1 => {
             let between = format!("{:>12}  the same share at {} instants in between\n", "...", between.len());
-            line(first) + &between + &line(last)
+            format_point(first) + &between + &format_point(last)
         }
-        points => points.iter().map(line).collect::<String>(),
+        points => points.iter().map(format_point).collect::<String>(),
     });
     lines.collect()
 }
 
 /// Returns the line for a point of the curve.
-fn line(point: &Point) -> String {
+fn format_point(point: &Point) -> String {
     let from = if point.from == Time::MAX { "nothing".to_owned() } else { format_micros(point.from) };
-    let bar = "█".repeat((point.share() * BAR as f64).round() as usize);
+    let bar = "█".repeat((point.share() * BAR_WIDTH as f64).round() as usize);
     let other = match point.other {
         0 => String::new(),
-        other => format!("{}  and {other} for another reason", " ".repeat(BAR - bar.chars().count())),
+        other => format!("{}  and {other} for another reason", " ".repeat(BAR_WIDTH - bar.chars().count())),
     };
     format!("{from:>12}  {:>5.2}  {bar}{other}", point.share()).trim_end().to_owned() + "\n"
 }
 
 /// Formats a time in microseconds, since neighbouring instants can be close together.
-fn format_micros(at: Time) -> String {
-    let micros = at.as_nanos() / 1_000;
+fn format_micros(time: Time) -> String {
+    let micros = time.as_nanos() / 1_000;
     format!("{}.{:06}s", micros / 1_000_000, micros % 1_000_000)
 }
 
 #[derive(Serialize)]
-struct Json<'a> {
+struct WhyJson<'a> {
     format: u32,
     version: &'a str,
     scenario: &'a str,
@@ -356,11 +370,11 @@ struct Json<'a> {
     fingerprint: &'a str,
     decided: &'a str,
     between_ns: Option<[Option<u64>; 2]>,
-    points: Vec<Measured>,
+    points: Vec<PointJson>,
 }
 
 #[derive(Serialize)]
-struct Measured {
+struct PointJson {
     redrawn_from_ns: Option<u64>,
     samples: u32,
     same: u32,

@@ -6,23 +6,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use super::Look;
-use super::overview::{faults, time_axis};
+use super::RunView;
+use super::overview::{draw_faults, time_axis};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing};
-use crate::watch::recording::{Life, Outcome};
+use crate::watch::recording::{Lifecycle, Outcome};
 use crate::workload::membership::Event;
 
 /// Maximum number of rows. The members that were removed by the most nodes come first.
-const MOST_ROWS: usize = 60;
+const MAX_BELIEF_ROWS: usize = 60;
 /// Height of a row, and of the space for the names of faults, in pixels.
-const ROW: u32 = 12;
-const NAMES: u32 = 16;
+const ROW_HEIGHT: u32 = 12;
+const HEADER_HEIGHT: u32 = 16;
 /// Maximum number of crosses.
-const MOST_CROSSES: usize = 200;
+const MAX_BELIEF_CROSSES: usize = 200;
 /// Maximum number of crosses that get a name.
-const MOST_NAMED: usize = 8;
+const MAX_LABELLED_CROSSES: usize = 8;
 /// Classes for the share of nodes that have removed a member: up to a third, up to two thirds, more.
 const REMOVED: [&str; 3] = ["removed1", "removed2", "removed3"];
 
@@ -35,48 +35,50 @@ enum Belief {
 
 /// How many nodes suspect a member, and how many have removed it, since some time.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Count {
+pub(super) struct BeliefCount {
     pub(super) suspect: u32,
     pub(super) removed: u32,
 }
 
-/// Returns for each member with changes the counts over time.
-pub(super) fn counts(look: &Look<'_>) -> BTreeMap<NodeId, Vec<(Time, Count)>> {
-    let mut held: BTreeMap<(NodeId, NodeId), Belief> = BTreeMap::new();
-    let mut counts: BTreeMap<NodeId, Vec<(Time, Count)>> = BTreeMap::new();
-    let mut change = |at: Time, observer: NodeId, peer: NodeId, now: Option<Belief>| {
-        let before = match now {
-            Some(belief) => held.insert((observer, peer), belief),
-            None => held.remove(&(observer, peer)),
+/// Returns the counts over time for each member about which a belief changed.
+pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCount)>> {
+    let mut beliefs: BTreeMap<(NodeId, NodeId), Belief> = BTreeMap::new();
+    let mut counts: BTreeMap<NodeId, Vec<(Time, BeliefCount)>> = BTreeMap::new();
+    let mut set_belief = |time: Time, observer: NodeId, peer: NodeId, new: Option<Belief>| {
+        let old = match new {
+            Some(belief) => beliefs.insert((observer, peer), belief),
+            None => beliefs.remove(&(observer, peer)),
         };
-        let courses = counts.entry(peer).or_default();
-        let mut count = courses.last().map_or(Count::default(), |(_, count)| *count);
-        for (belief, by) in [(before, -1), (now, 1)] {
+        let history = counts.entry(peer).or_default();
+        let mut count = history.last().map_or(BeliefCount::default(), |(_, count)| *count);
+        for (belief, delta) in [(old, -1), (new, 1)] {
             match belief {
                 None => {}
-                Some(Belief::Suspect) => count.suspect = count.suspect.saturating_add_signed(by),
-                Some(Belief::Removed) => count.removed = count.removed.saturating_add_signed(by),
+                Some(Belief::Suspect) => count.suspect = count.suspect.saturating_add_signed(delta),
+                Some(Belief::Removed) => count.removed = count.removed.saturating_add_signed(delta),
             }
         }
-        courses.push((at, count));
+        history.push((time, count));
     };
-    let mut known: BTreeMap<NodeId, BTreeSet<NodeId>> = BTreeMap::new();
+    let mut peers_of: BTreeMap<NodeId, BTreeSet<NodeId>> = BTreeMap::new();
     // What a node believed when it crashed or left no longer counts.
-    let falls = look.run.lives.iter().filter(|(.., life)| matches!(life, Life::Crashes | Life::IsWiped));
-    let mut ends: Vec<(Time, NodeId)> = falls.map(|(at, node, _)| (*at, *node)).chain(leaves(look)).collect();
+    let crashes =
+        view.run.lives.iter().filter(|(.., event)| matches!(event, Lifecycle::Crashes | Lifecycle::IsWiped));
+    let mut ends: Vec<(Time, NodeId)> =
+        crashes.map(|(time, node, _)| (*time, *node)).chain(leaves(view)).collect();
     ends.sort_unstable();
     let mut ends = ends.into_iter().peekable();
-    for (at, observer, event) in &look.run.beliefs {
-        while let Some((ended, node)) = ends.next_if(|(ended, _)| ended <= at) {
-            for peer in known.remove(&node).into_iter().flatten() {
-                change(ended, node, peer, None);
+    for (time, observer, event) in &view.run.beliefs {
+        while let Some((ended, node)) = ends.next_if(|(ended, _)| ended <= time) {
+            for peer in peers_of.remove(&node).into_iter().flatten() {
+                set_belief(ended, node, peer, None);
             }
         }
-        let (peer, now) = match *event {
+        let (peer, new) = match *event {
             Event::Began { .. } => {
                 // The node starts again, and has forgotten what it believed.
-                for peer in known.remove(observer).into_iter().flatten() {
-                    change(*at, *observer, peer, None);
+                for peer in peers_of.remove(observer).into_iter().flatten() {
+                    set_belief(*time, *observer, peer, None);
                 }
                 continue;
             }
@@ -85,138 +87,151 @@ pub(super) fn counts(look: &Look<'_>) -> BTreeMap<NodeId, Vec<(Time, Count)>> {
             Event::Suspected { peer } => (peer, Some(Belief::Suspect)),
             Event::Removed { peer } => (peer, Some(Belief::Removed)),
         };
-        known.entry(*observer).or_default().insert(peer);
-        change(*at, *observer, peer, now);
+        peers_of.entry(*observer).or_default().insert(peer);
+        set_belief(*time, *observer, peer, new);
     }
     for (ended, node) in ends {
-        for peer in known.remove(&node).into_iter().flatten() {
-            change(ended, node, peer, None);
+        for peer in peers_of.remove(&node).into_iter().flatten() {
+            set_belief(ended, node, peer, None);
         }
     }
     counts
 }
 
 /// Returns when each node left the cluster: when a client asked it to, and it agreed.
-fn leaves<'a>(look: &'a Look<'_>) -> impl Iterator<Item = (Time, NodeId)> + 'a {
-    let leave = look.run.functions.iter().position(|function| function == "leave");
-    let asked = look.run.operations.iter().filter(move |operation| {
+fn leaves<'a>(view: &'a RunView<'_>) -> impl Iterator<Item = (Time, NodeId)> + 'a {
+    let leave = view.run.functions.iter().position(|function| function == "leave");
+    let operations = view.run.operations.iter().filter(move |operation| {
         Some(usize::from(operation.function)) == leave && operation.outcome == Outcome::Ok
     });
-    asked.map(|operation| (operation.asked, operation.node))
+    operations.map(|operation| (operation.asked, operation.node))
 }
 
 /// Returns when each node was down.
-pub(super) fn downtimes(look: &Look<'_>) -> BTreeMap<NodeId, Vec<(Time, Time)>> {
-    let mut since: BTreeMap<NodeId, Time> = BTreeMap::new();
+pub(super) fn downtimes(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, Time)>> {
+    let mut down_since: BTreeMap<NodeId, Time> = BTreeMap::new();
     let mut down: BTreeMap<NodeId, Vec<(Time, Time)>> = BTreeMap::new();
-    for (at, node, life) in &look.run.lives {
-        match life {
-            Life::Crashes | Life::IsWiped => _ = since.entry(*node).or_insert(*at),
-            Life::Starts => {
-                let from = since.remove(node);
-                down.entry(*node).or_default().extend(from.map(|from| (from, *at)));
+    for (time, node, event) in &view.run.lives {
+        match event {
+            Lifecycle::Crashes | Lifecycle::IsWiped => _ = down_since.entry(*node).or_insert(*time),
+            Lifecycle::Starts => {
+                let from = down_since.remove(node);
+                down.entry(*node).or_default().extend(from.map(|from| (from, *time)));
             }
-            Life::Pauses | Life::Resumes | Life::MissesAnswer => {}
+            Lifecycle::Pauses | Lifecycle::Resumes | Lifecycle::MissesAnswer => {}
         }
     }
-    for (at, node) in leaves(look) {
-        since.entry(node).or_insert(at);
+    for (time, node) in leaves(view) {
+        down_since.entry(node).or_insert(time);
     }
-    for (node, from) in since {
-        down.entry(node).or_default().push((from, look.run.ended));
+    for (node, from) in down_since {
+        down.entry(node).or_default().push((from, view.run.ended));
     }
     down
 }
 
 /// Draws the rows, or returns `None` if no node reported beliefs.
-pub(super) fn beliefs(look: &Look<'_>) -> Option<Drawing> {
-    if look.run.beliefs.is_empty() {
+pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
+    if view.run.beliefs.is_empty() {
         return None;
     }
-    let (counts, down) = (counts(look), downtimes(look));
-    let most = |node: &NodeId| {
+    let (counts, down) = (counts(view), downtimes(view));
+    let max_removed = |node: &NodeId| {
         let removed = counts.get(node).into_iter().flatten().map(|(_, count)| count.removed);
         removed.max().unwrap_or(0)
     };
     let has_changed = |node: &NodeId| {
-        let counted = counts.get(node).into_iter().flatten();
-        counted.into_iter().any(|(_, count)| *count != Count::default())
+        let history = counts.get(node).into_iter().flatten();
+        history.into_iter().any(|(_, count)| *count != BeliefCount::default())
             || down.get(node).is_some_and(|times| !times.is_empty())
     };
-    let mut rows: Vec<NodeId> = look.members.iter().filter(has_changed).collect();
-    let left_out = rows.len().saturating_sub(MOST_ROWS);
-    if left_out > 0 {
-        rows.sort_by_key(|node| (std::cmp::Reverse(most(node)), *node));
-        rows.truncate(MOST_ROWS);
+    let mut rows: Vec<NodeId> = view.members.iter().filter(has_changed).collect();
+    let omitted = rows.len().saturating_sub(MAX_BELIEF_ROWS);
+    if omitted > 0 {
+        rows.sort_by_key(|node| (std::cmp::Reverse(max_removed(node)), *node));
+        rows.truncate(MAX_BELIEF_ROWS);
         rows.sort_unstable();
     }
-    let calm = look.members.present() as usize - rows.len() - left_out;
+    let unaffected = view.members.present() as usize - rows.len() - omitted;
 
     let mut drawing = Drawing::default();
-    let height = (rows.len().max(1) as u32) * ROW;
-    faults(&mut drawing, look, NAMES + height);
-    time_axis(&mut drawing, &look.stretch, NAMES, height);
-    let others = look.members.present().saturating_sub(1).max(1);
+    let height = (rows.len().max(1) as u32) * ROW_HEIGHT;
+    draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
+    time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
+    let others = view.members.present().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
     let (mut suspected, mut removed, mut absent) =
         (String::new(), [const { String::new() }; 3], String::new());
     for (row, node) in (0..).zip(&rows) {
-        let top = row * ROW;
+        let top = row * ROW_HEIGHT;
         let bar = |path: &mut String, from: Time, until: Time, top: u32, height: u32| {
-            if look.stretch.touches(from, until) {
-                let (x, end) = (look.stretch.x(from), look.stretch.x(until));
+            if view.stretch.touches(from, until) {
+                let (x, end) = (view.stretch.x(from), view.stretch.x(until));
                 _ = write!(path, "M{x} {top}H{}v{height}H{x}z", end.max(x + 8));
             }
         };
-        let course = counts.get(node).map_or(&[][..], |course| course);
-        let ends = course.iter().skip(1).map(|(at, _)| *at).chain([look.run.ended]);
-        for ((from, count), until) in course.iter().zip(ends).filter(|((from, _), until)| from < until) {
+        let history = counts.get(node).map_or(&[][..], |history| history);
+        let ends = history.iter().skip(1).map(|(time, _)| *time).chain([view.run.ended]);
+        for ((from, count), until) in history.iter().zip(ends).filter(|((from, _), until)| from < until) {
             if count.removed > 0 {
                 let shade = ((count.removed * 3).div_ceil(others).clamp(1, 3) - 1) as usize;
-                bar(&mut removed[shade], *from, until, top + 1, ROW - 4);
+                bar(&mut removed[shade], *from, until, top + 1, ROW_HEIGHT - 4);
                 let is_down =
                     down.get(node).into_iter().flatten().any(|(since, end)| since <= from && from < end);
-                if !is_down && look.stretch.shows(*from) && crosses.len() < MOST_CROSSES {
-                    let told = format!(
+                if !is_down && view.stretch.shows(*from) && crosses.len() < MAX_BELIEF_CROSSES {
+                    let tooltip = format!(
                         "{node} is alive, but {} of {others} others have removed it at {from}",
                         count.removed
                     );
-                    let name = format!("removed by {} of {others}", count.removed);
-                    crosses.push((look.stretch.x(*from), NAMES + top + ROW / 2 - 1, told, name));
+                    let label = format!("removed by {} of {others}", count.removed);
+                    crosses.push((
+                        view.stretch.x(*from),
+                        HEADER_HEIGHT + top + ROW_HEIGHT / 2 - 1,
+                        tooltip,
+                        label,
+                    ));
                 }
             } else if count.suspect > 0 {
-                bar(&mut suspected, *from, until, top + 1, ROW - 4);
+                bar(&mut suspected, *from, until, top + 1, ROW_HEIGHT - 4);
             }
         }
         for (from, until) in down.get(node).into_iter().flatten() {
-            bar(&mut absent, *from, *until, top + ROW - 3, 3);
+            bar(&mut absent, *from, *until, top + ROW_HEIGHT - 3, 3);
         }
     }
     let mut paths = vec![("suspected", suspected.as_str()), ("down", absent.as_str())];
     paths.extend(REMOVED.into_iter().zip(removed.iter().map(String::as_str)));
-    drawing.paths(NAMES, height, &paths);
+    drawing.paths(HEADER_HEIGHT, height, &paths);
     // Each row changes often while the removal spreads, so only a few crosses are named.
-    let has_names = crosses.len() <= MOST_NAMED;
-    for (x, y, told, name) in crosses {
-        drawing.cross(x, y, &told);
-        if has_names {
-            drawing.text(x + 90, y + 4, Anchor::Start, "bad", &name);
+    let has_labels = crosses.len() <= MAX_LABELLED_CROSSES;
+    for (x, y, tooltip, label) in crosses {
+        drawing.cross(x, y, &tooltip);
+        if has_labels {
+            drawing.text(x + 90, y + 4, Anchor::Start, "bad", &label);
         }
     }
     for (row, node) in (0..).zip(&rows) {
-        drawing.text(20, NAMES + row * ROW + ROW - 2, Anchor::Start, "quiet", &node.to_string());
+        drawing.text(
+            20,
+            HEADER_HEIGHT + row * ROW_HEIGHT + ROW_HEIGHT - 2,
+            Anchor::Start,
+            "quiet",
+            &node.to_string(),
+        );
     }
     drawing.leave(4);
-    let told = match (calm, left_out) {
+    let footer = match (unaffected, omitted) {
         (0, 0) => String::new(),
-        (calm, 0) => format!("{calm} more members were up all the time, and nobody doubted them"),
-        (calm, left_out) => {
-            format!("not shown: {left_out} members that fewer nodes removed, and {calm} that nobody doubted")
+        (unaffected, 0) => format!("{unaffected} more members were up all the time, and nobody doubted them"),
+        (unaffected, omitted) => {
+            format!(
+                "not shown: {omitted} members that fewer nodes removed, and {unaffected} that nobody doubted"
+            )
         }
     };
-    if !told.is_empty() {
-        let base = drawing.height() + 12;
-        drawing.text(20, base, Anchor::Start, "quiet", &told);
+    if !footer.is_empty() {
+        let baseline = drawing.height() + 12;
+        drawing.text(20, baseline, Anchor::Start, "quiet", &footer);
     }
     Some(drawing)
 }

@@ -13,11 +13,11 @@ use crate::run::explore::{Class, Found, Level};
 const LEFT: u32 = 1_400;
 const RIGHT: u32 = 9_900;
 /// Height of the row of a bar, in pixels.
-const LINE: u32 = 20;
+const ROW_HEIGHT: u32 = 20;
 
-/// Returns a section for an HTML page, with a chart and a table. `took` has the time for each number of deviations
+/// Returns a section for an HTML page, with a chart and a table. `durations` has the time for each number of deviations
 /// whose runs this process made.
-pub fn section(found: &Found, took: &BTreeMap<u32, Duration>) -> String {
+pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
     let mut section = format!(
         "<section id=\"explored\">\n<h2>All runs, by number of deviations</h2>\n<p class=\"answer\">{}</p>\n\
          <p class=\"quiet\">The length of a bar is the number of runs, on a logarithmic scale. Red: runs that break the protocol. \
@@ -25,33 +25,35 @@ pub fn section(found: &Found, took: &BTreeMap<u32, Duration>) -> String {
          <div class=\"wide\"><table>\n<thead><tr><th class=\"number\">deviations</th><th class=\"number\">runs</th>\
          <th class=\"number\">fail</th><th class=\"number\">no disk left</th><th class=\"number\">unknown</th>\
          <th class=\"number\">seconds</th><th>how they fail</th></tr></thead>\n",
-        escaped(&sentence(found)),
-        bars(found).inline("runs by the number of deviations")
+        escaped(&sentence(results)),
+        bars(results).inline("runs by the number of deviations")
     );
-    for (deviations, level) in &found.0 {
+    for (deviations, level) in &results.0 {
         let more = if level.is_whole() { "" } else { " and more" };
-        let [broken, gone, unknown] =
+        let [broken, no_disk, unknown] =
             [Class::Broken, Class::NoDiskLeft, Class::Unknown].map(|class| grouped(level.failing(class)));
-        let took = took.get(deviations).map_or("-".to_owned(), |took| format!("{:.1}", took.as_secs_f64()));
+        let elapsed = durations
+            .get(deviations)
+            .map_or("-".to_owned(), |elapsed| format!("{:.1}", elapsed.as_secs_f64()));
         _ = write!(
             section,
             "<tr><td class=\"number\">{deviations}</td><td class=\"number\">{}{more}</td>",
             grouped(level.runs)
         );
-        for cell in [broken, gone, unknown, took] {
+        for cell in [broken, no_disk, unknown, elapsed] {
             _ = write!(section, "<td class=\"number\">{cell}</td>");
         }
-        let why: Vec<String> = level.failures.iter().map(|sort| escaped(&sort.fingerprint)).collect();
-        _ = writeln!(section, "<td>{}</td></tr>", why.join("<br>"));
+        let reasons: Vec<String> = level.failures.iter().map(|group| escaped(&group.fingerprint)).collect();
+        _ = writeln!(section, "<td>{}</td></tr>", reasons.join("<br>"));
     }
     section + "</table></div>\n</section>\n"
 }
 
 /// Returns one sentence with the result.
-fn sentence(found: &Found) -> String {
-    let runs: u64 = found.0.values().map(|level| level.runs).sum();
-    let broken = found.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0);
-    let most = found.0.keys().last().copied().unwrap_or(0);
+fn sentence(results: &Found) -> String {
+    let runs: u64 = results.0.values().map(|level| level.runs).sum();
+    let broken = results.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0);
+    let max = results.0.keys().last().copied().unwrap_or(0);
     match broken {
         Some((0, _)) => "The run fails even if nothing goes wrong.".to_owned(),
         Some((1, level)) => format!(
@@ -65,18 +67,18 @@ fn sentence(found: &Found) -> String {
             grouped(level.runs)
         ),
         None => {
-            format!("Nothing breaks it: no run fails among {} with up to {most} faults each.", grouped(runs))
+            format!("Nothing breaks it: no run fails among {} with up to {max} faults each.", grouped(runs))
         }
     }
 }
 
 /// Draws a bar for each number of deviations. The length of a bar is on a logarithmic scale.
-fn bars(found: &Found) -> Drawing {
-    let most = found.0.values().map(|level| level.runs).max().unwrap_or(1);
-    let scale = Scale::log(0.5, most as f64 + 1.0);
+fn bars(results: &Found) -> Drawing {
+    let max = results.0.values().map(|level| level.runs).max().unwrap_or(1);
+    let scale = Scale::log(0.5, max as f64 + 1.0);
     let mut drawing = Drawing::default();
-    for (place, (deviations, level)) in found.0.iter().enumerate() {
-        let top = LINE * place as u32;
+    for (row, (deviations, level)) in results.0.iter().enumerate() {
+        let top = ROW_HEIGHT * row as u32;
         drawing.text(0, top + 14, Anchor::Start, "", &format!("deviations: {deviations}"));
         bar(&mut drawing, &scale, top, level);
     }
@@ -84,11 +86,11 @@ fn bars(found: &Found) -> Drawing {
 }
 
 fn bar(drawing: &mut Drawing, scale: &Scale, top: u32, level: &Level) {
-    let long = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.at(runs as f64, RIGHT - LEFT) };
+    let bar_end = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.at(runs as f64, RIGHT - LEFT) };
     let broken = level.failing(Class::Broken);
     let title = format!("{} runs, {} of them break the protocol", grouped(level.runs), grouped(broken));
-    drawing.band([LEFT, long(level.runs)], top + 3, LINE - 6, "good", &title);
+    drawing.band([LEFT, bar_end(level.runs)], top + 3, ROW_HEIGHT - 6, "good", &title);
     if broken > 0 {
-        drawing.band([LEFT, long(broken)], top + 3, LINE - 6, "bad", &title);
+        drawing.band([LEFT, bar_end(broken)], top + 3, ROW_HEIGHT - 6, "bad", &title);
     }
 }

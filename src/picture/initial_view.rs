@@ -2,11 +2,11 @@
 
 use serde::Serialize;
 
-use super::Look;
+use super::RunView;
 use super::data::Subject;
 use super::moments::Moment;
 use crate::base::time::Time;
-use crate::watch::recording::spread::Course;
+use crate::watch::recording::spread::ValueSpread;
 
 /// The selected value, the selected time, and the visible time range.
 #[derive(Serialize)]
@@ -23,37 +23,37 @@ pub(super) struct InitialView {
 }
 
 impl InitialView {
-    /// Chooses the view. `instant` is a time that the user wants to see. `in_units` converts times to the time unit of the page.
-    pub(super) fn of(
-        look: &Look<'_>,
-        shows: Subject,
+    /// Chooses the view. `cursor` is a time that the user wants to see. `to_units` converts times to the time unit of the page.
+    pub(super) fn choose(
+        view: &RunView<'_>,
+        subject: Subject,
         value: Option<usize>,
-        instant: Option<Time>,
+        cursor: Option<Time>,
         moments: &[Moment],
-        in_units: impl Fn(Time) -> u64,
+        to_units: impl Fn(Time) -> u64,
     ) -> InitialView {
-        let is_whole = look.stretch.from == Time::ZERO && look.stretch.until == look.run.ended;
-        let until = if is_whole { busy_until(look, shows) } else { look.stretch.until };
-        let worst = moments.iter().find(|moment| moment.is_worst && is_whole && value.is_none());
+        let is_full_run = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
+        let until = if is_full_run { busy_until(view, subject) } else { view.stretch.until };
+        let worst = moments.iter().find(|moment| moment.is_worst && is_full_run && value.is_none());
         InitialView {
             value,
-            at: instant.or(worst.map(|moment| moment.at)).map(&in_units),
-            from: in_units(look.stretch.from),
-            until: in_units(until),
-            stretched: is_whole && is_steep(look, until),
+            at: cursor.or(worst.map(|moment| moment.time)).map(&to_units),
+            from: to_units(view.stretch.from),
+            until: to_units(until),
+            stretched: is_full_run && is_steep(view, until),
         }
     }
 }
 
 /// Returns the time after which little happens, if that is much earlier than the end of the run.
-fn busy_until(look: &Look<'_>, shows: Subject) -> Time {
-    let run = look.run;
+fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
+    let run = view.run;
     let is_lost =
-        |value: &Course| value.acknowledged.is_some() && value.to_all.is_none() && !value.is_forgiven;
-    let spreads = look.spread.values.iter().map(|value| value.holders.last().map(|(time, _)| *time));
-    let last = match shows {
-        Subject::Values if look.spread.values.iter().any(is_lost) => None,
-        Subject::Values => spreads.flatten().max(),
+        |value: &ValueSpread| value.acknowledged.is_some() && value.to_all.is_none() && !value.is_forgiven;
+    let spread_ends = view.spread.values.iter().map(|value| value.holders.last().map(|(time, _)| *time));
+    let last = match subject {
+        Subject::Values if view.spread.values.iter().any(is_lost) => None,
+        Subject::Values => spread_ends.flatten().max(),
         Subject::Members => None,
         Subject::Requests => run.operations.last().map(|operation| operation.ended.unwrap_or(run.ended)),
     };
@@ -68,15 +68,15 @@ fn busy_until(look: &Look<'_>, shows: Subject) -> Time {
 }
 
 /// Returns whether a few values reach most nodes so fast that their lines would look vertical.
-fn is_steep(look: &Look<'_>, until: Time) -> bool {
-    let most = look.members.present() - look.members.present() / 10;
-    let is_fast = |value: &Course| {
+fn is_steep(view: &RunView<'_>, until: Time) -> bool {
+    let threshold = view.members.present() - view.members.present() / 10;
+    let is_fast = |value: &ValueSpread| {
         let (first, reached) =
-            (value.holders.first(), value.holders.iter().find(|(_, count)| *count >= most));
+            (value.holders.first(), value.holders.iter().find(|(_, count)| *count >= threshold));
         first
             .zip(reached)
             .is_some_and(|((first, _), (reached, _))| reached.since(*first).as_nanos() < until.as_nanos() / 7)
     };
-    let values = &look.spread.values;
+    let values = &view.spread.values;
     (1..=3).contains(&values.len()) && values.iter().all(is_fast)
 }

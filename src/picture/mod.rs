@@ -4,6 +4,7 @@
 
 use crate::base::id::Members;
 use crate::base::time::Time;
+pub use crate::former_names::picture::*;
 use crate::watch::recording::Recording;
 use crate::watch::recording::spread::Spread;
 
@@ -39,7 +40,7 @@ pub use time_axis::Stretch;
 
 /// Input for the drawings of a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Look<'a> {
+pub struct RunView<'a> {
     /// The recorded events.
     pub run: &'a Recording,
     /// The nodes of the cluster.

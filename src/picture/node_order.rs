@@ -2,29 +2,29 @@
 
 use std::collections::BTreeSet;
 
-use super::Look;
+use super::RunView;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::sim::network::Cut;
-use crate::watch::recording::{Recording, Spell};
+use crate::watch::recording::{RecordedFault, Recording};
 
 /// Returns the group of each node during a partition. Nodes that keep all their links have `None`. Returns `None` for faults that cut no
 /// links.
-pub(super) fn groups(spell: &Spell, members: &Members) -> Option<Vec<Option<u32>>> {
-    match spell.fault.cut(members)? {
+pub(super) fn groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Option<u32>>> {
+    match fault.fault.cut(members)? {
         Cut::Groups(groups) => Some(groups),
         Cut::OneWay(from, to) => {
-            let of = |node| if from.contains(node) { Some(0) } else { to.contains(node).then_some(1) };
-            Some((0..members.count()).map(NodeId).map(of).collect())
+            let group_of = |node| if from.contains(node) { Some(0) } else { to.contains(node).then_some(1) };
+            Some((0..members.count()).map(NodeId).map(group_of).collect())
         }
-        Cut::Ring { place, .. } => Some(place),
+        Cut::Ring { place: positions, .. } => Some(positions),
     }
 }
 
 /// Returns the groups of the longest partition. If several last equally long, the first counts.
 fn groups_of_longest(run: &Recording, members: &Members) -> Option<Vec<Option<u32>>> {
-    let lasted = |spell: &&Spell| spell.until.unwrap_or(run.ended).since(spell.from);
-    let cuts = run.faults.values().filter(|spell| groups(spell, members).is_some());
-    cuts.rev().max_by_key(lasted).and_then(|spell| groups(spell, members))
+    let duration = |fault: &&RecordedFault| fault.until.unwrap_or(run.ended).since(fault.from);
+    let cuts = run.faults.values().filter(|fault| groups(fault, members).is_some());
+    cuts.rev().max_by_key(duration).and_then(|fault| groups(fault, members))
 }
 
 /// Returns the nodes sorted by their groups in the longest partition, or by number if there was none.
@@ -37,23 +37,23 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
 }
 
 /// Smaller clusters are drawn as one area, unless they have regions.
-const FEW_NODES: u32 = 12;
+const SMALL_CLUSTER: u32 = 12;
 /// Maximum number of groups of a partition that are drawn as areas.
-const MOST_SIDES: usize = 6;
+const MAX_AREAS: usize = 6;
 
 /// Returns the areas of the cluster: its regions, or else the sides of the longest partition, which have no name.
-pub(super) fn areas(look: &Look<'_>) -> Vec<(String, NodeSet)> {
-    let members = look.members;
+pub(super) fn areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
+    let members = view.members;
     let in_area =
         |contains: &dyn Fn(NodeId) -> bool| NodeSet::of(members.iter().filter(|node| contains(*node)));
-    let regions = &look.spread.regions;
+    let regions = &view.spread.regions;
     let mut areas: Vec<(String, NodeSet)> =
         regions.iter().map(|(name, nodes)| (name.clone(), in_area(&|node| nodes.contains(node)))).collect();
     let is_in_region = |node| regions.iter().any(|(_, nodes)| nodes.contains(node));
-    let cut =
-        groups_of_longest(look.run, members).filter(|_| regions.is_empty() && members.present() > FEW_NODES);
+    let cut = groups_of_longest(view.run, members)
+        .filter(|_| regions.is_empty() && members.present() > SMALL_CLUSTER);
     let sides: BTreeSet<Option<u32>> = cut.iter().flatten().copied().collect();
-    match cut.filter(|_| sides.len() <= MOST_SIDES) {
+    match cut.filter(|_| sides.len() <= MAX_AREAS) {
         Some(cut) => {
             areas.extend(
                 sides.iter().map(|side| (String::new(), in_area(&|node| cut[node.index()] == *side))),

@@ -2,66 +2,66 @@
 
 use std::fmt::Write as _;
 
-use super::by_group::{COMPLETENESS, completeness};
-use super::{Look, Stretch};
+use super::by_group::{COMPLETENESS_HEIGHT, completeness};
+use super::{RunView, Stretch};
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::watch::descriptions;
-use crate::watch::recording::{Outcome, Spell};
+use crate::watch::recording::{Outcome, RecordedFault};
 
 /// Heights of the parts of the overview, in pixels.
-const NAMES: u32 = 16;
-const OPERATIONS: u32 = 12;
+const HEADER_HEIGHT: u32 = 16;
+const MARKS_HEIGHT: u32 = 12;
 const FAILURE_PROBABILITY_HEIGHT: u32 = 40;
 /// Height of the label above each part, and of the gap below it, in pixels.
-const LABEL: u32 = 15;
+const LABEL_HEIGHT: u32 = 15;
 const GAP: u32 = 4;
 
 /// Approximate width of a letter, in horizontal units.
-const LETTER: u32 = 80;
+const CHAR_WIDTH: u32 = 80;
 
 /// Draws the overview of a run.
-pub fn overview(look: &Look<'_>) -> Drawing {
+pub fn overview(view: &RunView<'_>) -> Drawing {
     let mut drawing = Drawing::default();
-    let top = NAMES;
-    let spreads = look.spread.is_any();
+    let top = HEADER_HEIGHT;
+    let has_values = view.spread.is_any();
     let mut bottom = top;
-    let mut next = |height| {
-        let here = bottom;
-        bottom += LABEL + height + GAP;
-        here
+    let mut reserve = |height| {
+        let panel_top = bottom;
+        bottom += LABEL_HEIGHT + height + GAP;
+        panel_top
     };
-    let parts: Vec<(u32, Part)> = [
-        (spreads, COMPLETENESS, shares as Part),
-        (has_failures(look), OPERATIONS, operations),
-        (!look.why.is_empty(), FAILURE_PROBABILITY_HEIGHT, why),
+    let panels: Vec<(u32, DrawPanel)> = [
+        (has_values, COMPLETENESS_HEIGHT, draw_completeness as DrawPanel),
+        (has_failures(view), MARKS_HEIGHT, draw_operations),
+        (!view.why.is_empty(), FAILURE_PROBABILITY_HEIGHT, draw_failure_curve),
     ]
     .into_iter()
-    .filter(|(is_there, ..)| *is_there)
-    .map(|(_, height, part)| (next(height), part))
+    .filter(|(is_needed, ..)| *is_needed)
+    .map(|(_, height, draw)| (reserve(height), draw))
     .collect();
-    if parts.is_empty() && look.run.faults.is_empty() {
+    if panels.is_empty() && view.run.faults.is_empty() {
         return drawing;
     }
     let bottom = bottom.max(top + 20);
-    faults(&mut drawing, look, bottom - GAP);
-    time_axis(&mut drawing, &look.stretch, top, bottom - GAP - top);
-    parts.into_iter().for_each(|(top, part)| part(&mut drawing, look, top));
+    draw_faults(&mut drawing, view, bottom - GAP);
+    time_axis(&mut drawing, &view.stretch, top, bottom - GAP - top);
+    panels.into_iter().for_each(|(top, draw)| draw(&mut drawing, view, top));
     drawing
 }
 
-type Part = fn(&mut Drawing, &Look<'_>, u32);
+type DrawPanel = fn(&mut Drawing, &RunView<'_>, u32);
 
 /// Draws how complete each part of the cluster is.
-fn shares(drawing: &mut Drawing, look: &Look<'_>, top: u32) {
-    let told = format!("share of the values older than {} that the nodes have", look.spread.patience);
-    let top = label(drawing, top, &told);
-    completeness(drawing, look, top);
+fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
+    let title = format!("share of the values older than {} that the nodes have", view.spread.patience);
+    let top = label(drawing, top, &title);
+    completeness(drawing, view, top);
 }
 
 /// Returns whether an operation failed.
-fn has_failures(look: &Look<'_>) -> bool {
-    look.run.operations.iter().any(|operation| operation.outcome != Outcome::Ok)
+fn has_failures(view: &RunView<'_>) -> bool {
+    view.run.operations.iter().any(|operation| operation.outcome != Outcome::Ok)
 }
 
 /// Draws a time axis: vertical lines at round times, with labels below.
@@ -81,33 +81,33 @@ pub(super) fn time_axis(drawing: &mut Drawing, stretch: &Stretch, top: u32, heig
 }
 
 /// Draws each fault as a band, with its name if there is room.
-pub(super) fn faults(drawing: &mut Drawing, look: &Look<'_>, height: u32) {
-    let mut free = 0;
-    for (place, Spell { from, until, fault }) in &look.run.faults {
-        let until = until.unwrap_or(look.run.ended);
-        if !look.stretch.touches(*from, until) {
+pub(super) fn draw_faults(drawing: &mut Drawing, view: &RunView<'_>, height: u32) {
+    let mut next_free_x = 0;
+    for (index, RecordedFault { from, until, fault }) in &view.run.faults {
+        let until = until.unwrap_or(view.run.ended);
+        if !view.stretch.touches(*from, until) {
             continue;
         }
-        let (x, end) = (look.stretch.x(*from), look.stretch.x(until));
-        let told = format!("{}, {from} to {until}", descriptions::fault(*place, fault));
-        let class = if is_of_links(fault) { "fault" } else { "host" };
-        drawing.band([x, end], 0, height, class, &told);
-        let name = fault.fault.words();
-        if x >= free && x + LETTER * name.len() as u32 <= WIDTH {
+        let (x, end) = (view.stretch.x(*from), view.stretch.x(until));
+        let title = format!("{}, {from} to {until}", descriptions::fault(*index, fault));
+        let class = if is_link_fault(fault) { "fault" } else { "host" };
+        drawing.band([x, end], 0, height, class, &title);
+        let name = fault.fault.description();
+        if x >= next_free_x && x + CHAR_WIDTH * name.len() as u32 <= WIDTH {
             drawing.text(x + 20, 11, Anchor::Start, "strong", name);
-            free = x + LETTER * (name.len() as u32 + 2);
+            next_free_x = x + CHAR_WIDTH * (name.len() as u32 + 2);
         }
     }
 }
 
 /// Draws the label of a part, and returns the vertical position at which the part begins.
-fn label(drawing: &mut Drawing, top: u32, told: &str) -> u32 {
-    drawing.text(20, top + 11, Anchor::Start, "title quiet", told);
-    top + LABEL
+fn label(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
+    drawing.text(20, top + 11, Anchor::Start, "title quiet", title);
+    top + LABEL_HEIGHT
 }
 
 /// Returns whether a fault affects links, and not nodes.
-fn is_of_links(fault: &Fault) -> bool {
+fn is_link_fault(fault: &Fault) -> bool {
     match &fault.fault {
         FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) => true,
         FaultKind::Crash(_)
@@ -122,25 +122,25 @@ fn is_of_links(fault: &Fault) -> bool {
 }
 
 /// Draws marks for operations without the outcome `ok`, and for reads that lacked a value.
-fn operations(drawing: &mut Drawing, look: &Look<'_>, top: u32) {
-    let (mut fail, mut info, mut old) = (Marks::default(), Marks::default(), Marks::default());
-    for operation in look.run.operations.iter().filter(|it| look.stretch.shows(it.asked)) {
-        let x = look.stretch.x(operation.asked);
+fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
+    let (mut fail, mut info, mut stale) = (Marks::default(), Marks::default(), Marks::default());
+    for operation in view.run.operations.iter().filter(|op| view.stretch.shows(op.asked)) {
+        let x = view.stretch.x(operation.asked);
         match operation.outcome {
-            Outcome::Fail => fail.at(x),
-            Outcome::Info | Outcome::Open => info.at(x),
-            Outcome::Ok if operation.lacks > 0 => old.at(x),
+            Outcome::Fail => fail.add(x),
+            Outcome::Info | Outcome::Open => info.add(x),
+            Outcome::Ok if operation.lacks > 0 => stale.add(x),
             Outcome::Ok => {}
         }
     }
-    let axis = format!("M0 {OPERATIONS}H{WIDTH}");
-    let paths = [("axis", axis.as_str()), ("old", &old.path), ("info", &info.path), ("fail", &fail.path)];
-    let told = format!(
+    let axis = format!("M0 {MARKS_HEIGHT}H{WIDTH}");
+    let paths = [("axis", axis.as_str()), ("old", &stale.path), ("info", &info.path), ("fail", &fail.path)];
+    let title = format!(
         "operations: {} failed, {} with unknown outcome, {} reads that lacked a value",
-        fail.count, info.count, old.count
+        fail.count, info.count, stale.count
     );
-    let top = label(drawing, top, &told);
-    drawing.paths(top, OPERATIONS, &paths);
+    let top = label(drawing, top, &title);
+    drawing.paths(top, MARKS_HEIGHT, &paths);
 }
 
 /// Marks on a line. Marks at the same position are drawn once.
@@ -152,26 +152,26 @@ struct Marks {
 }
 
 impl Marks {
-    fn at(&mut self, x: u32) {
+    fn add(&mut self, x: u32) {
         self.count += 1;
         if self.last != Some(x / 20) {
-            _ = write!(self.path, "M{} 2v{}", x / 20 * 20, OPERATIONS - 3);
+            _ = write!(self.path, "M{} 2v{}", x / 20 * 20, MARKS_HEIGHT - 3);
             self.last = Some(x / 20);
         }
     }
 }
 
 /// Draws the probability of failure if everything random is redrawn from each time on.
-fn why(drawing: &mut Drawing, look: &Look<'_>, top: u32) {
+fn draw_failure_curve(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let mut path = String::new();
-    for (at, share) in look.why {
+    for (time, share) in view.why {
         let pen = if path.is_empty() { 'M' } else { 'L' };
         let y = (f64::from(FAILURE_PROBABILITY_HEIGHT - 4) * (1.0 - share)) as u32 + 2;
-        _ = write!(path, "{pen}{} {y}", look.stretch.x(*at));
+        _ = write!(path, "{pen}{} {y}", view.stretch.x(*time));
     }
     let axis = format!("M0 {FAILURE_PROBABILITY_HEIGHT}H{WIDTH}");
-    let told =
+    let title =
         "probability of the same failure if everything random is redrawn from this time on: 0 to 100 %";
-    let top = label(drawing, top, told);
+    let top = label(drawing, top, title);
     drawing.paths(top, FAILURE_PROBABILITY_HEIGHT, &[("axis", &axis), ("worst", &path)]);
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::Look;
+use super::RunView;
 use super::beliefs::{counts, downtimes};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::watch::recording::Life;
+use crate::watch::recording::Lifecycle;
 
 /// What was wrong. The scripts of the page know the numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
+pub(super) enum PeriodKind {
     /// The node lacked old values.
     Stale = 0,
     /// The node was down.
@@ -29,28 +29,33 @@ pub(super) struct Period {
     pub(super) from: Time,
     pub(super) until: Time,
     pub(super) node: NodeId,
-    pub(super) kind: Kind,
+    pub(super) kind: PeriodKind,
     /// Number of other nodes that suspected the node or had removed it; otherwise 1.
     pub(super) count: u32,
 }
 
 /// Returns all periods, ordered by their beginning.
-pub(super) fn periods(look: &Look<'_>) -> Vec<Period> {
-    let stale = look.spread.stale.iter();
-    let stale =
-        stale.map(|it| Period { from: it.from, until: it.until, node: it.node, kind: Kind::Stale, count: 1 });
-    let mut periods: Vec<Period> = stale.chain(pauses(look)).collect();
-    for (node, times) in downtimes(look) {
-        let down = |(from, until)| Period { from, until, node, kind: Kind::Down, count: 1 };
+pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
+    let stale = view.spread.stale.iter();
+    let stale = stale.map(|lag| Period {
+        from: lag.from,
+        until: lag.until,
+        node: lag.node,
+        kind: PeriodKind::Stale,
+        count: 1,
+    });
+    let mut periods: Vec<Period> = stale.chain(pauses(view)).collect();
+    for (node, times) in downtimes(view) {
+        let down = |(from, until)| Period { from, until, node, kind: PeriodKind::Down, count: 1 };
         periods.extend(times.into_iter().map(down));
     }
-    for (node, counts) in counts(look) {
-        let ends = counts.iter().skip(1).map(|(time, _)| *time).chain([look.run.ended]);
+    for (node, counts) in counts(view) {
+        let ends = counts.iter().skip(1).map(|(time, _)| *time).chain([view.run.ended]);
         for ((from, count), until) in counts.iter().zip(ends) {
             let (kind, count) = match (count.removed, count.suspect) {
                 (0, 0) => continue,
-                (0, suspect) => (Kind::Suspected, suspect),
-                (removed, _) => (Kind::Removed, removed),
+                (0, suspect) => (PeriodKind::Suspected, suspect),
+                (removed, _) => (PeriodKind::Removed, removed),
             };
             periods.push(Period { from: *from, until, node, kind, count });
         }
@@ -61,18 +66,18 @@ pub(super) fn periods(look: &Look<'_>) -> Vec<Period> {
 }
 
 /// Returns when nodes were paused. A crash ends a pause.
-fn pauses(look: &Look<'_>) -> Vec<Period> {
-    let (mut since, mut pauses) = (BTreeMap::new(), Vec::new());
-    let pause = |from, until, node| Period { from, until, node, kind: Kind::Paused, count: 1 };
-    for (time, node, life) in &look.run.lives {
-        match life {
-            Life::Pauses => _ = since.entry(*node).or_insert(*time),
-            Life::Resumes | Life::Starts | Life::Crashes | Life::IsWiped => {
-                pauses.extend(since.remove(node).map(|from| pause(from, *time, *node)));
+fn pauses(view: &RunView<'_>) -> Vec<Period> {
+    let (mut paused_at, mut pauses) = (BTreeMap::new(), Vec::new());
+    let pause = |from, until, node| Period { from, until, node, kind: PeriodKind::Paused, count: 1 };
+    for (time, node, event) in &view.run.lives {
+        match event {
+            Lifecycle::Pauses => _ = paused_at.entry(*node).or_insert(*time),
+            Lifecycle::Resumes | Lifecycle::Starts | Lifecycle::Crashes | Lifecycle::IsWiped => {
+                pauses.extend(paused_at.remove(node).map(|from| pause(from, *time, *node)));
             }
-            Life::MissesAnswer => {}
+            Lifecycle::MissesAnswer => {}
         }
     }
-    pauses.extend(since.into_iter().map(|(node, from)| pause(from, look.run.ended, node)));
+    pauses.extend(paused_at.into_iter().map(|(node, from)| pause(from, view.run.ended, node)));
     pauses
 }

@@ -6,6 +6,7 @@ use super::charts::format_share;
 use super::scale::Scale;
 use crate::epidemic::Round;
 use crate::epidemic::monte_carlo::Trials;
+pub use crate::former_names::rumour::*;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 
 const HEIGHT: u32 = 260;
@@ -15,8 +16,8 @@ const RIGHT: u32 = 9_700;
 /// Draws the mean share of informed nodes and the probability that all nodes are informed, for each round. Adds the results of the
 /// simulated trials, if any.
 pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing {
-    let safe = rounds.iter().position(|round| round.p_not_all <= 0.01);
-    let sentence = match (safe, rounds.last()) {
+    let round_p99 = rounds.iter().position(|round| round.p_not_all <= 0.01);
+    let sentence = match (round_p99, rounds.last()) {
         (Some(round), _) => {
             format!("After {round} rounds all nodes know the rumour, with a probability of at least 99 %.")
         }
@@ -37,27 +38,27 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let step = (last / 10 + 1) as usize;
     let names = (0..=last).step_by(step).map(|round| (x(round), round.to_string()));
     grid(&mut drawing, top, &shares, &names.collect::<Vec<_>>());
-    let path = |of: fn(&Round) -> f64| {
+    let path = |share_of: fn(&Round) -> f64| {
         let points = rounds.iter().enumerate();
-        let point = |(round, it): (usize, &Round)| {
-            format!("{}{} {}", if round == 0 { 'M' } else { 'L' }, x(round as u32), y(of(it)))
+        let point = |(round, state): (usize, &Round)| {
+            format!("{}{} {}", if round == 0 { 'M' } else { 'L' }, x(round as u32), y(share_of(state)))
         };
         points.map(point).collect::<String>()
     };
-    let (informed, all) = (path(|it| it.share_informed), path(|it| 1.0 - it.p_not_all));
+    let (informed, all) = (path(|state| state.share_informed), path(|state| 1.0 - state.p_not_all));
     drawing.paths(top, HEIGHT, &[("worst", &all), ("median", &informed)]);
     if let Some(middle) = rounds.get(rounds.len() / 2) {
-        let at = x(rounds.len() as u32 / 2) + 80;
+        let label_x = x(rounds.len() as u32 / 2) + 80;
         // Both curves rise, so there is room on the left above one, and on the right below the other.
         drawing.text(
-            at - 240,
+            label_x - 240,
             top + y(middle.share_informed).saturating_sub(2),
             Anchor::End,
             "name first",
             "share of informed nodes",
         );
         drawing.text(
-            at,
+            label_x,
             top + y(1.0 - middle.p_not_all) + 16,
             Anchor::Start,
             "name bad",
@@ -66,9 +67,10 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     }
     drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "rounds \u{2192}");
     if let Some(trials) = trials {
-        let heard = trials.delivery_rate.mean;
-        let title = format!("{} trials: {:.4} % of the nodes were informed", trials.trials, 100.0 * heard);
-        drawing.dot(x(last), top + y(heard), "", &title, "");
+        let delivery_rate = trials.delivery_rate.mean;
+        let title =
+            format!("{} trials: {:.4} % of the nodes were informed", trials.trials, 100.0 * delivery_rate);
+        drawing.dot(x(last), top + y(delivery_rate), "", &title, "");
         let reached = trials.trials_reached_all as f64 / trials.trials.max(1) as f64;
         let title = format!("{} of {} trials reached all nodes", trials.trials_reached_all, trials.trials);
         drawing.dot(x(last), top + y(reached), "never", &title, "");
@@ -78,7 +80,7 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
 
 /// A method that computes the necessary fanout, with its results.
 #[derive(Clone, Debug)]
-pub struct Way {
+pub struct FanoutSeries {
     /// Name of the method.
     pub name: &'static str,
     /// For each cluster size, the necessary fanout. `None` if there is none.
@@ -86,45 +88,48 @@ pub struct Way {
 }
 
 /// Draws the necessary fanout against the cluster size, with a curve for each method.
-pub fn sizes(title: &str, ways: &[Way]) -> Drawing {
-    sizes_with_answer(title, ways, None)
+pub fn sizes(title: &str, curves: &[FanoutSeries]) -> Drawing {
+    sizes_with_answer(title, curves, None)
 }
 
 /// Like [`sizes`], and marks the cluster size and the fanout that the title speaks of.
-pub(crate) fn sizes_with_answer(title: &str, ways: &[Way], answer: Option<(u64, u64)>) -> Drawing {
+pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Option<(u64, u64)>) -> Drawing {
     const CLASSES: [&str; 4] = ["each", "first", "third", "second"];
     let mut drawing = titled(title, "The lowest fanout that is enough, for each number of nodes.");
     drawing.text(0, drawing.height() + 18, Anchor::Start, "title quiet", "fanout (logarithmic)");
     let top = drawing.height() + 6;
-    let all = || ways.iter().flat_map(|way| &way.fanouts);
+    let all = || curves.iter().flat_map(|curve| &curve.fanouts);
     // The formula can need thousands of peers. Its curve leaves the drawing, so that the others stay readable.
-    let others = ways.iter().filter(|way| !way.name.contains("formula")).flat_map(|way| &way.fanouts);
-    let most = 2.0 * others.filter_map(|(_, fanout)| *fanout).max().unwrap_or(1) as f64;
+    let others =
+        curves.iter().filter(|curve| !curve.name.contains("formula")).flat_map(|curve| &curve.fanouts);
+    let max = 2.0 * others.filter_map(|(_, fanout)| *fanout).max().unwrap_or(1) as f64;
     let nodes = || all().map(|(nodes, _)| *nodes as f64);
-    let (up, along) =
-        (Scale::log(1.0, most), Scale::log(nodes().fold(f64::MAX, f64::min), nodes().fold(2.0, f64::max)));
-    let x = |nodes: u64| LEFT + along.at(nodes as f64, RIGHT - LEFT - 2_300);
-    let y = |fanout: u64| HEIGHT - 6 - up.at(fanout as f64, HEIGHT - 20);
-    let fanouts: Vec<_> = up.marks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
-    let sizes: Vec<_> = along.marks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();
+    let (y_scale, x_scale) =
+        (Scale::log(1.0, max), Scale::log(nodes().fold(f64::MAX, f64::min), nodes().fold(2.0, f64::max)));
+    let x = |nodes: u64| LEFT + x_scale.at(nodes as f64, RIGHT - LEFT - 2_300);
+    let y = |fanout: u64| HEIGHT - 6 - y_scale.at(fanout as f64, HEIGHT - 20);
+    let fanouts: Vec<_> =
+        y_scale.marks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
+    let sizes: Vec<_> = x_scale.marks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();
     grid(&mut drawing, top, &fanouts, &sizes);
     let mut names = Vec::new();
-    for (way, class) in ways.iter().zip(CLASSES) {
-        let points: Vec<_> = way
+    for (curve, class) in curves.iter().zip(CLASSES) {
+        let points: Vec<_> = curve
             .fanouts
             .iter()
             .filter_map(|(nodes, fanout)| {
-                Some((x(*nodes), y(fanout.filter(|fanout| *fanout as f64 <= most)?)))
+                Some((x(*nodes), y(fanout.filter(|fanout| *fanout as f64 <= max)?)))
             })
             .collect();
         let mut path = String::new();
-        for (place, (x, y)) in points.iter().enumerate() {
-            _ = write!(path, "{}{x} {y}", if place == 0 { 'M' } else { 'L' });
+        for (i, (x, y)) in points.iter().enumerate() {
+            _ = write!(path, "{}{x} {y}", if i == 0 { 'M' } else { 'L' });
         }
         drawing.paths(top, HEIGHT, &[(class, &path)]);
-        // The end of a curve that leaves the drawing says so.
-        let goes_on = points.len() < way.fanouts.iter().filter(|(_, fanout)| fanout.is_some()).count();
-        let name = if goes_on { format!("{} (higher and higher)", way.name) } else { way.name.to_owned() };
+        // The label says if the curve leaves the drawing.
+        let is_clipped = points.len() < curve.fanouts.iter().filter(|(_, fanout)| fanout.is_some()).count();
+        let name =
+            if is_clipped { format!("{} (higher and higher)", curve.name) } else { curve.name.to_owned() };
         names.extend(points.last().map(|(x, y)| (*y, *x, name, class)));
     }
     names.sort_unstable();
@@ -133,26 +138,26 @@ pub(crate) fn sizes_with_answer(title: &str, ways: &[Way], answer: Option<(u64, 
     }
     if let Some((nodes, fanout)) = answer {
         drawing.dot(x(nodes), top + y(fanout), "", &format!("{fanout} peers for {nodes} nodes"), "");
-        let told = if fanout == 1 { "1 peer".to_owned() } else { format!("{fanout} peers") };
-        drawing.text(x(nodes) - 60, top + y(fanout).saturating_sub(6), Anchor::End, "name strong", &told);
+        let label = if fanout == 1 { "1 peer".to_owned() } else { format!("{fanout} peers") };
+        drawing.text(x(nodes) - 60, top + y(fanout).saturating_sub(6), Anchor::End, "name strong", &label);
     }
     drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "nodes (logarithmic) \u{2192}");
     drawing
 }
 
-fn titled(title: &str, about: &str) -> Drawing {
+fn titled(title: &str, subtitle: &str) -> Drawing {
     let mut drawing = Drawing::default();
     drawing.paragraph("large", title, 80);
-    drawing.paragraph("quiet", about, 110);
+    drawing.paragraph("quiet", subtitle, 110);
     drawing
 }
 
 /// Draws horizontal and vertical grid lines with their labels.
-fn grid(drawing: &mut Drawing, top: u32, across: &[(u32, String)], down: &[(u32, String)]) {
+fn grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks: &[(u32, String)]) {
     let mut lines = String::new();
-    across.iter().for_each(|(y, _)| _ = write!(lines, "M{LEFT} {y}H{WIDTH}"));
-    down.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{HEIGHT}"));
+    y_ticks.iter().for_each(|(y, _)| _ = write!(lines, "M{LEFT} {y}H{WIDTH}"));
+    x_ticks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{HEIGHT}"));
     drawing.paths(top, HEIGHT, &[("grid", &lines)]);
-    across.iter().for_each(|(y, name)| drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name));
-    down.iter().for_each(|(x, name)| drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name));
+    y_ticks.iter().for_each(|(y, name)| drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name));
+    x_ticks.iter().for_each(|(x, name)| drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name));
 }

@@ -8,15 +8,15 @@ use super::overview::overview;
 use super::page::Page;
 use super::sentence::sentence;
 use super::sequence::sequence;
-use super::slowest::{by_time, slowest};
-use super::spacetime::{MOST_LINES, MOST_NAMED, MOST_ROWS, spacetime};
-use super::thinned::{MOST, thinned};
-use super::{Look, Stretch, page};
+use super::slowest::{slowest, slowest_first};
+use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, spacetime};
+use super::thinned::{MAX_PAGE_EVENTS, thinned};
+use super::{RunView, Stretch, page};
 use crate::base::text::{cut_short, grouped};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::run::report::{ReportSummary, Shown, Trouble};
+use crate::run::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::Spread;
 use crate::watch::recording::{Recording, label};
 use crate::workload::Verdict;
@@ -43,27 +43,27 @@ pub struct About<'a> {
 }
 
 /// Returns the page as HTML.
-pub fn page(look: &Look<'_>, about: &About<'_>) -> String {
-    match subject(look, about.told) {
-        Subject::Values => page_about(Subject::Values, look, about),
-        shows => without_values(look, |look| page_about(shows, look, about)),
+pub fn page(view: &RunView<'_>, about: &About<'_>) -> String {
+    match subject(view, about.told) {
+        Subject::Values => render_page(Subject::Values, view, about),
+        subject => without_values(view, |view| render_page(subject, view, about)),
     }
 }
 
-fn page_about(shows: Subject, look: &Look<'_>, about: &About<'_>) -> String {
-    let wanted = about.value.map(label);
-    let value = wanted.and_then(|wanted| look.run.values.iter().position(|value| *value == wanted));
-    let thinned = thinned(look, about.at, MOST);
-    let whole = &Look { stretch: Stretch::new(Time::ZERO, look.run.ended), ..*look };
+fn render_page(subject: Subject, view: &RunView<'_>, about: &About<'_>) -> String {
+    let selected = about.value.map(label);
+    let value = selected.and_then(|selected| view.run.values.iter().position(|value| *value == selected));
+    let thinned = thinned(view, about.at, MAX_PAGE_EVENTS);
+    let full_run = &RunView { stretch: Stretch::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
-    head(&mut body, about, &sentence(whole, about.told));
+    add_header(&mut body, about, &sentence(full_run, about.told));
     body.push_str("<main>\n");
-    if let Some(drawing) = decisive(whole, about.told, value) {
+    if let Some(drawing) = failure_diagram(full_run, about.told, value) {
         let drawing = drawing.inline("the decisive events");
         _ = write!(body, "<section id=\"sequence\">\n<h2>What decided it</h2>\n{drawing}</section>\n");
     }
-    _ = write!(body, "{PLAYER}</main>\n{}", left_out(look.run, &thinned));
-    still(&mut body, look, whole);
+    _ = write!(body, "{PLAYER}</main>\n{}", omitted_messages_note(view.run, &thinned));
+    add_static_drawings(&mut body, view, full_run);
     body.push_str(about.above);
     body.push_str("<footer>\n");
     if !is_short(about.note) {
@@ -73,23 +73,23 @@ fn page_about(shows: Subject, look: &Look<'_>, about: &About<'_>) -> String {
             text_lines(about.note)
         );
     }
-    if let Some(told) = about.told {
-        report(&mut body, told);
+    if let Some(report) = about.told {
+        add_report(&mut body, report);
     }
-    slow_values(&mut body, whole);
-    if let Some(told) = about.told {
-        figures(&mut body, &told.figures);
+    add_slow_values(&mut body, full_run);
+    if let Some(report) = about.told {
+        figures(&mut body, &report.figures);
     }
     _ = write!(
         body,
-        "{KEYS}<p class=\"quiet\">Made by rumormill {}.</p>\n</footer>\n",
+        "{SHORTCUTS}<p class=\"quiet\">Made by rumormill {}.</p>\n</footer>\n",
         env!("CARGO_PKG_VERSION")
     );
     // Without a problem, the page opens with the slowest value.
-    let is_whole = look.stretch.from == Time::ZERO && look.stretch.until == look.run.ended;
-    let slowest = || by_time(whole).first().map(|(index, _)| *index);
-    let opened = value.or_else(|| if is_whole { slowest() } else { None });
-    let data = data(&Look { run: &thinned, ..*look }, shows, about.topology, opened, about.at);
+    let is_whole = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
+    let slowest = || slowest_first(full_run).first().map(|(index, _)| *index);
+    let initial_value = value.or_else(|| if is_whole { slowest() } else { None });
+    let data = data(&RunView { run: &thinned, ..*view }, subject, about.topology, initial_value, about.at);
     Page { title: about.name, body, data: data.to_vec(), scripts: SCRIPTS, style: include_str!("run.css") }
         .html()
 }
@@ -110,14 +110,14 @@ const SCRIPTS: &[&str] = &[
 ];
 
 /// Returns what the drawings of a run are about.
-fn subject(look: &Look<'_>, told: Option<&ReportSummary>) -> Subject {
-    let has_figure = |key| told.is_some_and(|told| told.figures.iter().any(|figure| figure.key == key));
-    let run = look.run;
+fn subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
+    let has_figure = |key| report.is_some_and(|report| report.figures.iter().any(|figure| figure.key == key));
+    let run = view.run;
     if !run.beliefs.is_empty() || has_figure("false_alarms") {
         return Subject::Members;
     }
     // Requests of other workloads can look like values, too. Without a report, only the names of the requests tell them apart.
-    let are_values = match told {
+    let are_values = match report {
         Some(_) => has_figure("time_to_all_p50_ns"),
         None => run.functions.iter().any(|function| ["broadcast", "add"].contains(&function)),
     };
@@ -125,111 +125,126 @@ fn subject(look: &Look<'_>, told: Option<&ReportSummary>) -> Subject {
 }
 
 /// Draws a run as if it had no values, because its values do not spread.
-fn without_values<T>(look: &Look<'_>, draw: impl FnOnce(&Look<'_>) -> T) -> T {
-    let mut run = Recording { news: Vec::new(), missed: Vec::new(), values: Vec::new(), ..look.run.clone() };
+fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -> T {
+    let mut run = Recording { news: Vec::new(), missed: Vec::new(), values: Vec::new(), ..view.run.clone() };
     run.operations.iter_mut().for_each(|operation| (operation.value, operation.lacks) = (None, 0));
-    let spread = Spread { regions: look.spread.regions.clone(), ..Spread::default() };
-    draw(&Look { run: &run, spread: &spread, ..*look })
+    let spread = Spread { regions: view.spread.regions.clone(), ..Spread::default() };
+    draw(&RunView { run: &run, spread: &spread, ..*view })
 }
 
 /// Adds the drawings for readers without JavaScript.
-fn still(body: &mut String, look: &Look<'_>, whole: &Look<'_>) {
-    let mut section = |title: &str, drawing: &Drawing, about: &str, key: &str| {
+fn add_static_drawings(body: &mut String, view: &RunView<'_>, full_run: &RunView<'_>) {
+    let mut section = |title: &str, drawing: &Drawing, about: &str, legend: &str| {
         _ = write!(
             body,
-            "<section class=\"still\">\n<h2>{title}</h2>\n{}{key}</section>\n",
+            "<section class=\"still\">\n<h2>{title}</h2>\n{}{legend}</section>\n",
             drawing.inline(about)
         );
     };
-    section("The whole run", &overview(whole), "the whole run", "");
-    if let Some(drawing) = beliefs(whole) {
-        section("Who is believed to be alive", &drawing, "what nodes believe about each member", BELIEFS_KEY);
+    section("The whole run", &overview(full_run), "the whole run", "");
+    if let Some(drawing) = beliefs(full_run) {
+        section(
+            "Who is believed to be alive",
+            &drawing,
+            "what nodes believe about each member",
+            BELIEFS_LEGEND,
+        );
     }
-    section("Every node over time", &spacetime(look), "messages between nodes", KEY);
+    section("Every node over time", &spacetime(view), "messages between nodes", LANES_LEGEND);
 }
 
 /// Returns a sentence if the page has only a part of the messages.
-fn left_out(run: &Recording, thinned: &Recording) -> String {
+fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     match (thinned.messages.len(), run.messages.len()) {
-        (kept, all) if kept == all => String::new(),
-        (kept, all) => format!(
+        (kept, total) if kept == total => String::new(),
+        (kept, total) => format!(
             "<p class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes. \
              For another part of the run, use <code>--from</code> and <code>--until</code>.</p>\n",
-            grouped(all as u64),
+            grouped(total as u64),
             grouped(kept as u64)
         ),
     }
 }
 
 /// Returns the sequence diagram of a small failure.
-fn decisive(look: &Look<'_>, told: Option<&ReportSummary>, value: Option<usize>) -> Option<Drawing> {
-    let fails = told.is_some_and(|told| told.verdict != Verdict::Pass || !told.unmet.is_empty());
-    if fails { sequence(look, value.map(|value| value as u32)) } else { None }
+fn failure_diagram(
+    view: &RunView<'_>,
+    report: Option<&ReportSummary>,
+    value: Option<usize>,
+) -> Option<Drawing> {
+    let fails = report.is_some_and(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty());
+    if fails { sequence(view, value.map(|value| value as u32)) } else { None }
 }
 
 /// Returns the overview and the messages in one drawing, for an SVG file.
-pub fn drawing(look: &Look<'_>, about: &About<'_>) -> Drawing {
-    match subject(look, about.told) {
-        Subject::Requests => without_values(look, |look| drawing_of(look, about)),
-        Subject::Values | Subject::Members => drawing_of(look, about),
+pub fn drawing(view: &RunView<'_>, about: &About<'_>) -> Drawing {
+    match subject(view, about.told) {
+        Subject::Requests => without_values(view, |view| draw_run(view, about)),
+        Subject::Values | Subject::Members => draw_run(view, about),
     }
 }
 
-fn drawing_of(look: &Look<'_>, about: &About<'_>) -> Drawing {
-    let mut all = Drawing::default();
-    all.paragraph("large", &sentence(look, about.told), 100);
-    all.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
-    all.leave(8);
-    let wanted = about.value.map(label);
-    let value = wanted.and_then(|wanted| look.run.values.iter().position(|value| *value == wanted));
-    if let Some(decisive) = decisive(look, about.told, value) {
-        all.append(&decisive);
-        return all;
+fn draw_run(view: &RunView<'_>, about: &About<'_>) -> Drawing {
+    let mut drawing = Drawing::default();
+    drawing.paragraph("large", &sentence(view, about.told), 100);
+    drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
+    drawing.leave(8);
+    let selected = about.value.map(label);
+    let value = selected.and_then(|selected| view.run.values.iter().position(|value| *value == selected));
+    if let Some(diagram) = failure_diagram(view, about.told, value) {
+        drawing.append(&diagram);
+        return drawing;
     }
-    all.append(&overview(look));
-    all.leave(8);
-    if let Some(beliefs) = beliefs(look) {
-        all.text(0, all.height() + 12, Anchor::Start, "title quiet", KEY_OF_BELIEFS);
-        all.append(&beliefs);
-        return all;
+    drawing.append(&overview(view));
+    drawing.leave(8);
+    if let Some(beliefs) = beliefs(view) {
+        drawing.text(0, drawing.height() + 12, Anchor::Start, "title quiet", BELIEFS_CAPTION);
+        drawing.append(&beliefs);
+        return drawing;
     }
-    all.text(0, all.height() + 12, Anchor::Start, "title quiet", &key_of_lanes(look));
-    all.append(&spacetime(look));
-    all
+    drawing.text(0, drawing.height() + 12, Anchor::Start, "title quiet", &lanes_caption(view));
+    drawing.append(&spacetime(view));
+    drawing
 }
 
 /// Explanation of the rows of the members.
-const KEY_OF_BELIEFS: &str = "each row is a member that others doubted. Yellow: some suspect it. Red: some have removed it; a cross if by mistake. Grey below: really down";
+const BELIEFS_CAPTION: &str = "each row is a member that others doubted. Yellow: some suspect it. Red: some have removed it; a cross if by mistake. Grey below: really down";
 
 /// Returns an explanation of the lanes of the nodes, with only the colours that occur.
-fn key_of_lanes(look: &Look<'_>) -> String {
-    let nodes = look.members.present();
-    let (rows, who) = if nodes > MOST_NAMED {
-        (format!("each row is {} nodes", nodes.div_ceil(MOST_ROWS)), "one of them")
+fn lanes_caption(view: &RunView<'_>) -> String {
+    let nodes = view.members.present();
+    let (rows, pronoun) = if nodes > MAX_VISIBLE_LANES {
+        (format!("each row is {} nodes", nodes.div_ceil(SHARED_ROWS)), "one of them")
     } else {
         ("each row is a node".into(), "it")
     };
-    let mut key = vec![rows];
-    if !look.spread.stale.is_empty() {
-        key.push(format!("yellow: {who} lacks a value older than {}", look.spread.patience));
+    let mut legend = vec![rows];
+    if !view.spread.stale.is_empty() {
+        legend.push(format!("yellow: {pronoun} lacks a value older than {}", view.spread.patience));
     }
-    if look.run.lives.iter().any(|(at, ..)| *at > Time::ZERO) {
-        key.push(format!("grey: {who} is down or paused"));
+    if view.run.lives.iter().any(|(time, ..)| *time > Time::ZERO) {
+        legend.push(format!("grey: {pronoun} is down or paused"));
     }
-    if look.run.messages.iter().filter(|message| look.stretch.shows(message.at)).take(MOST_LINES + 1).count()
-        <= MOST_LINES
+    if view
+        .run
+        .messages
+        .iter()
+        .filter(|message| view.stretch.shows(message.at))
+        .take(MAX_DRAWN_MESSAGES + 1)
+        .count()
+        <= MAX_DRAWN_MESSAGES
     {
-        key.push("blue: messages".to_owned());
+        legend.push("blue: messages".to_owned());
     }
-    key.join("; ")
+    legend.join("; ")
 }
 
-/// Adds the sentence, what ran, and what a reader must know before the drawings.
-fn head(body: &mut String, about: &About<'_>, sentence: &str) {
-    let About { name, subject, told, note, .. } = about;
+/// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short note.
+fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
+    let About { name, subject, told: report, note, .. } = about;
     body.push_str("<header>\n<h1>");
-    if let Some(told) = told {
-        let verdict = told.word().to_string();
+    if let Some(report) = report {
+        let verdict = report.word().to_string();
         _ = write!(body, "<span class=\"verdict {verdict}\">{}</span> ", verdict.to_uppercase());
     }
     _ = write!(
@@ -237,13 +252,13 @@ fn head(body: &mut String, about: &About<'_>, sentence: &str) {
         "{}</h1>\n<p class=\"quiet\"><b>{}</b>{}: {}",
         escaped(sentence),
         escaped(name),
-        told.map_or(String::new(), |told| escaped(&told.expected)),
+        report.map_or(String::new(), |report| escaped(&report.expected)),
         escaped(subject)
     );
-    match told {
+    match report {
         None => body.push_str(". The trace ends before the run was judged."),
-        Some(told) if !told.replay.is_empty() => {
-            let replay = escaped(&told.replay);
+        Some(report) if !report.replay.is_empty() => {
+            let replay = escaped(&report.replay);
             _ = write!(
                 body,
                 " · <code id=\"replay\">{replay}</code> <button type=\"button\" class=\"link live\" data-copy=\"{replay}\">copy</button>"
@@ -252,8 +267,8 @@ fn head(body: &mut String, about: &About<'_>, sentence: &str) {
         Some(_) => {}
     }
     body.push_str("</p>\n");
-    if let Some(told) = told {
-        add_problems(body, told);
+    if let Some(report) = report {
+        add_problems(body, report);
     }
     if !note.is_empty() && is_short(note) {
         _ = writeln!(body, "<pre class=\"note\">{}</pre>", text_lines(note));
@@ -267,16 +282,16 @@ fn is_short(note: &str) -> bool {
 }
 
 /// Adds the report as the terminal shows it.
-fn report(body: &mut String, told: &ReportSummary) {
+fn add_report(body: &mut String, report: &ReportSummary) {
     _ = write!(
         body,
         "<details open><summary>Report</summary>\n<pre id=\"report\">{}</pre>\n<p class=\"quiet\">{}; digest <code>{}</code></p>\n</details>\n",
-        text_lines(&told.text),
-        escaped(&told.verdicts),
-        escaped(&told.digest)
+        text_lines(&report.text),
+        escaped(&report.verdicts),
+        escaped(&report.digest)
     );
-    if !told.stories.is_empty() {
-        let stories: Vec<String> = told.stories.iter().map(|story| text_lines(story)).collect();
+    if !report.stories.is_empty() {
+        let stories: Vec<String> = report.stories.iter().map(|story| text_lines(story)).collect();
         _ = write!(
             body,
             "<details><summary>History of the lost values</summary>\n<pre>{}</pre></details>\n",
@@ -286,32 +301,35 @@ fn report(body: &mut String, told: &ReportSummary) {
 }
 
 /// Maximum length of a line, in characters. Values can be much longer.
-const MOST_LETTERS: usize = 400;
+const MAX_LINE_CHARS: usize = 400;
 /// Maximum number of problems on the page.
-const MOST_PROBLEMS: usize = 100;
+const MAX_PAGE_PROBLEMS: usize = 100;
 
 /// Adds the problems, missed bounds, warnings and notes. A problem with a value links to the history of that value. The sentence names the
 /// first problem, so the list of problems is folded.
-fn add_problems(body: &mut String, told: &ReportSummary) {
-    let line = |Trouble { text, value }: &Trouble| {
-        let text = escaped(&cut_short(text, MOST_LETTERS));
+fn add_problems(body: &mut String, report: &ReportSummary) {
+    let line = |ReportedProblem { text, value }: &ReportedProblem| {
+        let text = escaped(&cut_short(text, MAX_LINE_CHARS));
         match value {
-            Some(value) => format!("<li><a href=\"#value={}\">{text}</a></li>\n", encoded(&label(value))),
+            Some(value) => format!("<li><a href=\"#value={}\">{text}</a></li>\n", url_encode(&label(value))),
             None => format!("<li>{text}</li>\n"),
         }
     };
-    let unmet = told.unmet.iter().map(|it| format!("<li>{}</li>\n", escaped(it)));
-    let warnings = told.warnings.iter().chain(&told.notes);
-    let warnings = warnings.map(|it| format!("<li class=\"warn\">{}</li>\n", escaped(it)));
-    let shown: String = unmet.chain(warnings).collect();
-    if !shown.is_empty() {
-        _ = write!(body, "<ul class=\"trouble\">\n{shown}</ul>\n");
+    let unmet = report.unmet.iter().map(|text| format!("<li>{}</li>\n", escaped(text)));
+    let warnings = report.warnings.iter().chain(&report.notes);
+    let warnings = warnings.map(|text| format!("<li class=\"warn\">{}</li>\n", escaped(text)));
+    let items: String = unmet.chain(warnings).collect();
+    if !items.is_empty() {
+        _ = write!(body, "<ul class=\"trouble\">\n{items}</ul>\n");
     }
-    let count = told.problems.len();
+    let count = report.problems.len();
     if count > 1 {
-        let lines: String = told.problems.iter().take(MOST_PROBLEMS).map(line).collect();
-        let first =
-            if count > MOST_PROBLEMS { format!(", the first {MOST_PROBLEMS}") } else { String::new() };
+        let lines: String = report.problems.iter().take(MAX_PAGE_PROBLEMS).map(line).collect();
+        let first = if count > MAX_PAGE_PROBLEMS {
+            format!(", the first {MAX_PAGE_PROBLEMS}")
+        } else {
+            String::new()
+        };
         _ = write!(
             body,
             "<details id=\"problems\"><summary>{} problems{first}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n",
@@ -322,11 +340,11 @@ fn add_problems(body: &mut String, told: &ReportSummary) {
 
 /// Escapes a text with several lines, and shortens long lines.
 pub(super) fn text_lines(text: &str) -> String {
-    text.lines().map(|line| escaped(&cut_short(line, MOST_LETTERS)) + "\n").collect()
+    text.lines().map(|line| escaped(&cut_short(line, MAX_LINE_CHARS)) + "\n").collect()
 }
 
 /// Encodes a text for use in a URL.
-fn encoded(text: &str) -> String {
+fn url_encode(text: &str) -> String {
     let mut encoded = String::new();
     for byte in text.bytes() {
         _ = match byte {
@@ -343,18 +361,18 @@ fn encoded(text: &str) -> String {
 const PLAYER: &str = include_str!("script/player.html");
 
 /// What keys and gestures do.
-const KEYS: &str = r#"<p class="quiet live">Space plays. Arrows move the cursor; n and p go to the next and the previous event; + and - zoom, 0 shows the whole run, e gives busy times more room, Escape selects nothing. Shift + drag selects a time range, Shift + wheel zooms.</p>
+const SHORTCUTS: &str = r#"<p class="quiet live">Space plays. Arrows move the cursor; n and p go to the next and the previous event; + and - zoom, 0 shows the whole run, e gives busy times more room, Escape selects nothing. Shift + drag selects a time range, Shift + wheel zooms.</p>
 "#;
 
-const KEY: &str = r#"<p class="key"><span><i class="asked">▼</i>request</span><span><i class="asked late">▼</i>request that failed, or lacked a value</span><span><i class="told"></i>message</span><span><i class="lost"></i>lost</span><span><i class="cut"></i>dropped by a cut link</span><span><i class="repair"></i>value from a repair</span><span><i class="stale"></i>node lacks old values</span><span><i class="down"></i>node down or paused</span></p>
+const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>request</span><span><i class="asked late">▼</i>request that failed, or lacked a value</span><span><i class="told"></i>message</span><span><i class="lost"></i>lost</span><span><i class="cut"></i>dropped by a cut link</span><span><i class="repair"></i>value from a repair</span><span><i class="stale"></i>node lacks old values</span><span><i class="down"></i>node down or paused</span></p>
 "#;
 
-const BELIEFS_KEY: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>
+const BELIEFS_LEGEND: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>
 "#;
 
 /// Adds the slowest values, with their times as the report counts them.
-fn slow_values(body: &mut String, look: &Look<'_>) {
-    let (slow, count) = slowest(look, 10);
+fn add_slow_values(body: &mut String, view: &RunView<'_>) {
+    let (slow, count) = slowest(view, 10);
     if slow.len() < 2 {
         return;
     }
@@ -367,18 +385,18 @@ fn slow_values(body: &mut String, look: &Look<'_>) {
         _ = writeln!(
             body,
             "<tr><td><a href=\"#value={}\">{}</a></td><td class=\"number\">{}</td><td class=\"number\">{}</td></tr>",
-            encoded(slow.label),
+            url_encode(slow.label),
             escaped(slow.label),
-            slow.took,
-            slow.asked
+            slow.time_to_all,
+            slow.invoked_at
         );
     }
     body.push_str("</table></details>\n");
 }
 
-fn figures(body: &mut String, figures: &[Shown]) {
+fn figures(body: &mut String, figures: &[ReportedFigure]) {
     body.push_str("<details><summary>All figures</summary>\n<div class=\"wide\"><table id=\"figures\">\n");
-    for Shown { key, value, text, about } in figures {
+    for ReportedFigure { key, value, text, about } in figures {
         let raw = escaped(&page::json(value));
         _ = writeln!(
             body,

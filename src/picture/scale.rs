@@ -3,78 +3,79 @@
 /// Maps numbers to positions on an axis.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Scale {
-    least: f64,
-    most: f64,
+    min: f64,
+    max: f64,
     is_log: bool,
 }
 
 /// Maximum number of tick marks on a linear scale.
-const MOST_MARKS: f64 = 7.0;
+const MAX_MARKS: f64 = 7.0;
 
 impl Scale {
-    /// Creates a linear scale from 0 to `most`.
-    pub fn even(most: f64) -> Scale {
-        Scale { least: 0.0, most: if most > 0.0 { most } else { 1.0 }, is_log: false }
+    /// Creates a linear scale from 0 to `max`.
+    pub fn even(max: f64) -> Scale {
+        Scale { min: 0.0, max: if max > 0.0 { max } else { 1.0 }, is_log: false }
     }
 
     /// Creates a linear scale that covers these numbers, with a small margin.
     pub fn around(numbers: impl Iterator<Item = f64>) -> Scale {
-        let (least, most) =
-            numbers.fold((f64::MAX, f64::MIN), |(least, most), it| (least.min(it), most.max(it)));
-        let margin = if most > least { (most - least) * 0.05 } else { most.abs().max(1.0) * 0.5 };
-        Scale { least: (least - margin).max(0.0), most: most + margin, is_log: false }
+        let (min, max) = numbers.fold((f64::MAX, f64::MIN), |(min, max), x| (min.min(x), max.max(x)));
+        let margin = if max > min { (max - min) * 0.05 } else { max.abs().max(1.0) * 0.5 };
+        Scale { min: (min - margin).max(0.0), max: max + margin, is_log: false }
     }
 
     /// Creates a logarithmic scale that covers both numbers. It is extended to round numbers: 1, 2 or 5 times a power of ten.
-    pub fn log(least: f64, most: f64) -> Scale {
-        let least = if least > 0.0 { least } else { 1.0 };
-        let most = most.max(least * 1.000_001);
-        let below = rounds(least / 10.0, most).rfind(|round| *round <= least).unwrap_or(least);
-        let above = rounds(least, most * 10.0).find(|round| *round >= most).unwrap_or(most);
-        Scale { least: below, most: above, is_log: true }
+    pub fn log(min: f64, max: f64) -> Scale {
+        let min = if min > 0.0 { min } else { 1.0 };
+        let max = max.max(min * 1.000_001);
+        let below = round_numbers(min / 10.0, max).rfind(|round| *round <= min).unwrap_or(min);
+        let above = round_numbers(min, max * 10.0).find(|round| *round >= max).unwrap_or(max);
+        Scale { min: below, max: above, is_log: true }
     }
 
     /// Returns the position of a number on an axis of this length. Numbers outside the scale are moved to its ends.
     pub fn at(&self, number: f64, length: u32) -> u32 {
         let share = match self.is_log {
-            true => libm::log10(number.max(self.least) / self.least) / libm::log10(self.most / self.least),
-            false => (number - self.least) / (self.most - self.least),
+            true => libm::log10(number.max(self.min) / self.min) / libm::log10(self.max / self.min),
+            false => (number - self.min) / (self.max - self.min),
         };
         (share.clamp(0.0, 1.0) * f64::from(length) + 0.5) as u32
     }
 
     /// Returns the title of an axis with this scale.
-    pub(super) fn titled(&self, title: &str) -> String {
+    pub(super) fn axis_title(&self, title: &str) -> String {
         if self.is_log { format!("{title} (logarithmic)") } else { title.to_owned() }
     }
 
     /// Returns round numbers for tick marks.
     pub fn marks(&self) -> Vec<f64> {
         if self.is_log {
-            let all: Vec<f64> = rounds(self.least, self.most).collect();
-            let tens: Vec<f64> = all.iter().copied().filter(|mark| power(*mark)).collect();
-            return if all.len() as f64 <= MOST_MARKS + 2.0 || tens.len() < 2 { all } else { tens };
+            let all: Vec<f64> = round_numbers(self.min, self.max).collect();
+            let tens: Vec<f64> = all.iter().copied().filter(|mark| is_power_of_ten(*mark)).collect();
+            return if all.len() as f64 <= MAX_MARKS + 2.0 || tens.len() < 2 { all } else { tens };
         }
-        let least = (self.most - self.least) / MOST_MARKS;
-        let step = rounds(least / 10.0, least * 10.0).find(|step| *step >= least).unwrap_or(self.most);
-        let first = libm::ceil(self.least / step - 1e-6);
+        let min_step = (self.max - self.min) / MAX_MARKS;
+        let step = round_numbers(min_step / 10.0, min_step * 10.0)
+            .find(|step| *step >= min_step)
+            .unwrap_or(self.max);
+        let first = libm::ceil(self.min / step - 1e-6);
         let marks = (0..=20).map(|count| (first + f64::from(count)) * step);
-        marks.take_while(|mark| *mark <= self.most * 1.000_001).collect()
+        marks.take_while(|mark| *mark <= self.max * 1.000_001).collect()
     }
 }
 
 /// Returns the numbers 1, 2, 5, 10, 20, ... between two limits.
-fn rounds(least: f64, most: f64) -> impl DoubleEndedIterator<Item = f64> {
+fn round_numbers(min: f64, max: f64) -> impl DoubleEndedIterator<Item = f64> {
     let powers = (-18..19).map(|power| {
         let ten = 10_f64;
         if power < 0 { 1.0 / ten.powi(-power) } else { ten.powi(power) }
     });
     let all = powers.flat_map(|power| [power, 2.0 * power, 5.0 * power]);
-    all.filter(move |round| *round >= least * 0.999_999 && *round <= most * 1.000_001)
+    all.filter(move |round| *round >= min * 0.999_999 && *round <= max * 1.000_001)
 }
 
 /// Returns whether a round number is a power of ten.
-fn power(round: f64) -> bool {
+fn is_power_of_ten(round: f64) -> bool {
     let log = libm::log10(round);
     (log - libm::round(log)).abs() < 1e-6
 }
@@ -94,7 +95,7 @@ mod tests {
     #[test]
     fn ratios_are_equally_long_on_a_log_scale() {
         let scale = Scale::log(1.0, 100.0);
-        assert_eq!([0.1, 1.0, 10.0, 100.0, 1e9].map(|it| scale.at(it, 200)), [0, 0, 100, 200, 200]);
+        assert_eq!([0.1, 1.0, 10.0, 100.0, 1e9].map(|x| scale.at(x, 200)), [0, 0, 100, 200, 200]);
         assert_eq!(Scale::even(10.0).at(5.0, 200), 100);
     }
 }

@@ -4,10 +4,10 @@
 //! handled since then. The page (`script/recording.js`) counts the same inputs to decode the time.
 
 use super::columns::Columns;
-use super::data::Clock;
+use super::data::TimeEncoder;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::watch::recording::{Life, Recording};
+use crate::watch::recording::{Lifecycle, Recording};
 
 /// Maximum number of inputs to count back. Older times are stored directly.
 const MAX_INPUTS_BACK: usize = 4_000;
@@ -17,57 +17,60 @@ const MAX_INPUTS_BACK: usize = 4_000;
 struct InputTimes(Vec<Vec<u64>>);
 
 impl InputTimes {
-    fn note(&mut self, node: NodeId, at: u64) {
+    fn record(&mut self, node: NodeId, time: u64) {
         let nodes = self.0.len().max(node.index() + 1);
         // Every node starts at time 0.
         self.0.resize(nodes, vec![0]);
-        if self.0[node.index()].last() != Some(&at) {
-            self.0[node.index()].push(at);
+        if self.0[node.index()].last() != Some(&time) {
+            self.0[node.index()].push(time);
         }
     }
 
-    /// Returns how many inputs ago the node handled an input at the time `at`; 1 is its latest input. Returns 0 if none of its latest
+    /// Returns how many inputs ago the node handled an input at the time `time`; 1 is its latest input. Returns 0 if none of its latest
     /// [`MAX_INPUTS_BACK`] inputs has this time.
-    fn back(&self, node: NodeId, at: u64) -> u64 {
+    fn inputs_back(&self, node: NodeId, time: u64) -> u64 {
         let instants = self.0.get(node.index()).map_or(&[0][..], Vec::as_slice);
-        let last = &instants[instants.len().saturating_sub(MAX_INPUTS_BACK)..];
-        last.iter().rposition(|it| *it == at).map_or(0, |place| (last.len() - place) as u64)
+        let recent = &instants[instants.len().saturating_sub(MAX_INPUTS_BACK)..];
+        recent.iter().rposition(|input| *input == time).map_or(0, |i| (recent.len() - i) as u64)
     }
 }
 
 /// Adds two columns with the sending times. `m_back` says at which input of its sender each message was sent, counted back from the message's
 /// arrival: 1 is the latest input, and 0 means that no recent input has this time. `m_ago` has the time between sending and arrival, only
 /// for the messages with a 0 in `m_back`.
-pub(super) fn sent(columns: &mut Columns, run: &Recording, clock: &Clock) {
-    let (back, ago) = told(run, clock);
+pub(super) fn add_send_times(columns: &mut Columns, run: &Recording, clock: &TimeEncoder) {
+    let (back, latencies) = encode(run, clock);
     columns.numbers("m_back", back.into_iter());
-    columns.numbers("m_ago", ago.into_iter());
+    columns.numbers("m_ago", latencies.into_iter());
 }
 
-fn told(run: &Recording, clock: &Clock) -> (Vec<u64>, Vec<u64>) {
-    let starts =
-        run.lives.iter().filter(|(.., life)| *life == Life::Starts).map(|(at, node, _)| (*at, *node));
-    let timers = run.firings.iter().map(|(at, node, _)| (*at, *node));
-    let requests = run.operations.iter().map(|it| (it.asked, it.node));
+fn encode(run: &Recording, clock: &TimeEncoder) -> (Vec<u64>, Vec<u64>) {
+    let starts = run
+        .lives
+        .iter()
+        .filter(|(.., event)| *event == Lifecycle::Starts)
+        .map(|(time, node, _)| (*time, *node));
+    let timers = run.firings.iter().map(|(time, node, _)| (*time, *node));
+    let requests = run.operations.iter().map(|op| (op.asked, op.node));
     let (mut starts, mut timers, mut requests) = (starts.peekable(), timers.peekable(), requests.peekable());
-    let (mut handled, mut back, mut ago) = (InputTimes::default(), Vec::new(), Vec::new());
+    let (mut handled, mut back, mut latencies) = (InputTimes::default(), Vec::new(), Vec::new());
     for message in &run.messages {
-        let (at, sent) = (clock.at(message.at), clock.at(message.passage.sent.min(message.at)));
-        let is_due = |(due, _): &(Time, NodeId)| clock.at(*due) <= at;
+        let (time, sent) = (clock.at(message.at), clock.at(message.passage.sent.min(message.at)));
+        let is_due = |(due, _): &(Time, NodeId)| clock.at(*due) <= time;
         while let Some((due, node)) =
             starts.next_if(is_due).or_else(|| timers.next_if(is_due)).or_else(|| requests.next_if(is_due))
         {
-            handled.note(node, clock.at(due));
+            handled.record(node, clock.at(due));
         }
-        back.push(handled.back(message.passage.src, sent));
+        back.push(handled.inputs_back(message.passage.src, sent));
         if back.last() == Some(&0) {
-            ago.push(at - sent);
+            latencies.push(time - sent);
         }
         if message.dropped.is_none() {
-            handled.note(message.passage.dst, at);
+            handled.record(message.passage.dst, time);
         }
     }
-    (back, ago)
+    (back, latencies)
 }
 
 #[cfg(test)]
@@ -87,34 +90,35 @@ mod tests {
     }"#;
 
     /// Decodes the times in the same way as the page's script.
-    fn decode(run: &Recording, clock: &Clock, back: &[u64], ago: &[u64]) -> Vec<u64> {
+    fn decode(run: &Recording, clock: &TimeEncoder, back: &[u64], latencies: &[u64]) -> Vec<u64> {
         let mut inputs: Vec<(u64, u8, NodeId)> = Vec::new();
-        let starts = run.lives.iter().filter(|(.., life)| *life == Life::Starts);
-        inputs.extend(starts.map(|(at, node, _)| (clock.at(*at), 0, *node)));
-        inputs.extend(run.firings.iter().map(|(at, node, _)| (clock.at(*at), 1, *node)));
-        inputs.extend(run.operations.iter().map(|it| (clock.at(it.asked), 2, it.node)));
-        let (mut handled, mut ago, mut done) = (InputTimes::default(), ago.iter(), vec![false; inputs.len()]);
-        let each = run.messages.iter().zip(back).map(|(message, back)| {
-            let at = clock.at(message.at);
+        let starts = run.lives.iter().filter(|(.., event)| *event == Lifecycle::Starts);
+        inputs.extend(starts.map(|(time, node, _)| (clock.at(*time), 0, *node)));
+        inputs.extend(run.firings.iter().map(|(time, node, _)| (clock.at(*time), 1, *node)));
+        inputs.extend(run.operations.iter().map(|op| (clock.at(op.asked), 2, op.node)));
+        let (mut handled, mut latencies, mut done) =
+            (InputTimes::default(), latencies.iter(), vec![false; inputs.len()]);
+        let send_times = run.messages.iter().zip(back).map(|(message, back)| {
+            let time = clock.at(message.at);
             // Inputs that are due are counted in this order: starts, timers, requests.
             for kind in 0..3 {
-                for (place, (due, other, node)) in inputs.iter().enumerate() {
-                    if *other == kind && *due <= at && !std::mem::replace(&mut done[place], true) {
-                        handled.note(*node, *due);
+                for (i, (due, input_kind, node)) in inputs.iter().enumerate() {
+                    if *input_kind == kind && *due <= time && !std::mem::replace(&mut done[i], true) {
+                        handled.record(*node, *due);
                     }
                 }
             }
             let instants = handled.0.get(message.passage.src.index()).map_or(&[0][..], Vec::as_slice);
             let sent = match back {
-                0 => at - ago.next().unwrap(),
+                0 => time - latencies.next().unwrap(),
                 back => instants[instants.len() - *back as usize],
             };
             if message.dropped.is_none() {
-                handled.note(message.passage.dst, at);
+                handled.record(message.passage.dst, time);
             }
             sent
         });
-        each.collect()
+        send_times.collect()
     }
 
     #[test]
@@ -122,10 +126,13 @@ mod tests {
         let scenario = read(of::<Gossip>(), "storm", STORM).unwrap();
         let mut recorder = Recorder::new(Window::ALL);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
-        let (run, clock) = (recorder.finish(), Clock::of(1_000));
-        let (back, ago) = told(&run, &clock);
-        assert!(run.messages.len() > 1_000 && back.iter().filter(|back| **back == 0).count() < 50, "{ago:?}");
-        let wanted: Vec<u64> = run.messages.iter().map(|it| clock.at(it.passage.sent)).collect();
-        assert_eq!(decode(&run, &clock, &back, &ago), wanted);
+        let (run, clock) = (recorder.finish(), TimeEncoder::new(1_000));
+        let (back, latencies) = encode(&run, &clock);
+        assert!(
+            run.messages.len() > 1_000 && back.iter().filter(|back| **back == 0).count() < 50,
+            "{latencies:?}"
+        );
+        let expected: Vec<u64> = run.messages.iter().map(|message| clock.at(message.passage.sent)).collect();
+        assert_eq!(decode(&run, &clock, &back, &latencies), expected);
     }
 }

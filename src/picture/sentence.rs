@@ -1,28 +1,35 @@
 //! A sentence that summarizes a run, for the top of its pictures.
 
-use super::Look;
+use super::RunView;
 use crate::base::text::{capitalized, counted, cut_short};
 use crate::base::time::Span;
 use crate::picture::words::format_duration;
 use crate::run::report::ReportSummary;
-use crate::watch::recording::Spell;
+use crate::watch::recording::RecordedFault;
 use crate::workload::Verdict;
 
 /// Maximum number of faults that are described one by one.
-const FEW: usize = 2;
+const MAX_DESCRIBED_FAULTS: usize = 2;
 
 /// Returns the sentence. Without a report it describes only what was recorded.
-pub(super) fn sentence(look: &Look<'_>, told: Option<&ReportSummary>) -> String {
-    let nodes = counted(look.members.present().into(), "node");
-    let faults = faults(look);
-    let Some(told) = told else { return format!("A run of {nodes}, without a result{}.", with(&faults)) };
-    let number = |key: &str| told.figures.iter().find(|figure| figure.key == key)?.value.as_f64();
+pub(super) fn sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> String {
+    let nodes = counted(view.members.present().into(), "node");
+    let faults = describe_faults(view);
+    let Some(report) = report else {
+        return format!("A run of {nodes}, without a result{}.", after_clause(&faults));
+    };
+    let number = |key: &str| report.figures.iter().find(|figure| figure.key == key)?.value.as_f64();
     let time = |key: &str| number(key).map(format_duration);
-    let first =
-        told.problems.first().map(|problem| capitalized(cut_short(&problem.text, 200).trim_end_matches('.')));
-    match told.verdict {
+    let problem = report
+        .problems
+        .first()
+        .map(|problem| capitalized(cut_short(&problem.text, 200).trim_end_matches('.')));
+    match report.verdict {
         Verdict::Unknown => {
-            format!("This run proves nothing: {}.", first.unwrap_or_else(|| "no request was answered".into()))
+            format!(
+                "This run proves nothing: {}.",
+                problem.unwrap_or_else(|| "no request was answered".into())
+            )
         }
         Verdict::Fail => {
             let lost = number("lost").filter(|lost| *lost > 0.0).zip(number("acknowledged"));
@@ -32,52 +39,52 @@ pub(super) fn sentence(look: &Look<'_>, told: Option<&ReportSummary>) -> String 
                 }
                 _ => faults,
             };
-            match (lost, first) {
-                (Some((lost, all)), Some(first)) if lost > 1.0 => format!(
-                    "{lost} of {all} acknowledged values are missing on some of the {nodes} in the end{}. {first}.",
-                    with(&faults)
+            match (lost, problem) {
+                (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
+                    "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{}. {problem}.",
+                    after_clause(&faults)
                 ),
-                (_, Some(first)) => format!("{first}{}.", with(&faults)),
-                (_, None) => format!("The run fails{}.", with(&faults)),
+                (_, Some(problem)) => format!("{problem}{}.", after_clause(&faults)),
+                (_, None) => format!("The run fails{}.", after_clause(&faults)),
             }
         }
         Verdict::Pass => {
-            let passed = passed(&number, &time, &nodes);
+            let outcome = describe_pass(&number, &time, &nodes);
             let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
-            if let Some(unmet) = told.unmet.first() {
-                return format!("{passed}{despite}. This differs from the scenario: {unmet}.");
+            if let Some(unmet) = report.unmet.first() {
+                return format!("{outcome}{despite}. This differs from the scenario: {unmet}.");
             }
-            format!("{passed}{despite}.")
+            format!("{outcome}{despite}.")
         }
     }
 }
 
-/// Returns what a passing run shows, without its end.
-fn passed(
+/// Returns the main clause of the sentence for a passing run.
+fn describe_pass(
     number: &dyn Fn(&str) -> Option<f64>,
     time: &dyn Fn(&str) -> Option<String>,
     nodes: &str,
 ) -> String {
-    if let (Some(all), Some(half)) =
-        (number("acknowledged").filter(|all| *all > 0.0), time("time_to_all_p50_ns"))
+    if let (Some(total), Some(median)) =
+        (number("acknowledged").filter(|total| *total > 0.0), time("time_to_all_p50_ns"))
     {
         let slowest = time("time_to_all_max_ns");
-        if all == 1.0 {
-            return format!("The value reached all {nodes} within {}", slowest.unwrap_or(half));
+        if total == 1.0 {
+            return format!("The value reached all {nodes} within {}", slowest.unwrap_or(median));
         }
         let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
-        return format!("All {all} values reached all {nodes}, half of them within {half}{slowest}");
+        return format!("All {total} values reached all {nodes}, half of them within {median}{slowest}");
     }
     if let Some(alarms) = number("false_alarms") {
         let alarms = match alarms {
             0.0 => "No live member was removed by mistake".to_owned(),
             1.0 => "A live member was removed by mistake once".to_owned(),
-            many => format!("Live members were removed by mistake {many} times"),
+            count => format!("Live members were removed by mistake {count} times"),
         };
-        let known = time("all_know_max_ns").map_or_else(String::new, |known| {
-            format!("; a failure was known to all others after {known} at most")
+        let detection = time("all_know_max_ns").map_or_else(String::new, |detection| {
+            format!("; a failure was known to all others after {detection} at most")
         });
-        return format!("{alarms}{known}");
+        return format!("{alarms}{detection}");
     }
     match number("ok") {
         Some(operations) => format!("All {operations} answers of the {nodes} are right"),
@@ -85,34 +92,34 @@ fn passed(
     }
 }
 
-fn with(faults: &str) -> String {
+fn after_clause(faults: &str) -> String {
     if faults.is_empty() { String::new() } else { format!(", after {faults}") }
 }
 
 /// Describes the faults: each, if they are few, or else how many there were of each kind.
-fn faults(look: &Look<'_>) -> String {
-    let all: Vec<&Spell> = look.run.faults.values().collect();
+fn describe_faults(view: &RunView<'_>) -> String {
+    let faults: Vec<&RecordedFault> = view.run.faults.values().collect();
     let article = |name: &str| match name {
         name if name.ends_with("links") => "",
         name if name.starts_with(['a', 'e', 'i', 'o', 'u']) => "an ",
         _ => "a ",
     };
-    if all.len() <= FEW {
-        let one = |spell: &&Spell| {
-            let name = spell.fault.fault.words();
-            let lasted = spell.until.unwrap_or(look.run.ended).since(spell.from);
-            let length = if lasted == Span::ZERO {
+    if faults.len() <= MAX_DESCRIBED_FAULTS {
+        let describe = |period: &&RecordedFault| {
+            let name = period.fault.fault.description();
+            let duration = period.until.unwrap_or(view.run.ended).since(period.from);
+            let length = if duration == Span::ZERO {
                 String::new()
             } else {
-                format!(" for {}", format_duration(lasted.as_nanos() as f64))
+                format!(" for {}", format_duration(duration.as_nanos() as f64))
             };
             format!("{}{name}{length}", article(name))
         };
-        return all.iter().map(one).collect::<Vec<_>>().join(" and ");
+        return faults.iter().map(describe).collect::<Vec<_>>().join(" and ");
     }
     let mut kinds: Vec<(&str, u64)> = Vec::new();
-    for spell in all {
-        let name = spell.fault.fault.words();
+    for period in faults {
+        let name = period.fault.fault.description();
         match kinds.iter_mut().find(|(other, _)| *other == name) {
             Some((_, count)) => *count += 1,
             None => kinds.push((name, 1)),

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use super::Look;
+use super::RunView;
 use crate::base::id::NodeId;
 use crate::base::text::cut_short;
 use crate::base::time::{Span, Time};
@@ -13,36 +13,36 @@ use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
 use crate::sim::deviations::Deviation;
 use crate::watch::descriptions;
-use crate::watch::recording::{How, Life, Outcome};
+use crate::watch::recording::{Lifecycle, Outcome, UpdateKind};
 use crate::workload::ReadOrWrite;
 
 /// Maximum number of nodes and of events.
-const MOST_NODES: usize = 8;
-const MOST_EVENTS: usize = 32;
+const MAX_SEQUENCE_NODES: usize = 8;
+const MAX_SEQUENCE_EVENTS: usize = 32;
 /// Height of a message, and of any other event, in pixels.
-const SIGN: u32 = 30;
-const NOTE: u32 = 18;
+const MESSAGE_HEIGHT: u32 = 30;
+const NOTE_HEIGHT: u32 = 18;
 /// Time without events that is worth a line of its own.
-const LONG: Span = Span::from_millis(500);
+const MIN_GAP: Span = Span::from_millis(500);
 /// Maximum length of a line of text, in characters. It fits the width of a phone.
-const LONGEST: usize = 54;
+const MAX_EVENT_CHARS: usize = 54;
 
 /// An event of the diagram.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Event {
-    at: Time,
+    time: Time,
     text: String,
-    what: What,
-    /// Further events like this one.
-    again: u32,
+    kind: RowKind,
+    /// Number of identical events that were folded into this one.
+    repeats: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum What {
+enum RowKind {
     /// Something that concerns the whole cluster.
     Note,
     /// Time in which nothing happened that matters.
-    Later,
+    Gap,
     /// Something at a node: its state changes, or a client talks to it.
     Node(NodeId),
     /// A message.
@@ -50,43 +50,44 @@ enum What {
 }
 
 /// Draws the run, or returns `None` if it is too large for a sequence diagram. `value` is the index of the value to follow.
-pub(super) fn sequence(look: &Look<'_>, value: Option<u32>) -> Option<Drawing> {
-    let mut events = events(look, value)?;
+pub(super) fn sequence(view: &RunView<'_>, value: Option<u32>) -> Option<Drawing> {
+    let mut events = events(view, value)?;
     // At one instant, what clients and faults do comes before the messages that it causes.
-    events.sort_by_key(|event| (event.at, matches!(event.what, What::Message { .. })));
+    events.sort_by_key(|event| (event.time, matches!(event.kind, RowKind::Message { .. })));
     let mut folded: Vec<Event> = Vec::new();
     for event in events {
-        let same = |other: &&mut Event| other.text == event.text && other.what == event.what;
+        let same = |other: &&mut Event| other.text == event.text && other.kind == event.kind;
         match folded.iter_mut().rev().take(4).find(same) {
-            Some(earlier) => earlier.again += 1,
+            Some(earlier) => earlier.repeats += 1,
             None => folded.push(event),
         }
     }
-    for place in (1..folded.len()).rev() {
-        let gap = folded[place].at.since(folded[place - 1].at);
-        if gap >= LONG {
+    for index in (1..folded.len()).rev() {
+        let gap = folded[index].time.since(folded[index - 1].time);
+        if gap >= MIN_GAP {
             let text = format!("... {:.1} s later", gap.as_nanos() as f64 / 1e9);
-            folded.insert(place, Event { at: folded[place].at, text, what: What::Later, again: 0 });
+            folded.insert(index, Event { time: folded[index].time, text, kind: RowKind::Gap, repeats: 0 });
         }
     }
     let nodes: BTreeSet<NodeId> = folded
         .iter()
-        .flat_map(|event| match event.what {
-            What::Note | What::Later => [None, None],
-            What::Node(node) => [Some(node), None],
-            What::Message { src, dst, .. } => [Some(src), Some(dst)],
+        .flat_map(|event| match event.kind {
+            RowKind::Note | RowKind::Gap => [None, None],
+            RowKind::Node(node) => [Some(node), None],
+            RowKind::Message { src, dst, .. } => [Some(src), Some(dst)],
         })
         .flatten()
         .collect();
-    let fits = folded.len() <= MOST_EVENTS && (2..=MOST_NODES).contains(&nodes.len());
+    let fits = folded.len() <= MAX_SEQUENCE_EVENTS && (2..=MAX_SEQUENCE_NODES).contains(&nodes.len());
     fits.then(|| draw(&folded, &nodes.into_iter().collect::<Vec<_>>()))
 }
 
 /// Returns the events that concern a value, or all events if there is no value to follow. Returns `None` if there are far too many.
-fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
-    let run = look.run;
+fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
+    let run = view.run;
     let mut events = Vec::new();
-    let mut add = |at: Time, what: What, text: String| events.push(Event { at, text, what, again: 0 });
+    let mut add =
+        |time: Time, kind: RowKind, text: String| events.push(Event { time, text, kind, repeats: 0 });
     let kinds: Vec<&str> = run.kinds.iter().collect();
     let functions: Vec<&str> = run.functions.iter().collect();
     let name = value.map(|value| cut_short(&run.values[value as usize], 16).into_owned());
@@ -94,22 +95,22 @@ fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
     // The messages that carry the value, and the next message back, which may be an acknowledgement.
     let mut carriers: BTreeMap<usize, bool> = BTreeMap::new();
     match value {
-        None if run.messages.len() > 4 * MOST_EVENTS => return None,
-        None => carriers.extend((0..run.messages.len()).map(|place| (place, false))),
+        None if run.messages.len() > 4 * MAX_SEQUENCE_EVENTS => return None,
+        None => carriers.extend((0..run.messages.len()).map(|index| (index, false))),
         Some(value) => {
             let news = run.news.iter().filter(|news| news.value == value);
-            carriers.extend(news.filter_map(|news| Some((news.message? as usize, true))));
+            carriers.extend(news.filter_map(|update| Some((update.message? as usize, true))));
             let missed = run.missed.iter().filter(|(_, missed)| *missed == value);
             carriers.extend(missed.map(|(message, _)| (*message as usize, true)));
-            if carriers.len() > 4 * MOST_EVENTS {
+            if carriers.len() > 4 * MAX_SEQUENCE_EVENTS {
                 return None;
             }
-            let replies: Vec<usize> = carriers.keys().filter_map(|place| reply(look, *place)).collect();
-            replies.into_iter().for_each(|place| _ = carriers.entry(place).or_insert(false));
+            let replies: Vec<usize> = carriers.keys().filter_map(|index| find_reply(view, *index)).collect();
+            replies.into_iter().for_each(|index| _ = carriers.entry(index).or_insert(false));
         }
     }
-    for (place, has_value) in carriers {
-        let message = &run.messages[place];
+    for (index, has_value) in carriers {
+        let message = &run.messages[index];
         let (src, dst) = (message.passage.src, message.passage.dst);
         let kind = kinds.get(usize::from(message.kind)).copied().unwrap_or("message");
         let mut text = format!("{src} to {dst}: {kind}");
@@ -119,7 +120,7 @@ fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         let arrives = message.dropped.is_none();
         match message.dropped {
             None => {}
-            Some(_) if run.unsent.contains(&(place as u32)) => text += ", waited too long for bandwidth",
+            Some(_) if run.unsent.contains(&(index as u32)) => text += ", waited too long for bandwidth",
             Some(Cause::Loss) => text += ", lost",
             Some(Cause::Cut(_)) => text += ", the link is cut",
             Some(Cause::UnderWay) => text += ", still on its way at the end",
@@ -127,8 +128,8 @@ fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
                 _ = write!(text, ", {dst} is down");
             }
         }
-        let at = if arrives { message.at } else { message.passage.sent };
-        add(at, What::Message { src, dst, arrives }, text);
+        let time = if arrives { message.at } else { message.passage.sent };
+        add(time, RowKind::Message { src, dst, arrives }, text);
     }
 
     let mut last_reads: BTreeMap<NodeId, &crate::watch::recording::Operation> = BTreeMap::new();
@@ -142,7 +143,7 @@ fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         if value.is_some() && (operation.value != value || is_read) {
             continue;
         }
-        if value.is_none() && is_read && run.operations.len() > MOST_EVENTS {
+        if value.is_none() && is_read && run.operations.len() > MAX_SEQUENCE_EVENTS {
             continue;
         }
         let outcome = match operation.outcome {
@@ -157,7 +158,7 @@ fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
             .map_or_else(String::new, |name| format!(" {name}"));
         add(
             operation.asked,
-            What::Node(node),
+            RowKind::Node(node),
             format!("client {client} asks {node}: {function}{subject}, {outcome}"),
         );
     }
@@ -165,63 +166,68 @@ fn events(look: &Look<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         for (node, read) in
             last_reads.iter().filter(|(_, read)| read.lacks > 0 && read.outcome == Outcome::Ok)
         {
-            if !has(look, *node, value, read.asked) {
+            if !node_has_value(view, *node, value, read.asked) {
                 add(
                     read.asked,
-                    What::Node(*node),
+                    RowKind::Node(*node),
                     format!("{node} is read for the last time, without {name}"),
                 );
             }
         }
     }
 
-    for (place, spell) in &run.faults {
-        let text = cut_short(&descriptions::fault(*place, &spell.fault), LONGEST - 8).into_owned();
-        add(spell.from, What::Note, format!("begins: {text}"));
-        if let Some(until) = spell.until {
-            add(until, What::Note, format!("ends: {text}"));
+    for (index, period) in &run.faults {
+        let text = cut_short(&descriptions::fault(*index, &period.fault), MAX_EVENT_CHARS - 8).into_owned();
+        add(period.from, RowKind::Note, format!("begins: {text}"));
+        if let Some(until) = period.until {
+            add(until, RowKind::Note, format!("ends: {text}"));
         }
     }
     run.deviations
         .iter()
         .filter(|(_, deviation)| deviation.is_of_message() && !matches!(deviation, Deviation::Lose(_)))
-        .for_each(|(at, deviation)| {
-            add(*at, What::Note, cut_short(&deviation.to_string(), LONGEST - 2).into_owned());
+        .for_each(|(time, deviation)| {
+            add(*time, RowKind::Note, cut_short(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned());
         });
-    for (at, node, life) in run.lives.iter().filter(|(at, ..)| *at > Time::ZERO) {
-        let word = match life {
-            Life::Starts => "starts again",
-            Life::Crashes => "crashes",
-            Life::IsWiped => "crashes, and its disk is lost",
-            Life::Pauses => "is paused",
-            Life::Resumes => "resumes",
-            Life::MissesAnswer => continue,
+    for (time, node, event) in run.lives.iter().filter(|(time, ..)| *time > Time::ZERO) {
+        let word = match event {
+            Lifecycle::Starts => "starts again",
+            Lifecycle::Crashes => "crashes",
+            Lifecycle::IsWiped => "crashes, and its disk is lost",
+            Lifecycle::Pauses => "is paused",
+            Lifecycle::Resumes => "resumes",
+            Lifecycle::MissesAnswer => continue,
         };
-        add(*at, What::Node(*node), format!("{node} {word}"));
+        add(*time, RowKind::Node(*node), format!("{node} {word}"));
     }
     Some(events)
 }
 
 /// Returns the next message in the opposite direction after the arrival of a message.
-fn reply(look: &Look<'_>, place: usize) -> Option<usize> {
-    let message = look.run.messages.get(place).filter(|message| message.dropped.is_none())?;
+fn find_reply(view: &RunView<'_>, index: usize) -> Option<usize> {
+    let message = view.run.messages.get(index).filter(|message| message.dropped.is_none())?;
     let (src, dst) = (message.passage.src, message.passage.dst);
-    let later = look.run.messages.iter().enumerate().skip(place + 1).take(2_000);
+    let later = view.run.messages.iter().enumerate().skip(index + 1).take(2_000);
     let mut replies = later.filter(|(_, other)| {
         other.passage.src == dst && other.passage.dst == src && other.passage.sent >= message.at
     });
-    replies.next().map(|(place, _)| place)
+    replies.next().map(|(index, _)| index)
 }
 
 /// Returns whether a node has a value at a time.
-fn has(look: &Look<'_>, node: NodeId, value: u32, at: Time) -> bool {
-    let mut news =
-        look.run.news.iter().filter(|news| news.node == node && news.value == value && news.at <= at);
-    news.rfind(|news| news.how.is_new() || news.how == How::Gone).is_some_and(|news| news.how.is_new())
+fn node_has_value(view: &RunView<'_>, node: NodeId, value: u32, time: Time) -> bool {
+    let mut updates = view
+        .run
+        .news
+        .iter()
+        .filter(|update| update.node == node && update.value == value && update.at <= time);
+    updates
+        .rfind(|update| update.how.is_new() || update.how == UpdateKind::Gone)
+        .is_some_and(|update| update.how.is_new())
 }
 
-fn height_of(what: What) -> u32 {
-    if matches!(what, What::Message { .. }) { SIGN } else { NOTE }
+fn height_of(kind: RowKind) -> u32 {
+    if matches!(kind, RowKind::Message { .. }) { MESSAGE_HEIGHT } else { NOTE_HEIGHT }
 }
 
 fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
@@ -233,33 +239,34 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
         drawing.text(x(*node), 12, Anchor::Middle, "strong", &node.to_string());
     }
     let top = 18;
-    let height: u32 = events.iter().map(|event| height_of(event.what)).sum::<u32>() + 8;
+    let height: u32 = events.iter().map(|event| height_of(event.kind)).sum::<u32>() + 8;
     let (mut lanes, mut arrows, mut lost) = (String::new(), String::new(), String::new());
     nodes.iter().for_each(|node| _ = write!(lanes, "M{} 0v{height}", x(*node)));
     let (mut y, mut heads, mut texts) = (0, Vec::new(), Vec::new());
-    for Event { at, text, what, again } in events {
-        let more = match again {
+    for Event { time, text, kind, repeats } in events {
+        let suffix = match repeats {
             0 => String::new(),
             1 => " (twice)".to_owned(),
-            again => format!(" ({} times)", again + 1),
+            repeats => format!(" ({} times)", repeats + 1),
         };
-        let text = match what {
-            What::Later => text.clone(),
-            _ => cut_short(&format!("{} {text}{more}", descriptions::seconds(*at)), LONGEST + 6).into_owned(),
+        let text = match kind {
+            RowKind::Gap => text.clone(),
+            _ => cut_short(&format!("{} {text}{suffix}", descriptions::seconds(*time)), MAX_EVENT_CHARS + 6)
+                .into_owned(),
         };
-        match *what {
-            What::Note => texts.push((0, y + 13, Anchor::Start, "bad", text)),
-            What::Later => texts.push((600 + gap / 2, y + 13, Anchor::Middle, "quiet", text)),
-            What::Node(node) => {
+        match *kind {
+            RowKind::Note => texts.push((0, y + 13, Anchor::Start, "bad", text)),
+            RowKind::Gap => texts.push((600 + gap / 2, y + 13, Anchor::Middle, "quiet", text)),
+            RowKind::Node(node) => {
                 heads.push((x(node), y + 9, "●"));
                 // The text stands beside its node, towards the middle.
-                let (beside, anchor) = match x(node) < WIDTH / 2 {
+                let (text_x, anchor) = match x(node) < WIDTH / 2 {
                     true => (x(node) + 110, Anchor::Start),
                     false => (x(node) - 110, Anchor::End),
                 };
-                texts.push((beside, y + 13, anchor, "", text));
+                texts.push((text_x, y + 13, anchor, "", text));
             }
-            What::Message { src, dst, arrives } => {
+            RowKind::Message { src, dst, arrives } => {
                 let (from, to, line) = (x(src), x(dst), y + 22);
                 // A lost message ends on its way.
                 let end = if arrives { to } else { (from + 4 * to) / 5 };
@@ -279,7 +286,7 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
                 ));
             }
         }
-        y += height_of(*what);
+        y += height_of(*kind);
     }
     drawing.paths(top, height, &[("lane", &lanes), ("first", &arrows), ("divide", &lost)]);
     for (x, y, sign) in heads {

@@ -6,40 +6,40 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use super::Look;
+use super::RunView;
 use super::node_order::{groups, sorted_by_partition};
-use super::overview::{faults, time_axis};
+use super::overview::{draw_faults, time_axis};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
-use crate::watch::recording::{How, Life, Message};
+use crate::watch::recording::{Lifecycle, Message, UpdateKind};
 
 /// Maximum number of messages that are drawn.
-pub(super) const MOST_LINES: usize = 600;
+pub(super) const MAX_DRAWN_MESSAGES: usize = 600;
 /// Number of rows for the bars of larger clusters, in which neighbouring nodes share a row.
-pub(super) const MOST_ROWS: u32 = 30;
+pub(super) const SHARED_ROWS: u32 = 30;
 /// Maximum number of nodes with a visible lane.
-pub(super) const MOST_NAMED: u32 = 60;
+pub(super) const MAX_VISIBLE_LANES: u32 = 60;
 /// Height of the space for the names of faults, in pixels.
-const NAMES: u32 = 16;
+const HEADER_HEIGHT: u32 = 16;
 
 /// Vertical positions of the nodes.
 struct Lanes {
     order: Vec<NodeId>,
     /// Lane of each node, indexed by node number.
-    of: Vec<u32>,
+    lane_of: Vec<u32>,
     /// Distance between two lanes, in hundredths of a pixel.
     pitch: u32,
 }
 
 impl Lanes {
-    fn new(look: &Look<'_>) -> Lanes {
-        let order = sorted_by_partition(look.run, look.members);
-        let mut of = vec![0; look.members.count() as usize];
-        order.iter().enumerate().for_each(|(lane, node)| of[node.index()] = lane as u32);
+    fn new(view: &RunView<'_>) -> Lanes {
+        let order = sorted_by_partition(view.run, view.members);
+        let mut lane_of = vec![0; view.members.count() as usize];
+        order.iter().enumerate().for_each(|(lane, node)| lane_of[node.index()] = lane as u32);
         let pitch = (40_000 / order.len().max(1) as u32).clamp(1, 3_600);
-        Lanes { order, of, pitch }
+        Lanes { order, lane_of, pitch }
     }
 
     fn count(&self) -> u32 {
@@ -51,8 +51,8 @@ impl Lanes {
         (lane * self.pitch + self.pitch / 2) / 100
     }
 
-    fn of(&self, node: NodeId) -> u32 {
-        self.y(self.of[node.index()])
+    fn node_y(&self, node: NodeId) -> u32 {
+        self.y(self.lane_of[node.index()])
     }
 
     fn height(&self) -> u32 {
@@ -61,25 +61,25 @@ impl Lanes {
 }
 
 /// Draws the messages between nodes, and the times at which nodes were down, paused or lacked values.
-pub fn spacetime(look: &Look<'_>) -> Drawing {
-    let (mut drawing, lanes) = (Drawing::default(), Lanes::new(look));
+pub fn spacetime(view: &RunView<'_>) -> Drawing {
+    let (mut drawing, lanes) = (Drawing::default(), Lanes::new(view));
     let height = lanes.height();
-    faults(&mut drawing, look, NAMES + height);
-    time_axis(&mut drawing, &look.stretch, NAMES, height);
-    shades(&mut drawing, look, &lanes);
-    let in_view = |message: &&Message| look.stretch.touches(message.passage.sent, message.at);
-    let messages: Vec<&Message> = look.run.messages.iter().filter(in_view).collect();
-    if messages.len() <= MOST_LINES {
-        lines(&mut drawing, look, &lanes, &messages);
+    draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
+    time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
+    draw_node_states(&mut drawing, view, &lanes);
+    let in_view = |message: &&Message| view.stretch.touches(message.passage.sent, message.at);
+    let messages: Vec<&Message> = view.run.messages.iter().filter(in_view).collect();
+    if messages.len() <= MAX_DRAWN_MESSAGES {
+        draw_messages(&mut drawing, view, &lanes, &messages);
     }
-    drawing.paths(NAMES, height, &[("divide", &partition_lines(look, &lanes))]);
-    names(&mut drawing, &lanes);
+    drawing.paths(HEADER_HEIGHT, height, &[("divide", &partition_lines(view, &lanes))]);
+    draw_names(&mut drawing, &lanes);
     drawing
 }
 
 /// Horizontal bars on lanes. If there are many lanes, several of them share a row.
 struct Bars<'a> {
-    look: &'a Look<'a>,
+    view: &'a RunView<'a>,
     lanes: &'a Lanes,
     rows: u32,
     /// Start and end of the bars in each row.
@@ -87,16 +87,16 @@ struct Bars<'a> {
 }
 
 impl<'a> Bars<'a> {
-    fn new(look: &'a Look<'a>, lanes: &'a Lanes) -> Bars<'a> {
-        let rows = if lanes.count() > MOST_NAMED { MOST_ROWS } else { lanes.count() };
-        Bars { look, lanes, rows, bars: BTreeMap::new() }
+    fn new(view: &'a RunView<'a>, lanes: &'a Lanes) -> Bars<'a> {
+        let rows = if lanes.count() > MAX_VISIBLE_LANES { SHARED_ROWS } else { lanes.count() };
+        Bars { view, lanes, rows, bars: BTreeMap::new() }
     }
 
     fn add(&mut self, node: NodeId, from: Time, until: Time) {
-        if self.look.stretch.touches(from, until) {
-            let row = self.lanes.of[node.index()] * self.rows / self.lanes.count();
-            let end = self.look.stretch.x(until).max(self.look.stretch.x(from) + 10);
-            self.bars.entry(row).or_default().push((self.look.stretch.x(from), end));
+        if self.view.stretch.touches(from, until) {
+            let row = self.lanes.lane_of[node.index()] * self.rows / self.lanes.count();
+            let end = self.view.stretch.x(until).max(self.view.stretch.x(from) + 10);
+            self.bars.entry(row).or_default().push((self.view.stretch.x(from), end));
         }
     }
 
@@ -119,111 +119,114 @@ impl<'a> Bars<'a> {
 }
 
 /// Draws the times at which nodes lacked old values, were down or were paused.
-fn shades(drawing: &mut Drawing, look: &Look<'_>, lanes: &Lanes) {
-    let [mut stale, mut down, mut paused] = [(); 3].map(|()| Bars::new(look, lanes));
-    look.spread.stale.iter().for_each(|it| stale.add(it.node, it.from, it.until));
+fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
+    let [mut stale, mut down, mut paused] = [(); 3].map(|()| Bars::new(view, lanes));
+    view.spread.stale.iter().for_each(|lag| stale.add(lag.node, lag.from, lag.until));
+    // Start of each open period, by node and by whether the node is down (true) or paused (false).
     let mut since: BTreeMap<(NodeId, bool), Time> = BTreeMap::new();
-    for (at, node, life) in &look.run.lives {
-        match life {
+    for (time, node, event) in &view.run.lives {
+        match event {
             // A crash ends a pause.
-            Life::Crashes | Life::IsWiped => {
-                _ = since.entry((*node, true)).or_insert(*at);
-                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *at));
+            Lifecycle::Crashes | Lifecycle::IsWiped => {
+                _ = since.entry((*node, true)).or_insert(*time);
+                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *time));
             }
-            Life::MissesAnswer => {}
-            Life::Pauses => _ = since.entry((*node, false)).or_insert(*at),
+            Lifecycle::MissesAnswer => {}
+            Lifecycle::Pauses => _ = since.entry((*node, false)).or_insert(*time),
             // Traces written by earlier versions do not record the end of a pause while the node is down.
-            Life::Starts => {
-                since.remove(&(*node, true)).into_iter().for_each(|from| down.add(*node, from, *at));
-                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *at));
+            Lifecycle::Starts => {
+                since.remove(&(*node, true)).into_iter().for_each(|from| down.add(*node, from, *time));
+                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *time));
             }
-            Life::Resumes => {
-                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *at))
+            Lifecycle::Resumes => {
+                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *time))
             }
         }
     }
     for ((node, is_down), from) in since {
-        if is_down { &mut down } else { &mut paused }.add(node, from, look.run.ended);
+        if is_down { &mut down } else { &mut paused }.add(node, from, view.run.ended);
     }
-    let mut middles = String::new();
-    if lanes.count() <= MOST_NAMED {
-        (0..lanes.count()).for_each(|lane| _ = write!(middles, "M0 {}H{WIDTH}", lanes.y(lane)));
+    let mut lane_lines = String::new();
+    if lanes.count() <= MAX_VISIBLE_LANES {
+        (0..lanes.count()).for_each(|lane| _ = write!(lane_lines, "M0 {}H{WIDTH}", lanes.y(lane)));
     }
     let (stale, down, paused) = (stale.path(), down.path(), paused.path());
-    let paths = [("stale", stale.as_str()), ("paused", &paused), ("down", &down), ("lane", &middles)];
-    drawing.paths(NAMES, lanes.height(), &paths);
+    let paths = [("stale", stale.as_str()), ("paused", &paused), ("down", &down), ("lane", &lane_lines)];
+    drawing.paths(HEADER_HEIGHT, lanes.height(), &paths);
 }
 
 /// Returns the types of messages that brought a value to a node at least once.
-fn value_carrying_kinds(look: &Look<'_>) -> BTreeSet<u16> {
-    let news = look.run.news.iter().filter(|news| news.how != How::Known);
-    news.filter_map(|news| Some(look.run.messages[news.message? as usize].kind)).collect()
+fn value_carrying_kinds(view: &RunView<'_>) -> BTreeSet<u16> {
+    let news = view.run.news.iter().filter(|news| news.how != UpdateKind::Known);
+    news.filter_map(|update| Some(view.run.messages[update.message? as usize].kind)).collect()
 }
 
 /// Draws each message as a line from its sending to its arrival.
-fn lines(drawing: &mut Drawing, look: &Look<'_>, lanes: &Lanes, messages: &[&Message]) {
-    let news = || look.run.news.iter().filter(|news| news.how.is_new());
-    let telling = value_carrying_kinds(look);
-    let [mut tells, mut faint, mut lost, mut cut, mut gone] = [const { String::new() }; 5];
-    let x = |at| look.stretch.x(at);
-    for Message { passage, at, kind, dropped } in messages {
-        let (from, to) = (lanes.of(passage.src), lanes.of(passage.dst));
-        let line = if telling.contains(kind) || telling.is_empty() { &mut tells } else { &mut faint };
+fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messages: &[&Message]) {
+    let news = || view.run.news.iter().filter(|news| news.how.is_new());
+    let value_kinds = value_carrying_kinds(view);
+    let [mut solid, mut faint, mut lost, mut cut, mut undelivered] = [const { String::new() }; 5];
+    let x = |time| view.stretch.x(time);
+    for Message { passage: envelope, at: time, kind, dropped } in messages {
+        let (from, to) = (lanes.node_y(envelope.src), lanes.node_y(envelope.dst));
+        let line = if value_kinds.contains(kind) || value_kinds.is_empty() { &mut solid } else { &mut faint };
         match dropped {
-            None => _ = write!(line, "M{} {from}L{} {to}", x(passage.sent), x(*at)),
-            Some(Cause::Loss) => _ = write!(lost, "M{} {from}h0", x(passage.sent)),
+            None => _ = write!(line, "M{} {from}L{} {to}", x(envelope.sent), x(*time)),
+            Some(Cause::Loss) => _ = write!(lost, "M{} {from}h0", x(envelope.sent)),
             // A short stub shows a message dropped by a cut link.
             Some(Cause::Cut(_)) => {
                 let stub = if to > from { 7 } else { -7 };
-                _ = write!(cut, "M{} {from}v{stub}", x(passage.sent));
+                _ = write!(cut, "M{} {from}v{stub}", x(envelope.sent));
             }
             // The run ended before the message arrived.
-            Some(Cause::UnderWay) => _ = write!(faint, "M{} {from}L{} {to}", x(passage.sent), x(*at)),
+            Some(Cause::UnderWay) => _ = write!(faint, "M{} {from}L{} {to}", x(envelope.sent), x(*time)),
             Some(Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread) => {
-                _ = write!(faint, "M{} {from}L{} {to}", x(passage.sent), x(*at));
-                _ = write!(gone, "M{} {}v4", x(*at), to.saturating_sub(2));
+                _ = write!(faint, "M{} {from}L{} {to}", x(envelope.sent), x(*time));
+                _ = write!(undelivered, "M{} {}v4", x(*time), to.saturating_sub(2));
             }
         }
     }
     let (mut arrived, mut repaired) = (String::new(), String::new());
-    for news in news().filter(|news| look.stretch.shows(news.at)) {
-        let mark = if news.how == How::Repair { &mut repaired } else { &mut arrived };
-        _ = write!(mark, "M{} {}h0", x(news.at), lanes.of(news.node));
+    for update in news().filter(|update| view.stretch.shows(update.at)) {
+        let mark = if update.how == UpdateKind::Repair { &mut repaired } else { &mut arrived };
+        _ = write!(mark, "M{} {}h0", x(update.at), lanes.node_y(update.node));
     }
     let mut events = String::new();
-    for (at, node, _) in look.run.events.iter().filter(|(at, ..)| look.stretch.shows(*at)).take(MOST_LINES) {
-        _ = write!(events, "M{} {}l4 4l-4 4l-4-4z", x(*at), lanes.of(*node).saturating_sub(4));
+    for (time, node, _) in
+        view.run.events.iter().filter(|(time, ..)| view.stretch.shows(*time)).take(MAX_DRAWN_MESSAGES)
+    {
+        _ = write!(events, "M{} {}l4 4l-4 4l-4-4z", x(*time), lanes.node_y(*node).saturating_sub(4));
     }
     let paths = [
         ("faint", faint.as_str()),
-        ("message", &tells),
+        ("message", &solid),
         ("cut", &cut),
         ("lost", &lost),
-        ("gone", &gone),
+        ("gone", &undelivered),
         ("arrived", &arrived),
         ("repaired", &repaired),
         ("event", &events),
     ];
-    drawing.paths(NAMES, lanes.height(), &paths);
+    drawing.paths(HEADER_HEIGHT, lanes.height(), &paths);
 }
 
 /// Returns lines between the groups of each partition, for as long as the partition lasts.
-fn partition_lines(look: &Look<'_>, lanes: &Lanes) -> String {
+fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
     let mut path = String::new();
-    for spell in look.run.faults.values() {
-        let until = spell.until.unwrap_or(look.run.ended);
-        let Some(groups) = groups(spell, look.members).filter(|_| look.stretch.touches(spell.from, until))
+    for fault in view.run.faults.values() {
+        let until = fault.until.unwrap_or(view.run.ended);
+        let Some(groups) = groups(fault, view.members).filter(|_| view.stretch.touches(fault.from, until))
         else {
             continue;
         };
-        let (x, end) = (look.stretch.x(spell.from), look.stretch.x(until));
-        let apart = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
-        let places: Vec<usize> =
-            (1..lanes.order.len()).filter(|at| apart(&lanes.order[at - 1..=*at])).collect();
+        let (x, end) = (view.stretch.x(fault.from), view.stretch.x(until));
+        let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
+        let borders: Vec<usize> =
+            (1..lanes.order.len()).filter(|i| is_split(&lanes.order[i - 1..=*i])).collect();
         // If the nodes are not sorted by this partition, there would be too many lines to be useful.
-        if places.len() <= 4 {
-            for place in places {
-                _ = write!(path, "M{x} {}H{end}", place as u32 * lanes.pitch / 100);
+        if borders.len() <= 4 {
+            for lane in borders {
+                _ = write!(path, "M{x} {}H{end}", lane as u32 * lanes.pitch / 100);
             }
         }
     }
@@ -231,19 +234,19 @@ fn partition_lines(look: &Look<'_>, lanes: &Lanes) -> String {
 }
 
 /// Draws as many node names as fit.
-fn names(drawing: &mut Drawing, lanes: &Lanes) {
-    if lanes.count() > MOST_NAMED {
+fn draw_names(drawing: &mut Drawing, lanes: &Lanes) {
+    if lanes.count() > MAX_VISIBLE_LANES {
         // The lanes share rows. Each row has the name of its first node.
-        for row in 0..MOST_ROWS {
-            let name = lanes.order[(row * lanes.count()).div_ceil(MOST_ROWS) as usize].to_string();
-            let middle = lanes.height() * (2 * row + 1) / (2 * MOST_ROWS);
-            drawing.text(20, NAMES + middle + 4, Anchor::Start, "quiet", &name);
+        for row in 0..SHARED_ROWS {
+            let name = lanes.order[(row * lanes.count()).div_ceil(SHARED_ROWS) as usize].to_string();
+            let middle = lanes.height() * (2 * row + 1) / (2 * SHARED_ROWS);
+            drawing.text(20, HEADER_HEIGHT + middle + 4, Anchor::Start, "quiet", &name);
         }
         return;
     }
-    let every = 1_200_u32.div_ceil(lanes.pitch).max(1);
-    for lane in (0..lanes.count()).step_by(every as usize) {
+    let step = 1_200_u32.div_ceil(lanes.pitch).max(1);
+    for lane in (0..lanes.count()).step_by(step as usize) {
         let name = lanes.order[lane as usize].to_string();
-        drawing.text(20, NAMES + lanes.y(lane) + 4, Anchor::Start, "quiet", &name);
+        drawing.text(20, HEADER_HEIGHT + lanes.y(lane) + 4, Anchor::Start, "quiet", &name);
     }
 }

@@ -19,13 +19,13 @@ pub const STYLE: &str = include_str!("svg/drawing.css");
 /// A drawing under construction.
 #[derive(Clone, Debug, Default)]
 pub struct Drawing {
-    parts: Vec<Part>,
+    parts: Vec<SvgElement>,
     height: u32,
 }
 
 /// An element of a drawing.
 #[derive(Clone, Debug)]
-enum Part {
+enum SvgElement {
     /// Finished markup.
     Markup(String),
     /// Something that names must not cover: a dot, or a line across the drawing.
@@ -36,10 +36,10 @@ enum Part {
     },
     Text(Label),
     /// Another drawing below the earlier parts.
-    Inner {
+    Nested {
         top: u32,
         height: u32,
-        parts: Vec<Part>,
+        parts: Vec<SvgElement>,
     },
 }
 
@@ -47,7 +47,7 @@ enum Part {
 #[derive(Clone, Debug)]
 struct Label {
     x: u32,
-    base: u32,
+    baseline: u32,
     anchor: Anchor,
     class: String,
     text: String,
@@ -81,14 +81,14 @@ pub fn escaped(text: &str) -> String {
 }
 
 fn sign(x: u32, y: u32, class: &str, sign: &str, title: &str) -> String {
-    let at = PercentOfWidth(x);
+    let left = PercentOfWidth(x);
     format!(
-        "<text x=\"{at}\" y=\"{}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{title}</text>\n",
+        "<text x=\"{left}\" y=\"{}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{title}</text>\n",
         y + 4
     )
 }
 
-fn class_of(class: &str) -> String {
+fn class_attribute(class: &str) -> String {
     if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") }
 }
 
@@ -116,11 +116,11 @@ impl Drawing {
 
     /// Returns the markup at the end of the drawing, to be continued.
     fn markup(&mut self) -> &mut String {
-        if !matches!(self.parts.last(), Some(Part::Markup(_))) {
-            self.parts.push(Part::Markup(String::new()));
+        if !matches!(self.parts.last(), Some(SvgElement::Markup(_))) {
+            self.parts.push(SvgElement::Markup(String::new()));
         }
         match self.parts.last_mut() {
-            Some(Part::Markup(markup)) => markup,
+            Some(SvgElement::Markup(markup)) => markup,
             _ => unreachable!("the last part is markup"),
         }
     }
@@ -134,35 +134,35 @@ impl Drawing {
         self.height += pixels;
     }
 
-    /// Draws text with its baseline at `base`. If there is no room for all texts, those of the classes "large", "title" and "strong" are kept
+    /// Draws text with its baseline at `baseline`. If there is no room for all texts, those of the classes "large", "title" and "strong" are kept
     /// first, and those of the class "quiet" last. A text of the class "name" belongs to a dot, and can move below or above it.
-    pub fn text(&mut self, x: u32, base: u32, anchor: Anchor, class: &str, text: &str) {
+    pub fn text(&mut self, x: u32, baseline: u32, anchor: Anchor, class: &str, text: &str) {
         let (class, text) = (class.to_owned(), text.to_owned());
-        self.parts.push(Part::Text(Label { x, base, anchor, class, text }));
-        self.extend_to(base + 4);
+        self.parts.push(SvgElement::Text(Label { x, baseline, anchor, class, text }));
+        self.extend_to(baseline + 4);
     }
 
     /// Draws a long text below the rest, in lines of at most this many characters.
-    pub fn paragraph(&mut self, class: &str, text: &str, most: usize) {
+    pub fn paragraph(&mut self, class: &str, text: &str, max_chars: usize) {
         let mut line = String::new();
-        let mut put = |line: &str| {
-            let base = self.height + if class.contains("large") { 17 } else { 13 };
-            self.text(0, base, Anchor::Start, class, line);
+        let mut add_line = |line: &str| {
+            let baseline = self.height + if class.contains("large") { 17 } else { 13 };
+            self.text(0, baseline, Anchor::Start, class, line);
         };
         for word in text.split(' ') {
-            if !line.is_empty() && line.chars().count() + 1 + word.chars().count() > most {
-                put(&std::mem::take(&mut line));
+            if !line.is_empty() && line.chars().count() + 1 + word.chars().count() > max_chars {
+                add_line(&std::mem::take(&mut line));
             }
             line += if line.is_empty() { "" } else { " " };
             line += word;
         }
-        put(&line);
+        add_line(&line);
     }
 
     /// Draws a dashed line across the drawing.
     pub fn limit(&mut self, y: u32) {
         let markup = format!("<line x1=\"0\" x2=\"100%\" y1=\"{y}\" y2=\"{y}\" class=\"limit\"/>\n");
-        self.parts.push(Part::Obstacle { x: None, y, markup });
+        self.parts.push(SvgElement::Obstacle { x: None, y, markup });
         self.extend_to(y + 1);
     }
 
@@ -170,7 +170,7 @@ impl Drawing {
     pub fn cross(&mut self, x: u32, y: u32, title: &str) {
         let title = format!("<title>{}</title>", escaped(title));
         let markup = sign(x, y, "bad", "✕", &title);
-        self.parts.push(Part::Obstacle { x: Some(x), y, markup });
+        self.parts.push(SvgElement::Obstacle { x: Some(x), y, markup });
         self.extend_to(y + 5);
     }
 
@@ -197,23 +197,24 @@ impl Drawing {
     }
 
     /// Draws a rectangle with a tooltip and an opacity from 0 to 100 %.
-    pub fn cell(&mut self, [from, until]: [u32; 2], top: u32, height: u32, strength: u32, title: &str) {
+    pub fn cell(&mut self, [from, until]: [u32; 2], top: u32, height: u32, opacity: u32, title: &str) {
         let (x, width, title) = (PercentOfWidth(from), PercentOfWidth(until - from), escaped(title));
         _ = writeln!(
             self.markup(),
             "<rect x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" class=\"cell\" fill-opacity=\"{}\">\
              <title>{title}</title></rect>",
-            f64::from(strength) / 100.0
+            f64::from(opacity) / 100.0
         );
         self.extend_to(top + height);
     }
 
-    /// Draws a dot with a tooltip. `more` is added to the attributes of its element.
-    pub fn dot(&mut self, x: u32, y: u32, class: &str, title: &str, more: &str) {
-        let (at, title, class) = (PercentOfWidth(x), escaped(title), class_of(class));
-        let markup =
-            format!("<circle cx=\"{at}\" cy=\"{y}\" r=\"4\"{class}{more}><title>{title}</title></circle>\n");
-        self.parts.push(Part::Obstacle { x: Some(x), y, markup });
+    /// Draws a dot with a tooltip. `attrs` is added to the attributes of its element.
+    pub fn dot(&mut self, x: u32, y: u32, class: &str, title: &str, attrs: &str) {
+        let (left, title, class) = (PercentOfWidth(x), escaped(title), class_attribute(class));
+        let markup = format!(
+            "<circle cx=\"{left}\" cy=\"{y}\" r=\"4\"{class}{attrs}><title>{title}</title></circle>\n"
+        );
+        self.parts.push(SvgElement::Obstacle { x: Some(x), y, markup });
         self.extend_to(y + 4);
     }
 
@@ -224,11 +225,11 @@ impl Drawing {
     }
 
     /// Draws paths with a given line width.
-    pub fn bars(&mut self, top: u32, height: u32, thick: u32, paths: &[(&str, &str)]) {
-        self.strip(top, height, paths, &format!(" stroke-width=\"{thick}\""));
+    pub fn bars(&mut self, top: u32, height: u32, thickness: u32, paths: &[(&str, &str)]) {
+        self.strip(top, height, paths, &format!(" stroke-width=\"{thickness}\""));
     }
 
-    fn strip(&mut self, top: u32, height: u32, paths: &[(&str, &str)], more: &str) {
+    fn strip(&mut self, top: u32, height: u32, paths: &[(&str, &str)], attrs: &str) {
         let paths: Vec<_> = paths.iter().filter(|(_, path)| !path.is_empty()).collect();
         if !paths.is_empty() {
             _ = writeln!(
@@ -237,7 +238,7 @@ impl Drawing {
                  preserveAspectRatio=\"none\">"
             );
             for (class, path) in paths {
-                _ = writeln!(self.markup(), "<path class=\"{class}\"{more} d=\"{path}\"/>");
+                _ = writeln!(self.markup(), "<path class=\"{class}\"{attrs} d=\"{path}\"/>");
             }
             self.markup().push_str("</svg>\n");
         }
@@ -247,27 +248,27 @@ impl Drawing {
     /// Adds another drawing below this one.
     pub fn append(&mut self, other: &Drawing) {
         let Drawing { parts, height } = other;
-        self.parts.push(Part::Inner { top: self.height, height: *height, parts: parts.clone() });
+        self.parts.push(SvgElement::Nested { top: self.height, height: *height, parts: parts.clone() });
         self.height += height;
     }
 
     /// Returns the drawing as an element for an HTML page that includes [`STYLE`].
-    pub fn inline(&self, about: &str) -> String {
-        let (parts, height, about) =
-            (fit::markup(&self.parts, None, self.height), self.height, escaped(about));
+    pub fn inline(&self, title: &str) -> String {
+        let (parts, height, title) =
+            (fit::markup(&self.parts, None, self.height), self.height, escaped(title));
         format!(
-            "<svg class=\"drawing\" width=\"100%\" height=\"{height}\" role=\"img\" aria-label=\"{about}\">\n{parts}</svg>\n"
+            "<svg class=\"drawing\" width=\"100%\" height=\"{height}\" role=\"img\" aria-label=\"{title}\">\n{parts}</svg>\n"
         )
     }
 
     /// Returns the drawing as an SVG file with this width in pixels.
-    pub fn file(&self, width: u32, about: &str) -> String {
+    pub fn file(&self, width: u32, title: &str) -> String {
         let (inner, height) = (width.saturating_sub(2 * MARGIN).max(1), self.height);
-        let (parts, about, tall) =
-            (fit::markup(&self.parts, Some(inner), height), escaped(about), height + 2 * MARGIN);
+        let (parts, title, outer_height) =
+            (fit::markup(&self.parts, Some(inner), height), escaped(title), height + 2 * MARGIN);
         format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" width=\"{width}\" height=\"{tall}\" \
-             viewBox=\"0 0 {width} {tall}\" role=\"img\">\n<title>{about}</title>\n<style>\n{STYLE}</style>\n\
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" width=\"{width}\" height=\"{outer_height}\" \
+             viewBox=\"0 0 {width} {outer_height}\" role=\"img\">\n<title>{title}</title>\n<style>\n{STYLE}</style>\n\
              <svg x=\"{MARGIN}\" y=\"{MARGIN}\" width=\"{inner}\" height=\"{height}\">\n{parts}</svg>\n</svg>\n"
         )
     }

@@ -5,31 +5,31 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use super::Look;
+use super::RunView;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Recording, Texts};
 
 /// Maximum number of messages and timers for the page of a run in which few of them matter.
-pub(super) const MOST: usize = 100_000;
+pub(super) const MAX_PAGE_EVENTS: usize = 100_000;
 
-/// Returns the recording with at most about `most` messages and timers, apart from messages with values and those of the selected time
-/// range. `at` is a selected time.
-pub(super) fn thinned<'a>(look: &Look<'a>, at: Option<Time>, most: usize) -> Cow<'a, Recording> {
-    let run = look.run;
-    if run.messages.len() + run.firings.len() <= most {
+/// Thins the recording to about `limit` messages and timers. Messages that carry values or lie in the selected time range are always kept. `cursor`
+/// is the selected time.
+pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize) -> Cow<'a, Recording> {
+    let run = view.run;
+    if run.messages.len() + run.firings.len() <= limit {
         return Cow::Borrowed(run);
     }
-    let parts = parts(look, at, most);
+    let windows = detail_windows(view, cursor, limit);
     let is_near = |time: Time| {
-        let next = parts.partition_point(|part| part.end <= time);
-        parts.get(next).is_some_and(|part| part.contains(&time))
+        let next = windows.partition_point(|window| window.end <= time);
+        windows.get(next).is_some_and(|window| window.contains(&time))
     };
     let mut is_kept: Vec<bool> = run.messages.iter().map(|message| is_near(message.at)).collect();
-    let with_values = run.news.iter().filter_map(|news| news.message);
+    let with_values = run.news.iter().filter_map(|update| update.message);
     with_values.chain(run.missed.iter().map(|(message, _)| *message)).for_each(|message| {
         is_kept[message as usize] = true;
     });
-    // The texts of messages are stored for consecutive ones.
+    // Bodies are stored for a contiguous range of messages, so all of these are kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
     // For each message, the number of those before it that are kept, which is its new index.
@@ -47,7 +47,7 @@ pub(super) fn thinned<'a>(look: &Look<'a>, at: Option<Time>, most: usize) -> Cow
         firings: run.firings.iter().filter(|(time, ..)| is_near(*time)).copied().collect(),
         ..run.clone()
     };
-    thinned.news.iter_mut().filter_map(|news| news.message.as_mut()).for_each(|message| {
+    thinned.news.iter_mut().filter_map(|update| update.message.as_mut()).for_each(|message| {
         *message = index[*message as usize];
     });
     thinned.missed.iter_mut().for_each(|(message, _)| *message = index[*message as usize]);
@@ -56,41 +56,41 @@ pub(super) fn thinned<'a>(look: &Look<'a>, at: Option<Time>, most: usize) -> Cow
 }
 
 /// Returns the parts of the run that are shown in full, in order. They are as long as possible, and do not overlap.
-fn parts(look: &Look<'_>, at: Option<Time>, most: usize) -> Vec<Range<Time>> {
-    let run = look.run;
-    let faults = run.faults.values().flat_map(|spell| [Some(spell.from), spell.until]).flatten();
-    let lives = run.lives.iter().map(|(time, ..)| *time);
-    let mut changes: Vec<Time> = faults.chain(lives).chain(at).chain([Time::ZERO]).collect();
+fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec<Range<Time>> {
+    let run = view.run;
+    let faults = run.faults.values().flat_map(|fault| [Some(fault.from), fault.until]).flatten();
+    let node_events = run.lives.iter().map(|(time, ..)| *time);
+    let mut changes: Vec<Time> = faults.chain(node_events).chain(cursor).chain([Time::ZERO]).collect();
     changes.sort_unstable();
     changes.dedup();
-    let selected = look.stretch.from..look.stretch.until;
+    let selected = view.stretch.from..view.stretch.until;
     let is_selected = selected.start > Time::ZERO || selected.end < run.ended;
-    let around = |length: Span| {
-        let early = Span::from_nanos(length.as_nanos() / 4);
-        let part =
-            |time: &Time| Time::from_nanos(time.as_nanos().saturating_sub(early.as_nanos()))..*time + length;
-        let mut parts: Vec<Range<Time>> = changes.iter().map(part).collect();
-        parts.extend(is_selected.then(|| selected.clone()));
-        parts.sort_unstable_by_key(|part| part.start);
-        let mut joined: Vec<Range<Time>> = Vec::new();
-        for part in parts {
-            match joined.last_mut().filter(|last| part.start <= last.end) {
-                Some(last) => last.end = last.end.max(part.end),
-                None => joined.push(part),
+    let windows_of = |length: Span| {
+        let lead = Span::from_nanos(length.as_nanos() / 4);
+        let window =
+            |time: &Time| Time::from_nanos(time.as_nanos().saturating_sub(lead.as_nanos()))..*time + length;
+        let mut windows: Vec<Range<Time>> = changes.iter().map(window).collect();
+        windows.extend(is_selected.then(|| selected.clone()));
+        windows.sort_unstable_by_key(|window| window.start);
+        let mut merged: Vec<Range<Time>> = Vec::new();
+        for window in windows {
+            match merged.last_mut().filter(|last| window.start <= last.end) {
+                Some(last) => last.end = last.end.max(window.end),
+                None => merged.push(window),
             }
         }
-        joined
+        merged
     };
-    let inputs = |part: &Range<Time>| {
+    let count_events = |window: &Range<Time>| {
         let messages = |time: Time| run.messages.partition_point(|message| message.at < time);
         let timers = |time: Time| run.firings.partition_point(|(fired, ..)| *fired < time);
-        messages(part.end) - messages(part.start) + timers(part.end) - timers(part.start)
+        messages(window.end) - messages(window.start) + timers(window.end) - timers(window.start)
     };
     let mut length = run.ended - Time::ZERO;
     loop {
-        let parts = around(length);
-        if length == Span::ZERO || parts.iter().map(inputs).sum::<usize>() <= most {
-            return parts;
+        let windows = windows_of(length);
+        if length == Span::ZERO || windows.iter().map(count_events).sum::<usize>() <= limit {
+            return windows;
         }
         length = Span::from_nanos(length.as_nanos() / 2);
     }
@@ -104,7 +104,7 @@ mod tests {
     use crate::protocol::gossip::Gossip;
     use crate::run::{of, read};
     use crate::watch::recording::spread::Spread;
-    use crate::watch::recording::{How, Recorder};
+    use crate::watch::recording::{Recorder, UpdateKind};
     use crate::watch::transcript::Window;
 
     #[test]
@@ -116,28 +116,29 @@ mod tests {
         let mut recorder = Recorder::new(Window::NONE);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
         let (run, members) = (recorder.finish(), scenario.members());
-        let look = Look {
+        let view = RunView {
             run: &run,
             members: &members,
             spread: &Spread::of(&run, &members),
             stretch: Stretch::new(Time::ZERO, run.ended),
             why: &[],
         };
-        assert!(matches!(thinned(&look, None, MOST), Cow::Borrowed(_)));
-        let less = thinned(&look, None, 300);
-        let with_values = run.news.iter().filter(|news| news.message.is_some()).count();
-        let (kept, all) = (less.messages.len(), run.messages.len());
+        assert!(matches!(thinned(&view, None, MAX_PAGE_EVENTS), Cow::Borrowed(_)));
+        let reduced = thinned(&view, None, 300);
+        let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
+        let (kept, all) = (reduced.messages.len(), run.messages.len());
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");
-        let near = |run: &Recording| {
+        let near_crash = |run: &Recording| {
             let (from, until) = (Time::from_nanos(9_000_000_000), Time::from_nanos(9_100_000_000));
             run.messages.iter().filter(|message| (from..until).contains(&message.at)).count()
         };
-        assert!(near(&run) > 0 && near(&less) == near(&run));
+        assert!(near_crash(&run) > 0 && near_crash(&reduced) == near_crash(&run));
         // Each value still came with the same message.
-        let ways = |run: &Recording| -> Vec<(NodeId, Time, Option<Time>)> {
-            let news = run.news.iter().filter(|news| news.how == How::New);
-            news.map(|it| (it.node, it.at, it.message.map(|place| run.messages[place as usize].at))).collect()
+        let arrivals = |run: &Recording| -> Vec<(NodeId, Time, Option<Time>)> {
+            let news = run.news.iter().filter(|news| news.how == UpdateKind::New);
+            news.map(|update| (update.node, update.at, update.message.map(|i| run.messages[i as usize].at)))
+                .collect()
         };
-        assert_eq!(ways(&less), ways(&run));
+        assert_eq!(arrivals(&reduced), arrivals(&run));
     }
 }

@@ -13,7 +13,7 @@ pub struct Stretch {
 }
 
 /// Maximum number of tick marks on the time axis.
-const MOST_TICKS: u64 = 8;
+const MAX_TICKS: u64 = 8;
 
 impl Stretch {
     /// Creates a range between two times. It is at least 1 ns long.
@@ -22,8 +22,8 @@ impl Stretch {
     }
 
     /// Returns whether a time is in the range.
-    pub fn shows(&self, at: Time) -> bool {
-        (self.from..=self.until).contains(&at)
+    pub fn shows(&self, time: Time) -> bool {
+        (self.from..=self.until).contains(&time)
     }
 
     /// Returns whether an interval overlaps the range.
@@ -32,9 +32,9 @@ impl Stretch {
     }
 
     /// Returns the horizontal position of a time. Times outside the range are moved to its ends.
-    pub fn x(&self, at: Time) -> u32 {
-        let (past, all) = (at.since(self.from).as_nanos(), self.length().as_nanos());
-        (u128::from(past.min(all)) * u128::from(WIDTH) / u128::from(all)) as u32
+    pub fn x(&self, time: Time) -> u32 {
+        let (offset, length) = (time.since(self.from).as_nanos(), self.length().as_nanos());
+        (u128::from(offset.min(length)) * u128::from(WIDTH) / u128::from(length)) as u32
     }
 
     /// Returns the length of the range.
@@ -44,13 +44,13 @@ impl Stretch {
 
     /// Returns round times with their positions, such as 0s, 5s, 10s.
     pub fn ticks(&self) -> Vec<(u32, String)> {
-        let least = self.length().as_nanos() / MOST_TICKS;
+        let min_step = self.length().as_nanos() / MAX_TICKS;
         let steps = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
-        let step = steps.into_iter().find(|step| *step > least).unwrap_or(u64::MAX);
+        let step = steps.into_iter().find(|step| *step > min_step).unwrap_or(u64::MAX);
         let first = self.from.as_nanos().div_ceil(step);
         let instants = (first..).map(|count| count.saturating_mul(step));
-        let shown = instants.take_while(|at| *at <= self.until.as_nanos());
-        shown.map(|at| (self.x(Time::from_nanos(at)), Span::from_nanos(at).to_string())).collect()
+        let visible = instants.take_while(|time| *time <= self.until.as_nanos());
+        visible.map(|time| (self.x(Time::from_nanos(time)), Span::from_nanos(time).to_string())).collect()
     }
 }
 
@@ -59,15 +59,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn marks_stand_at_round_instants() {
-        let at = |ms| Time::ZERO + Span::from_millis(ms);
+    fn ticks_are_at_round_times() {
+        let time = |ms| Time::ZERO + Span::from_millis(ms);
         let ticks = |from, until| -> Vec<String> {
-            Stretch::new(at(from), at(until)).ticks().into_iter().map(|(_, label)| label).collect()
+            Stretch::new(time(from), time(until)).ticks().into_iter().map(|(_, label)| label).collect()
         };
         assert_eq!(ticks(0, 30_000), ["0s", "5s", "10s", "15s", "20s", "25s", "30s"]);
         assert_eq!(ticks(1_010, 1_300), ["1.05s", "1.1s", "1.15s", "1.2s", "1.25s", "1.3s"]);
         assert_eq!(ticks(3, 3), ["3ms", "3.000001ms"], "a range is at least 1 ns long");
-        let stretch = Stretch::new(at(10), at(20));
-        assert_eq!([0, 10, 15, 20, 99].map(|ms| stretch.x(at(ms))), [0, 0, 5_000, 10_000, 10_000]);
+        let stretch = Stretch::new(time(10), time(20));
+        assert_eq!([0, 10, 15, 20, 99].map(|ms| stretch.x(time(ms))), [0, 0, 5_000, 10_000, 10_000]);
     }
 }

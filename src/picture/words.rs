@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 /// Returns the meaning of the figures that are drawn most often, and the name of any other.
-pub(super) fn words(figure: &str) -> Cow<'_, str> {
+pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {
     if let Some(limit) = figure.strip_prefix("time_to_all_within_") {
         return format!("share of the values on all nodes within {limit}").into();
     }
@@ -59,11 +59,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lengths_of_time_have_few_digits() {
-        for (nanos, wanted) in
+    fn durations_have_three_significant_digits() {
+        for (nanos, expected) in
             [(7.0, "7 ns"), (1_500.0, "1.5 us"), (626.7e6, "627 ms"), (5.962e9, "5.96 s"), (12e9, "12 s")]
         {
-            assert_eq!(format_duration(nanos), wanted);
+            assert_eq!(format_duration(nanos), expected);
         }
     }
 }

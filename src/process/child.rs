@@ -10,12 +10,12 @@ use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use super::byte_budget::{ByteBudget, Load};
+use super::byte_budget::{ByteBudget, BytePermit};
 use super::guard;
-use super::line::LONGEST_SHOWN;
-use super::process_handle::Running;
-use super::rate_limit::{OutputRateLimiter, Turn};
-use super::stderr::{copy_stderr, log, names_error};
+use super::line::MAX_EXCERPT_BYTES;
+use super::process_handle::ProcessHandle;
+use super::rate_limit::{LineAction, OutputRateLimiter};
+use super::stderr::{copy_stderr, looks_like_error, open_log};
 use crate::base::id::NodeId;
 use crate::node::wire::LONGEST_LINE;
 
@@ -68,25 +68,25 @@ pub enum Logs {
 }
 
 /// Maximum number of lines that are queued for a process's stdin. If the queue is full, the process is reported as one that does not read.
-pub(super) const MOST_UNREAD: usize = 10_000;
+pub(super) const MAX_UNREAD_LINES: usize = 10_000;
 
 /// Maximum wait for the exit and the remaining stderr of a process that has closed its stdout.
 pub(super) const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// An output of a node's process, with the node and its incarnation.
 #[derive(Debug)]
-pub(super) struct Said {
+pub(super) struct NodeOutput {
     pub(super) node: NodeId,
     /// Incarnation of the node that printed the output. Output of earlier incarnations is ignored.
     pub(super) incarnation: u32,
-    pub(super) what: What,
+    pub(super) event: StdoutEvent,
     /// The bytes that the output reserves in the process's byte limit until it has been handled.
-    pub(super) load: Load,
+    pub(super) permit: BytePermit,
 }
 
 /// What the runner learns from the stdout of a process.
 #[derive(Debug)]
-pub(super) enum What {
+pub(super) enum StdoutEvent {
     /// A line, without its newline.
     Line(Vec<u8>),
     /// The start of a line whose newline has not been read yet.
@@ -94,31 +94,31 @@ pub(super) enum What {
     /// A line of more than 4 MiB. Its text is skipped.
     TooLong,
     /// The process has printed more lines in one second than are allowed. Its further lines in that second are skipped.
-    TooMany,
+    Flood,
     /// The supervisor could not start the program.
     NotStarted(io::Error),
     /// The process has closed its stdout.
-    End,
+    Eof,
 }
 
-impl What {
+impl StdoutEvent {
     fn length(&self) -> usize {
         match self {
-            What::Line(text) | What::NoNewline(text) => text.len(),
-            What::TooLong | What::TooMany | What::NotStarted(_) | What::End => 0,
+            StdoutEvent::Line(text) | StdoutEvent::NoNewline(text) => text.len(),
+            StdoutEvent::TooLong | StdoutEvent::Flood | StdoutEvent::NotStarted(_) | StdoutEvent::Eof => 0,
         }
     }
 }
 
 /// A running process. Dropping it kills the process and its children, and waits for its exit.
 #[derive(Debug)]
-pub(super) struct Process {
-    running: Running,
-    lines: SyncSender<(Vec<u8>, Load)>,
+pub(super) struct RealTimeProcess {
+    handle: ProcessHandle,
+    stdin_queue: SyncSender<(Vec<u8>, BytePermit)>,
     /// Limits the bytes that are queued for stdin.
-    unread: ByteBudget,
+    stdin_budget: ByteBudget,
     /// The thread that reads stderr. It returns the last non-empty lines.
-    log: Option<JoinHandle<Vec<String>>>,
+    stderr_thread: Option<JoinHandle<Vec<String>>>,
 }
 
 /// Why a line cannot be written to a process.
@@ -130,34 +130,37 @@ pub(super) enum StdinError {
     Closed,
 }
 
-impl Process {
-    /// Starts a program for a node. The process's outputs are sent to the channel `says`.
+impl RealTimeProcess {
+    /// Starts a program for a node. The process's outputs are sent to the channel `sender`.
     pub(super) fn spawn(
         program: &Program,
         node: NodeId,
-        life: u32,
-        says: &SyncSender<Said>,
-    ) -> io::Result<Process> {
-        let log = log(&program.logs, node, life)?;
-        let (running, (stdin, stdout, stderr)) = Running::start(program, &[])?;
-        let (lines, to_write) = sync_channel(MOST_UNREAD);
-        let (says, said) = (says.clone(), ByteBudget::default());
-        let say = move |what: What| {
-            let load = said.load(what.length());
-            says.send(Said { node, incarnation: life, what, load }).is_ok()
+        incarnation: u32,
+        sender: &SyncSender<NodeOutput>,
+    ) -> io::Result<RealTimeProcess> {
+        let log = open_log(&program.logs, node, incarnation)?;
+        let (handle, (stdin, stdout, stderr)) = ProcessHandle::spawn(program, &[])?;
+        let (stdin_queue, receiver) = sync_channel(MAX_UNREAD_LINES);
+        let (sender, budget) = (sender.clone(), ByteBudget::default());
+        let emit = move |event: StdoutEvent| {
+            let permit = budget.reserve(event.length());
+            sender.send(NodeOutput { node, incarnation, event, permit }).is_ok()
         };
         // If this function returns early from here on, it drops `process`, which kills the program.
-        let mut process = Process { running, lines, unread: ByteBudget::default(), log: None };
-        in_background(move || write(stdin, to_write))?;
-        in_background(move || read(stdout, say))?;
-        process.log = Some(in_background(move || copy_stderr(stderr, node, log))?);
+        let mut process =
+            RealTimeProcess { handle, stdin_queue, stdin_budget: ByteBudget::default(), stderr_thread: None };
+        spawn_io_thread(move || write_stdin(stdin, receiver))?;
+        spawn_io_thread(move || read_stdout(stdout, emit))?;
+        process.stderr_thread = Some(spawn_io_thread(move || copy_stderr(stderr, node, log))?);
         Ok(process)
     }
 
     /// Queues a line for the process's stdin, without blocking.
     pub(super) fn write_line(&self, line: Vec<u8>) -> Result<(), StdinError> {
-        let Some(load) = self.unread.try_load(line.len()) else { return Err(StdinError::DoesNotRead) };
-        match self.lines.try_send((line, load)) {
+        let Some(permit) = self.stdin_budget.try_reserve(line.len()) else {
+            return Err(StdinError::DoesNotRead);
+        };
+        match self.stdin_queue.try_send((line, permit)) {
             Ok(()) => Ok(()),
             Err(TrySendError::Disconnected(_)) => Err(StdinError::Closed),
             Err(TrySendError::Full(_)) => Err(StdinError::DoesNotRead),
@@ -166,71 +169,73 @@ impl Process {
 
     /// Sends a signal to the process and its children: SIGSTOP, SIGCONT or SIGKILL.
     pub(super) fn signal(&self, signal: rustix::process::Signal) -> io::Result<()> {
-        self.running.signal(signal)
+        self.handle.signal(signal)
     }
 
-    pub(super) fn running(&self) -> &Running {
-        &self.running
+    pub(super) fn handle(&self) -> &ProcessHandle {
+        &self.handle
     }
 
     /// Returns the exit status, if the process has exited.
-    pub(super) fn ended(&mut self) -> Option<ExitStatus> {
-        self.running.ended()
+    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+        self.handle.exit_status()
     }
 
     /// Returns whether the process has exited and its stderr has been read to the end.
-    pub(super) fn is_over(&mut self) -> bool {
-        self.ended().is_some() && self.log.as_ref().is_none_or(JoinHandle::is_finished)
+    pub(super) fn is_finished(&mut self) -> bool {
+        self.exit_status().is_some() && self.stderr_thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
     /// Kills the process, and returns the last lines that it wrote to stderr if one of them looks like an error.
-    pub(super) fn end_with_error(mut self) -> Option<Vec<String>> {
-        self.end();
-        Some(self.last_words()).filter(|lines| lines.iter().any(|line| names_error(line)))
+    pub(super) fn kill_and_take_error(mut self) -> Option<Vec<String>> {
+        self.kill();
+        Some(self.stderr_tail()).filter(|lines| lines.iter().any(|line| looks_like_error(line)))
     }
 
     /// Kills the process, and waits until its stderr has been read.
-    fn end(&mut self) {
-        self.running.end();
+    fn kill(&mut self) {
+        self.handle.kill();
         // A child process may keep stderr open, so the wait is limited.
-        let began = super::read_clock();
-        while self.log.as_ref().is_some_and(|log| !log.is_finished()) && began.elapsed() < EXIT_TIMEOUT {
+        let start = super::read_clock();
+        while self.stderr_thread.as_ref().is_some_and(|log| !log.is_finished())
+            && start.elapsed() < EXIT_TIMEOUT
+        {
             std::thread::sleep(Duration::from_millis(1));
         }
     }
 
     /// Returns the last lines that the process wrote to stderr. The list is empty unless stderr has been read to the end.
-    pub(super) fn last_words(&mut self) -> Vec<String> {
-        let log = self.log.take_if(|log| log.is_finished());
+    pub(super) fn stderr_tail(&mut self) -> Vec<String> {
+        let log = self.stderr_thread.take_if(|log| log.is_finished());
         log.and_then(|log| log.join().ok()).unwrap_or_default()
     }
 }
 
-impl Drop for Process {
+impl Drop for RealTimeProcess {
     fn drop(&mut self) {
-        self.end();
+        self.kill();
     }
 }
 
 /// Spawns a thread for blocking I/O on a pipe.
-pub(super) fn in_background<T: Send + 'static>(
+pub(super) fn spawn_io_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<JoinHandle<T>> {
     std::thread::Builder::new().spawn(work)
 }
 
-fn write(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>, Load)>) {
-    for (line, _load) in lines {
+fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>, BytePermit)>) {
+    for (line, _permit) in lines {
         if stdin.write_all(&line).and_then(|()| stdin.flush()).is_err() {
             return;
         }
     }
 }
 
-/// Splits stdout into lines and passes them to the closure `says`, until the closure returns false.
-fn read(mut stdout: impl Read, says: impl Fn(What) -> bool) {
-    let (mut held, mut chunk) = (Vec::new(), [0; 1 << 16]);
-    let (mut skipping, mut pace) = (false, OutputRateLimiter::since(super::read_clock()));
+/// Splits stdout into lines and passes them to the closure `emit`, until the closure returns false.
+fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
+    let (mut buffer, mut chunk) = (Vec::new(), [0; 1 << 16]);
+    let (mut skipping, mut limiter) = (false, OutputRateLimiter::new(super::read_clock()));
     loop {
         let count = match stdout.read(&mut chunk) {
             Ok(0) | Err(_) => break,
@@ -238,43 +243,45 @@ fn read(mut stdout: impl Read, says: impl Fn(What) -> bool) {
         };
         let mut rest = &chunk[..count];
         while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
-            held.extend_from_slice(&rest[..end]);
+            buffer.extend_from_slice(&rest[..end]);
             rest = &rest[end + 1..];
-            let line = std::mem::take(&mut held);
+            let line = std::mem::take(&mut buffer);
             if std::mem::take(&mut skipping) {
                 continue;
             }
-            let what = match pace.one_more(super::read_clock()) {
-                Turn::Heard => guard::refusal(&line).map_or(What::Line(line), What::NotStarted),
-                Turn::TooMany => What::TooMany,
-                Turn::Skipped => continue,
+            let event = match limiter.count_line(super::read_clock()) {
+                LineAction::Handle => {
+                    guard::parse_spawn_error(&line).map_or(StdoutEvent::Line(line), StdoutEvent::NotStarted)
+                }
+                LineAction::ReportFlood => StdoutEvent::Flood,
+                LineAction::Skip => continue,
             };
-            if !says(what) {
+            if !emit(event) {
                 return;
             }
         }
-        held.extend_from_slice(rest);
-        if held.len() > LONGEST_LINE {
-            held.clear();
-            if !std::mem::replace(&mut skipping, true) && !says(What::TooLong) {
+        buffer.extend_from_slice(rest);
+        if buffer.len() > LONGEST_LINE {
+            buffer.clear();
+            if !std::mem::replace(&mut skipping, true) && !emit(StdoutEvent::TooLong) {
                 return;
             }
         }
         // Incomplete lines are not reported while lines are skipped.
-        let is_told = !held.is_empty() && !skipping && !pace.is_too_much();
-        if is_told && !says(What::NoNewline(beginning(&held))) {
+        let has_partial_line = !buffer.is_empty() && !skipping && !limiter.is_exceeded();
+        if has_partial_line && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
             return;
         }
     }
-    if !held.is_empty() && !skipping && !says(What::NoNewline(beginning(&held))) {
+    if !buffer.is_empty() && !skipping && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
         return;
     }
-    says(What::End);
+    emit(StdoutEvent::Eof);
 }
 
 /// Returns the beginning of a line, as much of it as an error message may quote.
-fn beginning(line: &[u8]) -> Vec<u8> {
-    line[..line.len().min(LONGEST_SHOWN)].to_vec()
+fn line_prefix(line: &[u8]) -> Vec<u8> {
+    line[..line.len().min(MAX_EXCERPT_BYTES)].to_vec()
 }
 
 #[cfg(test)]

@@ -1,19 +1,19 @@
 //! Requests of clients, their timeouts, and the responses of nodes.
 
-use super::line::{answer, in_reply_to};
-use super::open_requests::{Found, Question, What, late};
-use super::routing::Waiting;
-use super::{Cluster, Pending};
+use super::line::{in_reply_to, parse_response};
+use super::open_requests::{ReplyMatch, RequestKind, SentRequest, describe_late_reply};
+use super::routing::BackloggedInput;
+use super::{Runner, RunnerEvent};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
-use crate::sim::client_sessions::Next;
-use crate::sim::deliverer::Item;
-use crate::sim::network::Direction;
+use crate::sim::client_sessions::SessionAction;
+use crate::sim::deliverer::DeliveryItem;
+use crate::sim::network::RpcDirection;
 use crate::sim::{Observer as _, TraceEvent};
 
-impl Cluster<'_> {
+impl Runner<'_> {
     /// Invokes the operations that are due and have an idle client.
     pub(super) fn invoke_due_operations(&mut self) {
         let now = self.now();
@@ -36,39 +36,39 @@ impl Cluster<'_> {
         let (now, client) = (self.now(), self.clients.entry(operation).client);
         let scheduled = &self.clients.schedule()[operation];
         let node = scheduled.node;
-        let record = TraceEvent::Invoke(operation, client, node, &scheduled.request, scheduled.effect);
-        self.observer.see(now, &record);
-        let due = self.network.client_due(client.0, node, Direction::Request, now);
+        let event = TraceEvent::Invoke(operation, client, node, &scheduled.request, scheduled.effect);
+        self.observer.see(now, &event);
+        let due = self.network.client_due(client.0, node, RpcDirection::Request, now);
         match self.deliverers {
-            None => self.at(due, Pending::Request(operation as u32)),
-            Some(_) => self.enqueue_delivery(node, due, Item::Request(operation as u32)),
+            None => self.schedule(due, RunnerEvent::Request(operation as u32)),
+            Some(_) => self.enqueue_delivery(node, due, DeliveryItem::Request(operation as u32)),
         }
-        self.at(now + self.timeout, Pending::Expire(operation as u32));
+        self.schedule(now + self.timeout, RunnerEvent::Expire(operation as u32));
     }
 
-    pub(super) fn request(&mut self, operation: usize) {
+    pub(super) fn deliver_request(&mut self, operation: usize) {
         let entry = self.clients.entry(operation);
         let (client, node) = (entry.client, entry.node);
         let now = self.now();
         if self.backlogs.is_killed(node) {
-            return self.keep_for_killed(node, Waiting::Request(operation));
+            return self.queue_for_killed(node, BackloggedInput::Request(operation));
         }
         if self.host(node).process.is_none() {
-            return self.request_dropped(operation, TraceEvent::RequestDropped);
+            return self.drop_request(operation, TraceEvent::RequestDropped);
         }
-        if !self.backlogs.has_room(node) {
-            return self.request_dropped(operation, TraceEvent::RequestUnread);
+        if !self.backlogs.try_admit(node) {
+            return self.drop_request(operation, TraceEvent::RequestUnread);
         }
         self.observer.see(now, &TraceEvent::Request(operation, client, node));
-        let msg_id = self.open_requests.add_request(client, What::Operation(operation), now);
+        let msg_id = self.open_requests.add_request(client, RequestKind::Operation(operation), now);
         let request = &self.clients.schedule()[operation].request;
         let fields = request.text.strip_suffix('}').expect("the body of a request is a JSON object");
-        let line = self.line(&client.to_string(), node, &format!("{fields},\"msg_id\":{msg_id}}}"));
+        let line = self.format_line(&client.to_string(), node, &format!("{fields},\"msg_id\":{msg_id}}}"));
         _ = self.write(node, line);
     }
 
-    /// Counts a request that its node does not get, and reports it as this event.
-    pub(super) fn request_dropped(
+    /// Counts a request that does not reach its node, and reports `event` to the observer.
+    pub(super) fn drop_request(
         &mut self,
         operation: usize,
         event: fn(usize, ClientId, NodeId) -> TraceEvent<'static>,
@@ -84,38 +84,40 @@ impl Cluster<'_> {
     pub(super) fn handle_reply(&mut self, node: NodeId, client: ClientId, body: &str) {
         let in_reply_to = in_reply_to(body);
         let (kind, text) = match self.open_requests.match_reply(client, in_reply_to) {
-            Found::Question(Question { what: What::Operation(operation), since }) => {
-                return self.heard(node, operation, since, body);
+            ReplyMatch::Matched(SentRequest { kind: RequestKind::Operation(operation), sent_at }) => {
+                return self.handle_response(node, operation, sent_at, body);
             }
-            Found::Question(Question { what, .. }) => return self.started(node, what, client, body),
-            Found::Unmatched(vain) => vain.describe(client, in_reply_to, body),
+            ReplyMatch::Matched(SentRequest { kind, .. }) => {
+                return self.handle_startup_reply(node, kind, client, body);
+            }
+            ReplyMatch::Unmatched(reply) => reply.describe(client, in_reply_to, body),
         };
         self.report_violation(node, kind, text);
     }
 
     /// Handles the first response to an operation.
-    fn heard(&mut self, node: NodeId, operation: usize, since: Time, body: &str) {
+    fn handle_response(&mut self, node: NodeId, operation: usize, sent_at: Time, body: &str) {
         let now = self.now();
-        let asker = self.clients.entry(operation).client;
+        let client = self.clients.entry(operation).client;
         if !self.clients.is_open(operation) {
-            return self.heard_late(node, operation, since, body);
+            return self.handle_late_response(node, operation, sent_at, body);
         }
         self.counters.answers += 1;
-        let answer = match answer(self.judge, body) {
+        let answer = match parse_response(self.judge, body) {
             Ok(answer) => answer,
             Err((kind, text)) => {
                 self.report_violation(node, kind, text);
-                let why = Rejection { code: ErrorCode::Crash, text: "invalid response".to_owned() };
-                self.observer.see(now, &TraceEvent::Response(operation, asker, node, Err(&why)));
-                self.clients.end_as_unknown(operation, why, now);
-                self.open_requests.disconnect(asker);
+                let rejection = Rejection { code: ErrorCode::Crash, text: "invalid response".to_owned() };
+                self.observer.see(now, &TraceEvent::Response(operation, client, node, Err(&rejection)));
+                self.clients.end_as_unknown(operation, rejection, now);
+                self.open_requests.disconnect(client);
                 return self.dispatch_next_client_op();
             }
         };
         // Client latency delays responses, but the history has the time at which the node sent them, as in Maelstrom.
-        let record =
-            TraceEvent::Response(operation, asker, node, answer.as_ref().map(|it| it as &dyn Payload));
-        self.observer.see(now, &record);
+        let event =
+            TraceEvent::Response(operation, client, node, answer.as_ref().map(|body| body as &dyn Payload));
+        self.observer.see(now, &event);
         self.clients.answer(operation, answer, now);
         self.dispatch_next_client_op();
     }
@@ -125,27 +127,30 @@ impl Cluster<'_> {
     pub(super) fn dispatch_next_client_op(&mut self) {
         match self.clients.next_action() {
             None => {}
-            Some(Next::Continue(operation)) => self.send_request(operation),
-            Some(Next::Invoke(operation, at)) => self.at(at, Pending::Invoke(operation as u32)),
+            Some(SessionAction::Continue(operation)) => self.send_request(operation),
+            Some(SessionAction::Invoke(operation, time)) => {
+                self.schedule(time, RunnerEvent::Invoke(operation as u32))
+            }
         }
         self.invoke_due_operations();
     }
 
     /// Handles a response that arrives after the client's timeout.
-    fn heard_late(&mut self, node: NodeId, operation: usize, since: Time, body: &str) {
-        let (now, asker) = (self.now(), self.clients.entry(operation).client);
+    fn handle_late_response(&mut self, node: NodeId, operation: usize, sent_at: Time, body: &str) {
+        let (now, client) = (self.now(), self.clients.entry(operation).client);
         self.clients.late += 1;
-        self.observer.see(now, &TraceEvent::Late(operation, asker, node));
+        self.observer.see(now, &TraceEvent::Late(operation, client, node));
         // The request may have been queued for a long time, or the node may have been paused. In both cases the delay is not the node's
         // fault.
-        if now.since(since) <= self.timeout || self.host(node).resumed > since {
+        if now.since(sent_at) <= self.timeout || self.host(node).resumed_at > sent_at {
             return;
         }
-        if self.is_late_from_starvation(node, since) {
+        if self.is_late_from_starvation(node, sent_at) {
             return;
         }
-        let took = [now.since(since), self.timeout];
-        let (kind, text) = late(asker, took, self.open_requests.is_disconnected(asker), body);
+        let durations = [now.since(sent_at), self.timeout];
+        let (kind, text) =
+            describe_late_reply(client, durations, self.open_requests.is_disconnected(client), body);
         self.report_violation(node, kind, text);
     }
 }

@@ -1,7 +1,7 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
 use super::client_sessions::body_sessions;
-use super::violations::{aborts, is_of_a_node, mutes};
+use super::violations::{is_nodes_fault, maelstrom_aborts, maelstrom_mutes};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
 use crate::base::id::Members;
@@ -9,9 +9,9 @@ use crate::base::time::{Span, Time};
 use crate::base::typed::Typed;
 use crate::base::value::Value;
 use crate::node::wire::{DecodeError, Payload as _, decode};
-use crate::run::{MOST_STORIES, Summary, summarize};
+use crate::run::{MAX_TRACED_VALUES, Summary, summarize};
 use crate::scenario::Scenario;
-use crate::scenario::draw::Asked;
+use crate::scenario::draw::ClientSchedule;
 use crate::sim::Setup;
 use crate::sim::fault::FaultHistory;
 use crate::watch::lost_values::LostValueTraces;
@@ -31,11 +31,11 @@ pub trait ErasedWorkload: Sync {
     /// Returns whether nodes get a `topology` message after `init`.
     fn tells_topology(&self) -> bool;
 
-    /// Returns whether a client keeps its name after a timeout. `vain` is the kind of the request that timed out.
+    /// Returns whether a client keeps its name after a timeout. `timed_out` is the kind of the request that timed out.
     ///
     /// If the client keeps its name, Maelstrom ignores a late response. If not, the client has disconnected, and after a late response
     /// Maelstrom ignores all further output of the node.
-    fn waits_on(&self, vain: ReadOrWrite) -> bool;
+    fn waits_on(&self, timed_out: ReadOrWrite) -> bool;
 
     /// Returns the names, or prefixes of names, of the figures that are computed from the nodes' events. External programs report no
     /// events, so their runs have none of these figures.
@@ -56,9 +56,15 @@ pub trait ErasedWorkload: Sync {
 
     /// Judges a run of a scenario. The summary has no events and no digest.
     ///
-    /// `known` are problems that were found during the run. They come first in the summary, and a run with such a problem fails. If a node
+    /// `violations` are problems that were found during the run. They come first in the summary, and a run with such a problem fails. If a node
     /// loses its disk, the judge forgives the loss of values that the node had acknowledged at most `grace` before.
-    fn judged(&self, scenario: &Scenario, seen: Observed, known: Vec<Problem>, grace: Span) -> Summary;
+    fn judged(
+        &self,
+        scenario: &Scenario,
+        observed: Observed,
+        violations: Vec<Problem>,
+        grace: Span,
+    ) -> Summary;
 }
 
 /// Returns the judge of a workload.
@@ -68,18 +74,20 @@ pub fn judge_of<W: Workload>() -> &'static dyn ErasedWorkload {
 
 impl<W: Workload> ErasedWorkload for Typed<W> {
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode> {
-        let Asked { operations, when_busy, storm_end } = scenario.asked::<W>();
-        let written = |it: Operation<W::Request>| Operation {
-            at: it.at,
-            client: it.client,
-            node: it.node,
-            request: Body::new(it.request.body()),
-            effect: it.effect,
-            phase: it.phase,
+        let ClientSchedule { operations, when_busy, storm_end } = scenario.asked::<W>();
+        let serialize = |operation: Operation<W::Request>| Operation {
+            at: operation.at,
+            client: operation.client,
+            node: operation.node,
+            request: Body::new(operation.request.body()),
+            effect: operation.effect,
+            phase: operation.phase,
         };
-        let operations = operations.into_iter().map(written).collect();
-        let setup = scenario
-            .setup_for::<ExternalNode>(SharedRunState::default(), Asked { operations, when_busy, storm_end });
+        let operations = operations.into_iter().map(serialize).collect();
+        let setup = scenario.setup_for::<ExternalNode>(
+            SharedRunState::default(),
+            ClientSchedule { operations, when_busy, storm_end },
+        );
         // If the clients send no final requests, the run can end with the storm: the cluster needs no time to settle.
         let end = if W::final_request().is_some() { setup.end } else { setup.storm_end };
         Setup { end, memory: body_sessions::<W>, ..setup }
@@ -89,8 +97,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         W::GREETINGS > 2
     }
 
-    fn waits_on(&self, vain: ReadOrWrite) -> bool {
-        W::ignores_late_response(vain)
+    fn waits_on(&self, timed_out: ReadOrWrite) -> bool {
+        W::ignores_late_response(timed_out)
     }
 
     fn announced(&self) -> &'static [&'static str] {
@@ -98,52 +106,58 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     }
 
     fn effect(&self, request: &Body) -> ReadOrWrite {
-        if W::is_read(&read(request)) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
+        if W::is_read(&parse_body(request)) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
     }
 
     fn response(&self, tag: &str, body: &str) -> Result<String, DecodeError> {
         decode::<W::Response>(tag, body).map(|response| response.body())
     }
 
-    fn judged(&self, scenario: &Scenario, seen: Observed, known: Vec<Problem>, grace: Span) -> Summary {
-        let history: Vec<EntryOf<W>> = seen.history.into_iter().map(typed::<W>).collect();
-        let load = scenario.workload_knobs::<W>();
-        let storm_end = Time::ZERO + scenario.warmup + W::time_limit(&load);
-        let facts = RunContext {
-            members: &seen.members,
-            wipes: &seen.wipes,
-            crashes: &seen.crashes,
+    fn judged(
+        &self,
+        scenario: &Scenario,
+        observed: Observed,
+        violations: Vec<Problem>,
+        grace: Span,
+    ) -> Summary {
+        let history: Vec<EntryOf<W>> = observed.history.into_iter().map(parse_entry::<W>).collect();
+        let config = scenario.workload_config::<W>();
+        let storm_end = Time::ZERO + scenario.warmup + W::time_limit(&config);
+        let run_context = RunContext {
+            members: &observed.members,
+            wipes: &observed.wipes,
+            crashes: &observed.crashes,
             grace: Some(grace),
-            fault_log: &FaultHistory { faults: &seen.faults, members: &seen.members, storm_end },
+            fault_log: &FaultHistory { faults: &observed.faults, members: &observed.members, storm_end },
             storm_end,
-            ended: seen.ended,
-            messages: seen.counters.sent.saturating_sub(seen.counters.services),
+            ended: observed.ended,
+            messages: observed.counters.sent.saturating_sub(observed.counters.services),
         };
-        let mut witness = W::witness(&seen.members);
-        seen.observations.show(&mut witness);
-        let summary = summarize::<W>(&load, &history, &witness, &facts, seen.counters, None);
+        let mut collector = W::witness(&observed.members);
+        observed.observations.replay(&mut collector);
+        let summary = summarize::<W>(&config, &history, &collector, &run_context, observed.counters, None);
         // In Maelstrom, a node that exits or does not start aborts the whole test.
-        let aborts = known.iter().any(|problem| aborts(&problem.kind));
+        let aborts = violations.iter().any(|problem| maelstrom_aborts(&problem.kind));
         // After some violations, Maelstrom ignores all further output of a node. What its verdict on the rest of the run would be is
         // unknown.
-        let mutes = !aborts && known.iter().any(|problem| mutes(&problem.kind));
+        let mutes = !aborts && violations.iter().any(|problem| maelstrom_mutes(&problem.kind));
         let maelstrom = if mutes { Verdict::Unknown } else { summary.maelstrom };
-        let verdict = match known.as_slice() {
+        let verdict = match violations.as_slice() {
             [] => summary.verdict,
-            known if known.iter().any(|problem| is_of_a_node(&problem.kind)) => Verdict::Fail,
+            violations if violations.iter().any(|problem| is_nodes_fault(&problem.kind)) => Verdict::Fail,
             _ => Verdict::Unknown,
         };
-        let problems = known.into_iter().chain(summary.problems).collect();
+        let problems = violations.into_iter().chain(summary.problems).collect();
         Summary {
             verdict,
             maelstrom,
             aborts,
             mutes,
             problems,
-            faults: seen.faults,
-            cut_by: seen.cut_by,
-            ended: seen.ended,
-            idle: seen.observations.idle(),
+            faults: observed.faults,
+            cut_by: observed.cut_by,
+            ended: observed.ended,
+            idle: observed.observations.idle(),
             ..summary
         }
     }
@@ -151,17 +165,17 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
 
 /// Adds explanations for lost values to a summary. They are derived from the recorded events, because a run in real time cannot be
 /// repeated.
-pub fn with_stories(mut summary: Summary, run: &Recording, members: &Members) -> Summary {
+pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Members) -> Summary {
     let lost = summary.problems.iter().filter_map(|problem| problem.value.clone());
-    let lost: Vec<Value> = lost.take(MOST_STORIES).collect();
-    let stories = LostValueTraces::recorded(run, &lost, members, summary.settled);
-    summary.stories.extend(stories.explain_losses(&summary.faults));
+    let lost: Vec<Value> = lost.take(MAX_TRACED_VALUES).collect();
+    let traces = LostValueTraces::from_recording(recording, &lost, members, summary.settled);
+    summary.stories.extend(traces.explain_losses(&summary.faults));
     summary
 }
 
 /// Returns what the report shows of the nodes' stderr: the last lines of nodes that ended and, unless the run passes, errors that nodes
 /// survived.
-pub(crate) fn stories_of_stderr(
+pub(crate) fn stderr_excerpts(
     verdict: Verdict,
     mut last_words: Vec<String>,
     errors: Vec<String>,
@@ -172,20 +186,20 @@ pub(crate) fn stories_of_stderr(
     last_words
 }
 
-fn typed<W: Workload>(entry: Entry<Body, Body>) -> EntryOf<W> {
+fn parse_entry<W: Workload>(entry: Entry<Body, Body>) -> EntryOf<W> {
     let Entry { client, node, request, phase, invoked, completed, outcome } = entry;
     let outcome = match outcome {
         Outcome::Open => Outcome::Open,
-        Outcome::Ok(response) => Outcome::Ok(read(&response)),
+        Outcome::Ok(response) => Outcome::Ok(parse_body(&response)),
         Outcome::Fail(reason) => Outcome::Fail(reason),
         Outcome::Info(reason) => Outcome::Info(reason),
     };
-    Entry { client, node, request: read(&request), phase, invoked, completed, outcome }
+    Entry { client, node, request: parse_body(&request), phase, invoked, completed, outcome }
 }
 
 /// Converts a JSON body back to the type from which it was serialized.
-pub(super) fn read<T: serde::de::DeserializeOwned>(body: &Body) -> T {
-    decode(&super::line::tag_of(&body.text), &body.text)
+pub(super) fn parse_body<T: serde::de::DeserializeOwned>(body: &Body) -> T {
+    decode(&super::line::type_tag(&body.text), &body.text)
         .expect("the body was serialized from the type as which it is parsed")
 }
 
@@ -222,7 +236,7 @@ mod tests {
             ("broadcast", [true, false]),
             ("kafka", [true, false]),
         ];
-        let all = [
+        let actual = [
             waits::<UniqueIds>(),
             waits::<LinKv>(),
             waits::<Txn<Lists>>(),
@@ -234,6 +248,6 @@ mod tests {
             waits::<Broadcast>(),
             waits::<Kafka>(),
         ];
-        assert_eq!(all, expected);
+        assert_eq!(actual, expected);
     }
 }

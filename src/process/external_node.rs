@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER};
+use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER_SENDER};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Span;
 use crate::node::service::{Answer, Reply};
@@ -17,28 +17,27 @@ use crate::node::{Call, Context, Interface, Node, Rejection, Source};
 #[derive(Debug)]
 pub struct ExternalNode {
     /// The node's process, and the pool to which the process returns after the run. `None` once the process has exited or hangs.
-    pub(super) part: Option<(SteppedProcess, &'static ProgramPool)>,
-    /// Open requests to services, by number. If the node forwarded a client's request, the second field is the client that gets the
-    /// response.
+    pub(super) process: Option<(SteppedProcess, &'static ProgramPool)>,
+    /// Open requests to services, by id. If the node forwarded a client's request, the second field is the client that gets the response.
     pub(super) service_requests: BTreeMap<u64, (Body, Option<ClientId>)>,
-    /// Messages of the node to itself, by number.
-    pub(super) notes: BTreeMap<u64, Body>,
-    /// The next number for an entry of `service_requests` or `notes`.
-    pub(super) next: u64,
-    pub(super) start: Start,
+    /// Messages of the node to itself, by id.
+    pub(super) self_messages: BTreeMap<u64, Body>,
+    /// Counter for the ids in `service_requests` and `self_messages`.
+    pub(super) next_id: u64,
+    pub(super) startup: StartupState,
     /// Clients' requests that are delivered after the node has started.
-    pub(super) requests: Vec<(ClientId, Body, Call)>,
+    pub(super) queued_requests: Vec<(ClientId, Body, Call)>,
 }
 
 /// Startup state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Start {
+pub(super) enum StartupState {
     /// The node has not answered `init`.
     AwaitsInit,
     /// The node has not answered `topology`.
     AwaitsTopology,
     /// The node has started.
-    Over,
+    Started,
 }
 
 /// The timers of an external program.
@@ -55,8 +54,8 @@ pub enum Timer {
 impl Drop for ExternalNode {
     fn drop(&mut self) {
         // After a panic, the process may be in the middle of a line, so it cannot be used again.
-        if let Some((part, company)) = self.part.take().filter(|_| !std::thread::panicking()) {
-            company.dismiss(part);
+        if let Some((process, pool)) = self.process.take().filter(|_| !std::thread::panicking()) {
+            pool.release(process);
         }
     }
 }
@@ -74,16 +73,16 @@ impl Node for ExternalNode {
     type Timer = Timer;
     type Durable = ();
 
-    fn start(play: &SharedRunState, (): (), ctx: &mut Context<'_, Self>) -> Self {
+    fn start(state: &SharedRunState, (): (), ctx: &mut Context<'_, Self>) -> Self {
         let mut node = ExternalNode {
-            part: None,
+            process: None,
             service_requests: BTreeMap::new(),
-            notes: BTreeMap::new(),
-            next: 0,
-            start: Start::AwaitsInit,
-            requests: Vec::new(),
+            self_messages: BTreeMap::new(),
+            next_id: 0,
+            startup: StartupState::AwaitsInit,
+            queued_requests: Vec::new(),
         };
-        node.start_process(play, ctx);
+        node.start_process(state, ctx);
         node
     }
 
@@ -91,7 +90,7 @@ impl Node for ExternalNode {
         let Source::Client(client) = ctx.source() else {
             unreachable!("only clients send requests of the workload")
         };
-        self.ask(client, request, call, ctx);
+        self.send_request(client, request, call, ctx);
     }
 
     fn on_message(&mut self, from: NodeId, message: Body, ctx: &mut Context<'_, Self>) {
@@ -101,19 +100,19 @@ impl Node for ExternalNode {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
-            Timer::Own(id) => self.step(TIMER, &format!("{{\"type\":\"timer\",\"timer\":{id}}}"), ctx),
-            Timer::Tick => self.step(TIMER, "", ctx),
-            Timer::Note(number) => {
-                let Some(message) = self.notes.remove(&number) else { return };
+            Timer::Own(id) => self.step(TIMER_SENDER, &format!("{{\"type\":\"timer\",\"timer\":{id}}}"), ctx),
+            Timer::Tick => self.step(TIMER_SENDER, "", ctx),
+            Timer::Note(id) => {
+                let Some(message) = self.self_messages.remove(&id) else { return };
                 self.on_message(ctx.me(), message, ctx);
             }
         }
     }
 
-    fn on_answer(&mut self, question: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
+    fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
         let Source::Service(service) = ctx.source() else { unreachable!("only services send answers") };
-        let Some((request, client)) = self.service_requests.remove(&question) else { return };
-        let body = super::line::in_answer_to(&Reply::from(&answer).body(), &request.text);
+        let Some((request, client)) = self.service_requests.remove(&id) else { return };
+        let body = super::line::with_in_reply_to(&Reply::from(&answer).body(), &request.text);
         match client {
             Some(client) => ctx.config().handle_reply(client, &body, ctx),
             None => self.step(service.name(), &body, ctx),

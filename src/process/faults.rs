@@ -4,85 +4,96 @@ use std::io;
 
 use rustix::process::Signal;
 
-use super::Cluster;
-use super::routing::Waiting;
+use super::Runner;
+use super::routing::BackloggedInput;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::sim::fault::{FaultKind, Side, add_edge, end_pulses, next_pulse};
+use crate::sim::fault::{FaultKind, TransitionKind, end_pulses, insert_transition, next_pulse};
 use crate::sim::network::Override;
 use crate::sim::{Cause, Observer as _, TraceEvent};
 
 /// How long a busy process runs each time, since it cannot be stopped after exactly one input.
-const RUNS_FOR: Span = Span::from_millis(1);
+const BUSY_TIME_SLICE: Span = Span::from_millis(1);
 
 /// State of a node's disk after its process was killed, as the judge assumes it.
 #[derive(Clone, Copy, Debug)]
-enum Disk {
+enum DiskAfterKill {
     Kept,
     Lost,
 }
 
-impl Cluster<'_> {
+impl Runner<'_> {
     pub(super) fn apply_fault_transitions(&mut self, now: Time) -> io::Result<()> {
-        while let Some(edge) = self.fault_transitions.pop_if(|edge| edge.at <= now) {
-            let fault = edge.fault;
-            if let Some(next) = next_pulse(&self.faults[fault], edge, RUNS_FOR) {
-                add_edge(&mut self.fault_transitions, next);
+        while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at <= now) {
+            let index = transition.fault;
+            if let Some(next) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
+                insert_transition(&mut self.fault_transitions, next);
             }
-            if matches!(edge.side, Side::Stop | Side::Run) {
-                self.pulse(fault, edge.side, now);
+            if matches!(transition.side, TransitionKind::Stop | TransitionKind::Run) {
+                self.apply_busy_pulse(index, transition.side, now);
                 continue;
             }
-            let is_busy = matches!(self.faults[fault].fault, FaultKind::Busy(_));
-            let is_stopped =
-                is_busy && edge.side == Side::End && end_pulses(&mut self.fault_transitions, fault);
-            let it = &self.faults[fault];
-            let kind = it.fault.clone();
-            let record = match edge.side {
-                Side::Begin => TraceEvent::FaultBegins(fault, it),
-                Side::End | Side::Stop | Side::Run => TraceEvent::FaultEnds(fault, it),
-            };
-            self.observer.see(now, &record);
-            match (edge.side, &kind) {
-                (Side::Begin, FaultKind::Link(change)) => {
-                    self.network.begin_override(fault, Override::new(change, &self.members));
+            let is_busy = matches!(self.faults[index].fault, FaultKind::Busy(_));
+            let is_stopped = is_busy
+                && transition.side == TransitionKind::End
+                && end_pulses(&mut self.fault_transitions, index);
+            let fault = &self.faults[index];
+            let kind = fault.fault.clone();
+            let event = match transition.side {
+                TransitionKind::Begin => TraceEvent::FaultBegins(index, fault),
+                TransitionKind::End | TransitionKind::Stop | TransitionKind::Run => {
+                    TraceEvent::FaultEnds(index, fault)
                 }
-                (Side::Begin, _) => {
-                    if let Some(cut) = self.faults[fault].cut(&self.members) {
-                        self.network.begin_cut(fault, cut);
+            };
+            self.observer.see(now, &event);
+            match (transition.side, &kind) {
+                (TransitionKind::Begin, FaultKind::Link(change)) => {
+                    self.network.begin_override(index, Override::new(change, &self.members));
+                }
+                (TransitionKind::Begin, _) => {
+                    if let Some(cut) = self.faults[index].cut(&self.members) {
+                        self.network.begin_cut(index, cut);
                     }
                 }
-                (Side::End | Side::Stop | Side::Run, _) => self.network.end(fault),
+                (TransitionKind::End | TransitionKind::Stop | TransitionKind::Run, _) => {
+                    self.network.end(index)
+                }
             }
-            let befallen: Vec<NodeId> = match self.faults[fault].hosts() {
+            let targets: Vec<NodeId> = match self.faults[index].hosts() {
                 Some(nodes) => nodes.iter().filter(|node| self.members.contains(*node)).collect(),
                 None => Vec::new(),
             };
-            for node in befallen {
-                match (&kind, edge.side) {
-                    (_, Side::Stop | Side::Run) => {}
-                    (FaultKind::Pause(_) | FaultKind::Busy(_), Side::Begin) => self.pause_node(node, now),
-                    (FaultKind::Busy(_), Side::End) if !is_stopped => {}
-                    (FaultKind::Pause(_) | FaultKind::Busy(_), Side::End) => self.resume_node(node, now),
-                    (FaultKind::Suspend(_), Side::Begin) => {
+            for node in targets {
+                match (&kind, transition.side) {
+                    (_, TransitionKind::Stop | TransitionKind::Run) => {}
+                    (FaultKind::Pause(_) | FaultKind::Busy(_), TransitionKind::Begin) => {
+                        self.pause_node(node, now)
+                    }
+                    (FaultKind::Busy(_), TransitionKind::End) if !is_stopped => {}
+                    (FaultKind::Pause(_) | FaultKind::Busy(_), TransitionKind::End) => {
+                        self.resume_node(node, now)
+                    }
+                    (FaultKind::Suspend(_), TransitionKind::Begin) => {
                         self.backlogs.suspend(node);
                         self.pause_node(node, now);
                     }
-                    (FaultKind::Suspend(_), Side::End) => {
+                    (FaultKind::Suspend(_), TransitionKind::End) => {
                         self.backlogs.resume(node);
                         self.resume_node(node, now);
                     }
-                    (FaultKind::Crash(_) | FaultKind::Wipe(_), Side::Begin) => {
-                        self.take_down(node, now, Disk::Lost);
+                    (FaultKind::Crash(_) | FaultKind::Wipe(_), TransitionKind::Begin) => {
+                        self.take_down(node, now, DiskAfterKill::Lost);
                     }
-                    (FaultKind::Join(_), Side::Begin) => self.take_down(node, now, Disk::Kept),
-                    (FaultKind::Kill(_), Side::Begin) => {
-                        self.take_down(node, now, Disk::Kept);
+                    (FaultKind::Join(_), TransitionKind::Begin) => {
+                        self.take_down(node, now, DiskAfterKill::Kept)
+                    }
+                    (FaultKind::Kill(_), TransitionKind::Begin) => {
+                        self.take_down(node, now, DiskAfterKill::Kept);
                         self.backlogs.open_queue(node);
                     }
                     (
                         FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_),
-                        Side::End,
+                        TransitionKind::End,
                     ) => {
                         self.restart(node)?;
                     }
@@ -101,10 +112,14 @@ impl Cluster<'_> {
     }
 
     /// Stops the nodes of a fault `busy`, or lets them run for a while.
-    fn pulse(&mut self, fault: usize, side: Side, now: Time) {
-        let nodes = self.faults[fault].hosts().cloned().unwrap_or_default();
+    fn apply_busy_pulse(&mut self, index: usize, side: TransitionKind, now: Time) {
+        let nodes = self.faults[index].hosts().cloned().unwrap_or_default();
         for node in nodes.iter().filter(|node| self.members.contains(*node)).collect::<Vec<_>>() {
-            if side == Side::Stop { self.pause_node(node, now) } else { self.resume_node(node, now) }
+            if side == TransitionKind::Stop {
+                self.pause_node(node, now)
+            } else {
+                self.resume_node(node, now)
+            }
         }
     }
 
@@ -122,11 +137,11 @@ impl Cluster<'_> {
         let host = &mut self.hosts[node.index()];
         host.pause_faults -= 1;
         if host.pause_faults == 0 {
-            host.resumed = now;
-            let record =
+            host.resumed_at = now;
+            let event =
                 if host.down_faults > 0 { TraceEvent::PauseEnds(node) } else { TraceEvent::Resume(node) };
             self.signal(node, Signal::CONT);
-            self.observer.see(now, &record);
+            self.observer.see(now, &event);
         }
     }
 
@@ -137,7 +152,7 @@ impl Cluster<'_> {
         }
     }
 
-    fn take_down(&mut self, node: NodeId, now: Time, disk: Disk) {
+    fn take_down(&mut self, node: NodeId, now: Time, disk: DiskAfterKill) {
         let host = &mut self.hosts[node.index()];
         host.down_faults += 1;
         if host.down_faults > 1 {
@@ -147,22 +162,24 @@ impl Cluster<'_> {
         host.incarnation += 1;
         self.counters.crashes += 1;
         match disk {
-            Disk::Lost => {
+            DiskAfterKill::Lost => {
                 self.counters.wipes += 1;
                 self.wipes.push((node, now));
                 self.observer.see(now, &TraceEvent::Wipe(node));
             }
-            Disk::Kept => {
+            DiskAfterKill::Kept => {
                 self.crashes.push((node, now));
                 self.observer.see(now, &TraceEvent::Crash(node));
             }
         }
         // The node may be killed again before it has answered `init`. Then the messages and requests that were queued until that answer
         // are lost.
-        for waiting in self.backlogs.close_queue(node) {
-            match waiting {
-                Waiting::Message(message) => self.dropped(&message, Cause::Down),
-                Waiting::Request(operation) => self.request_dropped(operation, TraceEvent::RequestDropped),
+        for input in self.backlogs.close_queue(node) {
+            match input {
+                BackloggedInput::Message(message) => self.record_drop(&message, Cause::Down),
+                BackloggedInput::Request(operation) => {
+                    self.drop_request(operation, TraceEvent::RequestDropped)
+                }
             }
         }
     }

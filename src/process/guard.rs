@@ -20,18 +20,18 @@ mod supervisor;
 pub use supervisor::{command_of_process, guard, stop_then_exec};
 
 /// Path of this executable. The path stays valid if the file is replaced during the run.
-const THIS_PROGRAM: &str = "/proc/self/exe";
+const CURRENT_EXE: &str = "/proc/self/exe";
 
 /// Start of the line that a supervisor prints if it cannot start its node. The number of the operating system's error follows.
-const REFUSED: &[u8] = b"\0cannot be started: ";
+const SPAWN_ERROR_PREFIX: &[u8] = b"\0cannot be started: ";
 
 /// Returns the command that starts a program under a supervisor, or `None` if the system does not support supervisors.
 pub(super) fn command(program: &Program) -> Option<Command> {
-    let can_guard = cfg!(target_os = "linux") && Path::new(THIS_PROGRAM).exists();
-    let mut command = can_guard.then(|| Command::new(THIS_PROGRAM))?;
-    command.arg0("rumormill").arg("guard").args(limit());
+    let can_guard = cfg!(target_os = "linux") && Path::new(CURRENT_EXE).exists();
+    let mut command = can_guard.then(|| Command::new(CURRENT_EXE))?;
+    command.arg0("rumormill").arg("guard").args(file_limit_option());
     command.args([&std::process::id().to_string(), "--"]).arg(&program.path);
-    command.args(program.args.iter().map(|word| to_os(word)));
+    command.args(program.args.iter().map(|arg| to_os(arg)));
     Some(command)
 }
 
@@ -39,35 +39,36 @@ pub(super) fn command(program: &Program) -> Option<Command> {
 ///
 /// If `like` is a process id, the command starts what that process is running, instead of the program. This skips slow launcher scripts.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) fn held(program: &Program, like: Option<i32>) -> Program {
-    let like = like.map(|process| format!("--like={process}"));
-    let words = ["guard", "--held"].map(str::to_owned).into_iter().chain(like).chain(limit());
-    let words = words.chain(["0", "--"].map(str::to_owned));
+pub(super) fn stopped_at_start(program: &Program, model_pid: Option<i32>) -> Program {
+    let like_option = model_pid.map(|pid| format!("--like={pid}"));
+    let args =
+        ["guard", "--held"].map(str::to_owned).into_iter().chain(like_option).chain(file_limit_option());
+    let args = args.chain(["0", "--"].map(str::to_owned));
     let path = from_os(program.path.as_os_str());
-    let args = words.chain([path]).chain(program.args.iter().cloned()).collect();
-    Program { path: THIS_PROGRAM.into(), args, ..program.clone() }
+    let args = args.chain([path]).chain(program.args.iter().cloned()).collect();
+    Program { path: CURRENT_EXE.into(), args, ..program.clone() }
 }
 
 /// Returns the command-line option that makes a supervisor restore the original limit on open files for its node.
-fn limit() -> Option<String> {
+fn file_limit_option() -> Option<String> {
     open_file_limit::for_nodes().map(|files| format!("--files={files}"))
 }
 
 /// Parses the line with which a supervisor reports that it could not start its node.
-pub(super) fn refusal(line: &[u8]) -> Option<io::Error> {
-    let number = std::str::from_utf8(line.strip_prefix(REFUSED)?).ok()?;
-    Some(io::Error::from_raw_os_error(number.parse().ok()?))
+pub(super) fn parse_spawn_error(line: &[u8]) -> Option<io::Error> {
+    let errno = std::str::from_utf8(line.strip_prefix(SPAWN_ERROR_PREFIX)?).ok()?;
+    Some(io::Error::from_raw_os_error(errno.parse().ok()?))
 }
 
 /// Asks a supervisor to forward a signal to its node and the node's children.
-pub(super) fn pass_on(guard: Pid, signal: Signal) -> rustix::io::Result<()> {
+pub(super) fn forward_signal(supervisor: Pid, signal: Signal) -> rustix::io::Result<()> {
     match signal {
-        Signal::STOP => kill_process(guard, Signal::TSTP),
+        Signal::STOP => kill_process(supervisor, Signal::TSTP),
         Signal::KILL => {
-            kill_process(guard, Signal::TERM)?;
+            kill_process(supervisor, Signal::TERM)?;
             // A supervisor that is stopped handles the forwarded signal only after SIGCONT.
-            kill_process(guard, Signal::CONT)
+            kill_process(supervisor, Signal::CONT)
         }
-        signal => kill_process(guard, signal),
+        signal => kill_process(supervisor, signal),
     }
 }

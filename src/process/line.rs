@@ -16,13 +16,13 @@ use crate::node::{ErrorCode, Rejection};
 
 /// A valid message from a node.
 #[derive(Debug)]
-pub(super) struct Heard {
+pub(super) struct ParsedMessage {
     /// The sender that the message names, usually the node itself. A node that forwards a client's request may name the client.
     pub(super) src: Address,
     pub(super) dest: Address,
     pub(super) body: Body,
     /// Mistakes in the line that Maelstrom tolerates.
-    pub(super) remarks: Vec<Complaint>,
+    pub(super) warnings: Vec<Violation>,
 }
 
 /// The sender or receiver of a message.
@@ -45,88 +45,96 @@ impl fmt::Display for Address {
 
 /// A problem with a line: its kind, and a sentence without its subject, such as "printed a blank line". Reports put the node's name before
 /// the sentence.
-pub(super) type Complaint = (&'static str, String);
+pub(super) type Violation = (&'static str, String);
 
-type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
+type RawJsonFields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
 /// Parses a line that `node` printed.
-pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result<Heard, Complaint> {
-    let shown = shorten_line(text);
+pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result<ParsedMessage, Violation> {
+    let excerpt = shorten_line(text);
     let text = std::str::from_utf8(text).map_err(|_| {
-        ("not UTF-8", format!("printed a line that is not UTF-8: {shown}; write JSON as UTF-8"))
+        ("not UTF-8", format!("printed a line that is not UTF-8: {excerpt}; write JSON as UTF-8"))
     })?;
-    const FOR_MESSAGES: &str =
+    const STDOUT_ADVICE: &str =
         "stdout is for messages only: one JSON object per line with src, dest and body; write logs to stderr";
-    let no_message = |why: &str| {
-        ("not a message", format!("printed a line that is not a message ({why}): {shown}; {FOR_MESSAGES}"))
+    let not_a_message = |reason: &str| {
+        (
+            "not a message",
+            format!("printed a line that is not a message ({reason}): {excerpt}; {STDOUT_ADVICE}"),
+        )
     };
     // Maelstrom ignores everything after the first JSON value of a line.
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<&RawValue>();
     let first = match values.next() {
-        None => return Err(("blank line", format!("printed a blank line; {FOR_MESSAGES}"))),
-        Some(Err(error)) => return Err(no_message(&why(&error))),
+        None => return Err(("blank line", format!("printed a blank line; {STDOUT_ADVICE}"))),
+        Some(Err(error)) => return Err(not_a_message(&describe_json_error(&error))),
         Some(Ok(first)) => first.get(),
     };
     let rest = text[values.byte_offset()..].trim();
     if !first.starts_with('{') {
-        return Err(no_message("not an object"));
+        return Err(not_a_message("not an object"));
     }
-    let fields: Fields<'_> = serde_json::from_str(first).map_err(|error| no_message(&why(&error)))?;
+    let fields: RawJsonFields<'_> =
+        serde_json::from_str(first).map_err(|error| not_a_message(&describe_json_error(&error)))?;
     if let Some(key) = fields.keys().find(|key| !["id", "src", "dest", "body"].contains(&key.as_str())) {
         let text = format!(
-            "printed a message with the unknown key {:?} beside src, dest and body: {shown}; move it into the body",
-            name(key)
+            "printed a message with the unknown key {:?} beside src, dest and body: {excerpt}; move it into the body",
+            shorten(key)
         );
         return Err(("further key", text));
     }
-    if fields.get("id").is_some_and(|id| integer(id.get()).is_none()) {
+    if fields.get("id").is_some_and(|id| as_integer(id.get()).is_none()) {
         return Err((
             "further key",
-            format!("printed a message whose id is not an integer: {shown}; omit the id"),
+            format!("printed a message whose id is not an integer: {excerpt}; omit the id"),
         ));
     }
-    let word = |key: &str| {
-        let word = fields.get(key).map(|word| serde_json::from_str::<String>(word.get()));
-        word.and_then(Result::ok).ok_or_else(|| no_message(&format!("its {key} is missing or not a string")))
+    let string_field = |key: &str| {
+        let value = fields.get(key).map(|value| serde_json::from_str::<String>(value.get()));
+        value
+            .and_then(Result::ok)
+            .ok_or_else(|| not_a_message(&format!("its {key} is missing or not a string")))
     };
-    let (src, dest) = (word("src")?, word("dest")?);
-    let mut remarks = Vec::new();
+    let (src, dest) = (string_field("src")?, string_field("dest")?);
+    let mut warnings = Vec::new();
     if !rest.is_empty() {
-        let rest = name(rest);
+        let rest = shorten(rest);
         let text = format!(
             "printed more than one message on a line, and only the first is used; this was ignored: {rest}; end each \
              message with a newline"
         );
-        remarks.push(("more on a line", text));
+        warnings.push(("more on a line", text));
     }
-    let src = of_name(&src, members).ok_or_else(|| {
-        let text =
-            format!("sends a message with src {:?}: {shown}; src must be the node_id from init", name(&src));
+    let src = parse_address(&src, members).ok_or_else(|| {
+        let text = format!(
+            "sends a message with src {:?}: {excerpt}; src must be the node_id from init",
+            shorten(&src)
+        );
         ("wrong src", text)
     })?;
     if let Address::Node(other) = src
         && other != node
     {
-        let text = format!("sends a message with src {other}: {shown}; src must be the node_id from init");
-        remarks.push(("another's name", text));
+        let text = format!("sends a message with src {other}: {excerpt}; src must be the node_id from init");
+        warnings.push(("another's name", text));
     }
-    let dest = of_name(&dest, members).ok_or_else(|| {
+    let dest = parse_address(&dest, members).ok_or_else(|| {
         let nodes: Vec<NodeId> = members.iter().collect();
         let last = nodes.last().copied().unwrap_or(NodeId(0));
-        let (dest, first) = (name(&dest), nodes.first().copied().unwrap_or(NodeId(0)));
-        ("unknown dest", format!("sends a message to {dest}, but the nodes are {first} to {last}: {shown}"))
+        let (dest, first) = (shorten(&dest), nodes.first().copied().unwrap_or(NodeId(0)));
+        ("unknown dest", format!("sends a message to {dest}, but the nodes are {first} to {last}: {excerpt}"))
     })?;
     let body = match fields.get("body").map_or("{}", |body| body.get()) {
         "null" | "[]" => "{}",
         body if body.starts_with('{') => body,
-        _ => return Err(no_message("its body is not an object")),
+        _ => return Err(not_a_message("its body is not an object")),
     };
     let line_length = u32::try_from(text.len()).ok();
-    Ok(Heard { src, dest, body: Body { line_length, ..Body::new(body.to_owned()) }, remarks })
+    Ok(ParsedMessage { src, dest, body: Body { line_length, ..Body::new(body.to_owned()) }, warnings })
 }
 
 /// Returns the node, client or service with this name. `None` for a node that is not a member of the cluster.
-fn of_name(name: &str, members: &Members) -> Option<Address> {
+fn parse_address(name: &str, members: &Members) -> Option<Address> {
     if let Ok(node) = name.parse::<NodeId>() {
         return members.contains(node).then_some(Address::Node(node));
     }
@@ -137,66 +145,69 @@ fn of_name(name: &str, members: &Members) -> Option<Address> {
 }
 
 /// Returns the JSON text if it is an integer of any size. `1.0` is not an integer.
-fn integer(json: &str) -> Option<&str> {
+fn as_integer(json: &str) -> Option<&str> {
     let digits = json.strip_prefix('-').unwrap_or(json);
     (!digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())).then_some(json)
 }
 
 /// Returns `in_reply_to` of a body if it is a JSON integer. Like Maelstrom's clients, it accepts neither strings nor floats.
 pub(super) fn in_reply_to(body: &str) -> Option<u64> {
-    let fields: Fields<'_> = serde_json::from_str(body).ok()?;
-    integer(fields.get("in_reply_to")?.get())?.parse().ok()
+    let fields: RawJsonFields<'_> = serde_json::from_str(body).ok()?;
+    as_integer(fields.get("in_reply_to")?.get())?.parse().ok()
 }
 
 /// Parses the body of a response, as strictly as Maelstrom's schemas.
-pub(super) fn answer(judge: &dyn ErasedWorkload, body: &str) -> Result<Result<Body, Rejection>, Complaint> {
-    let shown = shorten_line(body.as_bytes());
+pub(super) fn parse_response(
+    judge: &dyn ErasedWorkload,
+    body: &str,
+) -> Result<Result<Body, Rejection>, Violation> {
+    let excerpt = shorten_line(body.as_bytes());
     // The body was split off from its line without parsing its values, so it may still contain invalid JSON.
     if let Err(error) = serde_json::from_str::<serde_json::Value>(body) {
         return Err((
             "wrong shape",
-            format!("sends a response that is not valid JSON ({}): {shown}", why(&error)),
+            format!("sends a response that is not valid JSON ({}): {excerpt}", describe_json_error(&error)),
         ));
     }
-    let tag = tag_of(body);
+    let tag = type_tag(body);
     if tag == "error" {
-        return Ok(Err(rejection(body)));
+        return Ok(Err(parse_rejection(body)));
     }
-    let understood = judge.response(&tag, body).map_err(|error| match error {
+    let normalized = judge.response(&tag, body).map_err(|error| match error {
         DecodeError::Unknown(allowed) => {
             let text = format!(
-                "sends a response of type {:?}: {shown}; allowed here: {}",
-                name(&tag),
+                "sends a response of type {:?}: {excerpt}; allowed here: {}",
+                shorten(&tag),
                 allowed.join(", ")
             );
             ("wrong type", text)
         }
-        DecodeError::Malformed(why) => {
-            ("wrong shape", format!("sends a malformed {tag} ({}): {shown}", name(&why)))
+        DecodeError::Malformed(reason) => {
+            ("wrong shape", format!("sends a malformed {tag} ({}): {excerpt}", shorten(&reason)))
         }
     })?;
-    closed(&tag, body, &keys(&understood))?;
-    Ok(Ok(Body::new(understood)))
+    check_keys(&tag, body, &keys(&normalized))?;
+    Ok(Ok(Body::new(normalized)))
 }
 
 /// Checks the rules that all schemas of Maelstrom share: only known keys, and an integer as `msg_id`.
-pub(super) fn closed(tag: &str, body: &str, known: &[String]) -> Result<(), Complaint> {
-    let shown = shorten_line(body.as_bytes());
-    let fields: Fields<'_> = serde_json::from_str(body).unwrap_or_default();
-    if fields.get("msg_id").is_some_and(|id| integer(id.get()).is_none()) {
-        let text = format!("sends {tag} with a msg_id that is not an integer: {shown}; omit the msg_id");
+pub(super) fn check_keys(tag: &str, body: &str, allowed: &[String]) -> Result<(), Violation> {
+    let excerpt = shorten_line(body.as_bytes());
+    let fields: RawJsonFields<'_> = serde_json::from_str(body).unwrap_or_default();
+    if fields.get("msg_id").is_some_and(|id| as_integer(id.get()).is_none()) {
+        let text = format!("sends {tag} with a msg_id that is not an integer: {excerpt}; omit the msg_id");
         return Err(("wrong shape", text));
     }
-    let ours = ["type", "msg_id", "in_reply_to"];
-    let extra = fields.keys().find(|key| !known.contains(key) && !ours.contains(&key.as_str()));
+    let common = ["type", "msg_id", "in_reply_to"];
+    let extra = fields.keys().find(|key| !allowed.contains(key) && !common.contains(&key.as_str()));
     extra.map_or(Ok(()), |key| {
-        let text = format!("sends {tag} with the unknown key {:?}: {shown}; remove the key", name(key));
+        let text = format!("sends {tag} with the unknown key {:?}: {excerpt}; remove the key", shorten(key));
         Err(("extra key", text))
     })
 }
 
 /// Parses an error response. Without a valid code it counts as a crash: the operation may have happened.
-fn rejection(body: &str) -> Rejection {
+fn parse_rejection(body: &str) -> Rejection {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let code = body.get("code").and_then(serde_json::Value::as_u64);
     let text = body.get("text").and_then(|text| text.as_str()).unwrap_or_default().to_owned();
@@ -204,8 +215,8 @@ fn rejection(body: &str) -> Rejection {
 }
 
 /// Adds `in_reply_to` to a service's response. The field is null if the request had no `msg_id`, as in Maelstrom.
-pub(super) fn in_answer_to(answer: &str, request: &str) -> String {
-    let fields: Fields<'_> = serde_json::from_str(request).unwrap_or_default();
+pub(super) fn with_in_reply_to(answer: &str, request: &str) -> String {
+    let fields: RawJsonFields<'_> = serde_json::from_str(request).unwrap_or_default();
     let msg_id = fields.get("msg_id").map_or("null", |id| id.get());
     format!(
         "{}, \"in_reply_to\": {msg_id}}}",
@@ -230,7 +241,7 @@ pub(super) fn compact(json: &str) -> String {
     compact
 }
 
-pub(super) fn tag_of(body: &str) -> String {
+pub(super) fn type_tag(body: &str) -> String {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     body.get("type").and_then(|tag| tag.as_str()).unwrap_or_default().to_owned()
 }
@@ -241,26 +252,26 @@ fn keys(body: &str) -> Vec<String> {
 }
 
 /// Shortens a name that a node has chosen, so that an error message can quote the name.
-pub(super) fn name(text: &str) -> String {
+pub(super) fn shorten(text: &str) -> String {
     shorten_line(text.as_bytes())
 }
 
 /// Formats a JSON error without the line and column, because the parsed text is always a single line.
-fn why(error: &dyn std::error::Error) -> String {
+fn describe_json_error(error: &dyn std::error::Error) -> String {
     let text = error.to_string();
-    name(text.split(" at line ").next().unwrap_or_default())
+    shorten(text.split(" at line ").next().unwrap_or_default())
 }
 
 /// Maximum number of characters of a line that a message quotes.
-const MOST_SHOWN: usize = 160;
-/// Maximum number of bytes in the quoted part of a line: [`MOST_SHOWN`] characters and one more, at four bytes each.
-pub(super) const LONGEST_SHOWN: usize = 4 * (MOST_SHOWN + 1);
+const MAX_EXCERPT_CHARS: usize = 160;
+/// Maximum number of bytes in the quoted part of a line: [`MAX_EXCERPT_CHARS`] characters and one more, at four bytes each.
+pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);
 
 /// Shortens a line that a node has printed, so that an error message can quote the line.
 pub(super) fn shorten_line(text: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&text[..text.len().min(LONGEST_SHOWN)]);
-    match text.char_indices().nth(MOST_SHOWN) {
-        Some((at, _)) => format!("{} ...", &text[..at]),
+    let text = String::from_utf8_lossy(&text[..text.len().min(MAX_EXCERPT_BYTES)]);
+    match text.char_indices().nth(MAX_EXCERPT_CHARS) {
+        Some((end, _)) => format!("{} ...", &text[..end]),
         None => text.into_owned(),
     }
 }
@@ -274,24 +285,28 @@ mod tests {
     use crate::workload::txn::ListAppend;
 
     /// Parses a line of n0 in a cluster of two nodes. Returns the kind of the problem if the line is invalid.
-    fn of(text: &str) -> Result<Heard, &'static str> {
+    fn parse(text: &str) -> Result<ParsedMessage, &'static str> {
         parse_line(text.as_bytes(), NodeId(0), &Members::all(2)).map_err(|(kind, _)| kind)
     }
 
     #[test]
     fn a_line_is_valid_if_maelstrom_accepts_it() {
-        let body = |text: &str| of(text).map(|heard| heard.body.text);
+        let body = |text: &str| parse(text).map(|message| message.body.text);
         let plain = r#"{"src": "n0", "dest": "n1", "body": {"type": "x"}}"#;
         assert_eq!(body(plain).unwrap(), r#"{"type": "x"}"#);
-        for more in [r#""id": 7, "#, r#""id": -7, "#] {
+        for id_field in [r#""id": 7, "#, r#""id": -7, "#] {
             assert!(
-                of(&plain.replace('{', &format!("{{{more}")).replace(&format!("{{{more}\"type"), "{\"type"))
-                    .is_ok(),
-                "{more}"
+                parse(
+                    &plain
+                        .replace('{', &format!("{{{id_field}"))
+                        .replace(&format!("{{{id_field}\"type"), "{\"type")
+                )
+                .is_ok(),
+                "{id_field}"
             );
         }
-        for nothing in ["null", "[]", "{}"] {
-            assert_eq!(body(&plain.replace(r#"{"type": "x"}"#, nothing)).unwrap(), "{}");
+        for empty in ["null", "[]", "{}"] {
+            assert_eq!(body(&plain.replace(r#"{"type": "x"}"#, empty)).unwrap(), "{}");
         }
         assert_eq!(body(r#"{"src": "n0", "dest": "n1"}"#).unwrap(), "{}");
         for (bad, kind) in [
@@ -309,58 +324,58 @@ mod tests {
             (r#"{"src": "n0", "dest": "n2", "body": {}}"#, "unknown dest"),
             (r#"{"src": "n0", "dest": "somebody", "body": {}}"#, "unknown dest"),
         ] {
-            assert_eq!(of(bad).map(|heard| heard.body.text), Err(kind), "{bad}");
+            assert_eq!(parse(bad).map(|message| message.body.text), Err(kind), "{bad}");
         }
     }
 
     #[test]
     fn mistakes_that_maelstrom_ignores_are_only_warnings() {
         let two = r#"{"src": "n0", "dest": "c1", "body": {}}{"src": "n0", "dest": "n1", "body": {}}"#;
-        let heard = of(two).unwrap();
-        assert_eq!((heard.dest, heard.remarks[0].0), (Address::Client(ClientId(1)), "more on a line"));
-        let forged = of(r#"{"src": "n1", "dest": "lin-kv", "body": {}}"#).unwrap();
+        let message = parse(two).unwrap();
+        assert_eq!((message.dest, message.warnings[0].0), (Address::Client(ClientId(1)), "more on a line"));
+        let forged = parse(r#"{"src": "n1", "dest": "lin-kv", "body": {}}"#).unwrap();
         assert_eq!((forged.src, forged.dest), (Address::Node(NodeId(1)), Address::Service(Service::LinKv)));
-        assert_eq!(forged.remarks[0].0, "another's name");
+        assert_eq!(forged.warnings[0].0, "another's name");
     }
 
     #[test]
     fn a_default_for_a_list_that_was_never_written_is_explained() {
-        let problem = |seen: &str| {
-            let body = format!(r#"{{"type": "txn_ok", "txn": [["r", 1, {seen}]]}}"#);
-            answer(judge_of::<ListAppend>(), &body).map_err(|(_, text)| text)
+        let parse_read = |value: &str| {
+            let body = format!(r#"{{"type": "txn_ok", "txn": [["r", 1, {value}]]}}"#);
+            parse_response(judge_of::<ListAppend>(), &body).map_err(|(_, text)| text)
         };
         for default in ["0", "\"\"", "false", "{}"] {
-            let text = problem(default).unwrap_err();
+            let text = parse_read(default).unwrap_err();
             assert!(text.contains("; return null for a key that was never written)"), "{text}");
         }
-        assert!(!problem("7").unwrap_err().contains("return null"));
-        assert!(problem("[]").is_ok() && problem("null").is_ok());
+        assert!(!parse_read("7").unwrap_err().contains("return null"));
+        assert!(parse_read("[]").is_ok() && parse_read("null").is_ok());
     }
 
     #[test]
     fn answers_are_read_strictly() {
-        let answer = |body: &str| answer(judge_of::<Echo>(), body).map_err(|(kind, _)| kind);
+        let parse = |body: &str| parse_response(judge_of::<Echo>(), body).map_err(|(kind, _)| kind);
         let rejection = |code, text: &str| Ok(Err(Rejection { code, text: text.to_owned() }));
         assert_eq!(
-            answer(r#"{"type": "error", "code": 14, "text": "no"}"#),
+            parse(r#"{"type": "error", "code": 14, "text": "no"}"#),
             rejection(ErrorCode::Abort, "no")
         );
         assert_eq!(
-            answer(r#"{"type": "error", "code": 1001, "text": "no"}"#),
+            parse(r#"{"type": "error", "code": 1001, "text": "no"}"#),
             rejection(ErrorCode::Crash, "error 1001: no")
         );
         for unknown in [r#"{"type": "error"}"#, r#"{"type": "error", "code": "x"}"#] {
-            assert_eq!(answer(unknown), rejection(ErrorCode::Crash, ""), "{unknown}");
+            assert_eq!(parse(unknown), rejection(ErrorCode::Crash, ""), "{unknown}");
         }
         let echo = r#"{"type": "echo_ok", "msg_id": 1, "in_reply_to": 2, "echo": "x""#;
-        assert!(answer(&format!("{echo}}}")).is_ok_and(|answer| answer.is_ok()));
-        assert_eq!(answer(&format!(r#"{echo}, "more": 1}}"#)), Err("extra key"));
-        assert_eq!(answer(&echo.replace("\"x\"", "1e400}")), Err("wrong shape"));
+        assert!(parse(&format!("{echo}}}")).is_ok_and(|answer| answer.is_ok()));
+        assert_eq!(parse(&format!(r#"{echo}, "more": 1}}"#)), Err("extra key"));
+        assert_eq!(parse(&echo.replace("\"x\"", "1e400}")), Err("wrong shape"));
         assert_eq!(
-            answer(&format!("{}}}", echo.replace("\"msg_id\": 1", "\"msg_id\": null"))),
+            parse(&format!("{}}}", echo.replace("\"msg_id\": 1", "\"msg_id\": null"))),
             Err("wrong shape")
         );
-        assert_eq!(answer(r#"{"type": "read_ok"}"#), Err("wrong type"));
+        assert_eq!(parse(r#"{"type": "read_ok"}"#), Err("wrong type"));
         assert_eq!(
             (
                 in_reply_to(r#"{"in_reply_to": 3}"#),
@@ -374,7 +389,7 @@ mod tests {
     /// Go serializes a nil slice as null, so a response may have null in place of an empty list.
     #[test]
     fn null_is_an_empty_list() {
-        let read = super::answer(
+        let read = super::parse_response(
             judge_of::<Broadcast>(),
             r#"{"type": "read_ok", "messages": null, "in_reply_to": 1}"#,
         );

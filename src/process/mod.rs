@@ -21,10 +21,11 @@ use rustix::process::Signal;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
+pub use crate::former_names::process::*;
 use crate::node::service::Services;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
-use crate::sim::deliverer::{Deliverers, Item};
+use crate::sim::deliverer::{Deliverers, DeliveryItem};
 use crate::sim::fault::Fault;
 use crate::sim::fault::{FaultTransition, schedule_transitions};
 use crate::sim::network::Network;
@@ -55,9 +56,9 @@ mod stderr;
 mod violations;
 mod virtual_time;
 
-pub use crate::sim::absent;
+pub use crate::sim::size_and_absent;
 pub use child::{Guard, Logs, Program, Wire};
-pub(crate) use erased_workload::stories_of_stderr;
+pub(crate) use erased_workload::stderr_excerpts;
 pub use erased_workload::{ErasedWorkload, judge_of, with_stories};
 pub use external_node::{Body, ExternalNode};
 #[cfg(target_os = "linux")]
@@ -65,28 +66,21 @@ pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{lower, max_parallel_runs};
 pub use virtual_time::{ProgramPool, Unfit};
 
-use byte_budget::Load;
-use child::{Process, Said};
+use byte_budget::BytePermit;
+use child::{NodeOutput, RealTimeProcess};
 use line::Address;
-use open_requests::Questions;
-use process_tree::Activity;
-use services::Errand;
-use startup::Stage;
+use open_requests::OpenRequests;
+use process_tree::CpuUsage;
+use services::InFlightServiceMessage;
+use startup::StartupStage;
 use stderr::NodeErrors;
-use violations::Complaints;
-
-/// Aliases: names of these items in earlier versions.
-#[doc(hidden)]
-pub use self::{
-    ErasedWorkload as Judge, ExternalNode as Foreign, ProgramPool as Company, command_of_process as same_as,
-    stop_then_exec as hold_still_and_become,
-};
+use violations::ViolationLog;
 
 /// Maximum number of process outputs that are queued for the runner. If the queue is full, the pipes fill up, and processes that print
 /// block.
 ///
 /// The limit exceeds the number of lines that a node may print per second. So a flood is detected even if the runner reads slowly.
-const MAX_UNREAD_OUTPUTS: usize = rate_limit::MOST_A_SECOND as usize + 5_000;
+const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
 /// Maximum time for which the runner handles process outputs before it checks for due events.
 const MAX_OUTPUT_HANDLING: Duration = Duration::from_millis(2);
 
@@ -162,9 +156,9 @@ pub(crate) fn run_with_errors<'a>(
         WhenBusy::StandIn => WhenBusy::NextFree,
         other => other,
     };
-    let mut cluster = Cluster {
+    let mut runner = Runner {
         judge,
-        topology: startup::topology(&setup.members, setup.topology, setup.neighbours.as_deref()),
+        topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
         network: Network::new(&setup),
         deliverers: Deliverers::for_profile(setup.profile, count),
         // The first two client numbers for each node belong to the clients that send `init` and `topology`.
@@ -177,7 +171,7 @@ pub(crate) fn run_with_errors<'a>(
         faults: setup.faults,
         end: setup.end,
         timeout: setup.timeout,
-        hosts: (0..count).map(|_| Host::default()).collect(),
+        hosts: (0..count).map(|_| NodeHost::default()).collect(),
         members: setup.members,
         program,
         output_sender,
@@ -189,31 +183,31 @@ pub(crate) fn run_with_errors<'a>(
         sequence: 0,
         in_flight: BTreeMap::new(),
         next_slot: 0,
-        lines: 0,
+        next_line_id: 0,
         counters: Counters::default(),
-        open_requests: Questions::default(),
+        open_requests: OpenRequests::default(),
         service_messages: BTreeMap::new(),
         services: Services::default(),
         service_rng: Key::new(setup.seed, "services").stream(),
-        last_words: Vec::new(),
-        violations: Complaints::default(),
+        stderr_tails: Vec::new(),
+        violations: ViolationLog::default(),
         wipes: Vec::new(),
         crashes: Vec::new(),
         backlogs: Backlogs::default(),
         observer,
     };
-    cluster.boot(interrupt)?;
+    runner.boot(interrupt)?;
     // If no node has started, the run fails with the problems reported so far. Clients' requests would add no information.
-    if cluster.hosts.iter().any(|host| host.stage == Stage::Ready) {
-        cluster.drive(interrupt)?;
+    if runner.hosts.iter().any(|host| host.stage == StartupStage::Ready) {
+        runner.run_event_loop(interrupt)?;
     }
-    Ok(cluster.end(interrupt.load(Ordering::Relaxed)))
+    Ok(runner.finish(interrupt.load(Ordering::Relaxed)))
 }
 
 /// A scheduled event. `Message` and `ServiceMessage` carry the slot of a message; `Invoke`, `Request` and `Expire` the index of an
 /// operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Pending {
+enum RunnerEvent {
     Message(u32),
     ServiceMessage(u32),
     Invoke(u32),
@@ -225,44 +219,44 @@ enum Pending {
 /// A message in flight to a node.
 #[derive(Debug)]
 struct InFlightMessage {
-    passage: Envelope,
+    envelope: Envelope,
     /// The sender that the message names, if the message names a client or a service.
     sender: Option<Address>,
     body: Body,
     /// The bytes that the message reserves in its sender's byte limit until it arrives.
-    _load: Arc<Load>,
+    _permit: Arc<BytePermit>,
 }
 
 /// A node's process and the state that the runner keeps about it.
 #[derive(Debug, Default)]
-struct Host {
-    process: Option<Process>,
+struct NodeHost {
+    process: Option<RealTimeProcess>,
     incarnation: u32,
     down_faults: u32,
     pause_faults: u32,
     /// When the runner first found the process's stdin closed.
-    closed: Option<Instant>,
+    stdin_closed: Option<Instant>,
     /// When the process was last resumed after a pause.
-    resumed: Time,
-    stage: Stage,
+    resumed_at: Time,
+    stage: StartupStage,
     /// The text that the process has printed after its last newline: the start of an incomplete line.
-    unfinished: Option<Vec<u8>>,
+    partial_line: Option<Vec<u8>>,
     /// Samples of the process's CPU use.
-    activity: Vec<(Time, Activity)>,
+    cpu_samples: Vec<(Time, CpuUsage)>,
     /// When the process closed its stdout. The process usually exits soon after.
     stdout_closed: Option<Instant>,
 }
 
 /// The state of a run: processes, network, clients, faults and services.
-struct Cluster<'a> {
+struct Runner<'a> {
     judge: &'a dyn ErasedWorkload,
     members: Members,
     /// The fields of the message `topology`.
     topology: String,
     program: &'a Program,
-    hosts: Vec<Host>,
-    output_sender: SyncSender<Said>,
-    output_receiver: Receiver<Said>,
+    hosts: Vec<NodeHost>,
+    output_sender: SyncSender<NodeOutput>,
+    output_receiver: Receiver<NodeOutput>,
     seed: u64,
     /// When the nodes began to start. `None` once all have started.
     startup_began: Option<Instant>,
@@ -277,24 +271,24 @@ struct Cluster<'a> {
     fault_transitions: Vec<FaultTransition>,
     end: Time,
     timeout: Span,
-    queue: BinaryHeap<Reverse<(Time, u64, Pending)>>,
+    queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     sequence: u64,
     in_flight: BTreeMap<u32, InFlightMessage>,
     /// Messages in flight between nodes and services, by slot. `service_messages` and `in_flight` share one sequence of slot numbers.
-    service_messages: BTreeMap<u32, Errand>,
+    service_messages: BTreeMap<u32, InFlightServiceMessage>,
     next_slot: u32,
     services: Services,
     /// Random numbers for the services.
     service_rng: Stream,
     /// The `id` of the next message to a node.
-    lines: u64,
+    next_line_id: u64,
     counters: Counters,
-    open_requests: Questions,
-    last_words: Vec<String>,
-    violations: Complaints,
+    open_requests: OpenRequests,
+    stderr_tails: Vec<String>,
+    violations: ViolationLog,
     wipes: Vec<(NodeId, Time)>,
     crashes: Vec<(NodeId, Time)>,
-    backlogs: Backlogs<routing::Waiting>,
+    backlogs: Backlogs<routing::BackloggedInput>,
     observer: Option<&'a mut dyn Observer>,
 }
 
@@ -303,109 +297,109 @@ fn read_clock() -> Instant {
     Instant::now()
 }
 
-impl Cluster<'_> {
+impl Runner<'_> {
     fn now(&self) -> Time {
-        let passed = self.run_began.map_or(0, |zero| (read_clock() - zero).as_nanos());
-        Time::from_nanos(u64::try_from(passed).unwrap_or(u64::MAX))
+        let elapsed = self.run_began.map_or(0, |start| (read_clock() - start).as_nanos());
+        Time::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
     }
 
-    fn at(&mut self, time: Time, pending: Pending) {
+    fn schedule(&mut self, time: Time, event: RunnerEvent) {
         self.sequence += 1;
-        let time = time + self.since_start();
-        self.queue.push(Reverse((time, self.sequence, pending)));
+        let time = time + self.startup_elapsed();
+        self.queue.push(Reverse((time, self.sequence, event)));
     }
 
     /// Removes and returns the next scheduled event, if its time has come.
-    fn due(&mut self, now: Time) -> Option<Pending> {
-        let Reverse((at, _, pending)) = self.queue.peek().copied()?;
-        (at <= now).then(|| {
+    fn pop_due(&mut self, now: Time) -> Option<RunnerEvent> {
+        let Reverse((time, _, event)) = self.queue.peek().copied()?;
+        (time <= now).then(|| {
             self.queue.pop();
-            pending
+            event
         })
     }
 
     /// Runs the event loop until the end of the run: handles due events, then process outputs until the next event.
-    fn drive(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
+    fn run_event_loop(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
         while !interrupt.load(Ordering::Relaxed) {
             let now = self.now();
-            if now > self.end && !self.clients.unresolved() {
+            if now > self.end && !self.clients.has_unfinished() {
                 break;
             }
             self.apply_fault_transitions(now)?;
-            while let Some(pending) = self.due(now) {
-                self.handle_event(pending);
+            while let Some(event) = self.pop_due(now) {
+                self.handle_event(event);
             }
             self.invoke_due_operations();
-            let next_edge = self.fault_transitions.last().map_or(Time::MAX, |edge| edge.at);
-            let next = self.queue.peek().map_or(Time::MAX, |Reverse((at, _, _))| *at);
-            let next = next.min(next_edge).min(self.clients.due());
-            let wait = (next - self.now()).as_nanos().min(20_000_000);
-            self.listen(Duration::from_nanos(wait))?;
+            let next_fault = self.fault_transitions.last().map_or(Time::MAX, |transition| transition.at);
+            let next = self.queue.peek().map_or(Time::MAX, |Reverse((time, _, _))| *time);
+            let next = next.min(next_fault).min(self.clients.due());
+            let timeout = (next - self.now()).as_nanos().min(20_000_000);
+            self.poll_outputs(Duration::from_nanos(timeout))?;
         }
         Ok(())
     }
 
-    /// Handles queued process outputs. If the queue is empty, waits at most `wait` for an output.
-    fn listen(&mut self, wait: Duration) -> io::Result<()> {
+    /// Handles queued process outputs. If the queue is empty, waits at most `timeout` for an output.
+    fn poll_outputs(&mut self, timeout: Duration) -> io::Result<()> {
         if self.hosts.iter().any(|host| host.stdout_closed.is_some()) {
             self.reap_closed_processes();
         }
-        match self.output_receiver.recv_timeout(wait) {
-            Ok(said) => self.handle_output(said)?,
+        match self.output_receiver.recv_timeout(timeout) {
+            Ok(output) => self.handle_output(output)?,
             Err(RecvTimeoutError::Timeout) => return Ok(()),
             Err(RecvTimeoutError::Disconnected) => {
                 unreachable!("the channel stays open, because the cluster keeps a sender")
             }
         }
         // Handle all outputs that are already queued, but for a limited time, because a scheduled event may be due.
-        let began = read_clock();
-        while began.elapsed() < MAX_OUTPUT_HANDLING {
-            let Ok(said) = self.output_receiver.try_recv() else { break };
-            self.handle_output(said)?;
+        let start = read_clock();
+        while start.elapsed() < MAX_OUTPUT_HANDLING {
+            let Ok(output) = self.output_receiver.try_recv() else { break };
+            self.handle_output(output)?;
         }
         Ok(())
     }
 
-    fn handle_event(&mut self, pending: Pending) {
-        match pending {
-            Pending::Message(slot) => match self.cut(slot) {
+    fn handle_event(&mut self, event: RunnerEvent) {
+        match event {
+            RunnerEvent::Message(slot) => match self.cutting_fault(slot) {
                 Some(fault) => self.drop_in_flight(slot, Cause::Cut(fault)),
                 None => self.deliver(slot),
             },
-            Pending::ServiceMessage(slot) => self.deliver_service_message(slot),
-            Pending::Invoke(operation) => self.invoke(operation as usize),
-            Pending::Request(operation) => self.request(operation as usize),
-            Pending::Expire(operation) => {
+            RunnerEvent::ServiceMessage(slot) => self.deliver_service_message(slot),
+            RunnerEvent::Invoke(operation) => self.invoke(operation as usize),
+            RunnerEvent::Request(operation) => self.deliver_request(operation as usize),
+            RunnerEvent::Expire(operation) => {
                 let (operation, now) = (operation as usize, self.now());
                 if self.clients.expire(operation, now) {
                     let entry = self.clients.entry(operation);
-                    let (client, record) =
+                    let (client, event) =
                         (entry.client, TraceEvent::TimedOut(operation, entry.client, entry.node));
-                    self.observer.see(now, &record);
+                    self.observer.see(now, &event);
                     if !self.judge.waits_on(self.clients.schedule()[operation].effect) {
                         self.open_requests.disconnect(client);
                     }
                     self.dispatch_next_client_op();
                 }
             }
-            Pending::FinishDelivery(node) => {
+            RunnerEvent::FinishDelivery(node) => {
                 let Some(deliverers) = &mut self.deliverers else { return };
                 match deliverers.take_held(node) {
-                    Item::Message(slot) if self.is_service_message(slot) => {
+                    DeliveryItem::Message(slot) if self.is_service_message(slot) => {
                         self.deliver_service_message(slot)
                     }
-                    Item::Message(slot) => self.deliver(slot),
-                    Item::Request(operation) => self.request(operation as usize),
-                    Item::ServiceRequest(_) | Item::ServiceResponse(_) => {
+                    DeliveryItem::Message(slot) => self.deliver(slot),
+                    DeliveryItem::Request(operation) => self.deliver_request(operation as usize),
+                    DeliveryItem::ServiceRequest(_) | DeliveryItem::ServiceResponse(_) => {
                         unreachable!("in real time, messages of services are queued as `Item::Message`")
                     }
                 }
-                self.take_next(node);
+                self.start_next_delivery(node);
             }
         }
     }
 
-    fn end(mut self, interrupted: bool) -> (Ended, Vec<String>) {
+    fn finish(mut self, interrupted: bool) -> (Ended, Vec<String>) {
         let now = self.now();
         self.report_in_flight(now);
         while self.hosts.iter().any(|host| host.stdout_closed.is_some()) {
@@ -413,7 +407,7 @@ impl Cluster<'_> {
             std::thread::sleep(Duration::from_millis(1));
         }
         self.wait_for_newlines();
-        let too_busy = self.too_busy(now);
+        let too_busy = self.overload_warning(now);
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
         for host in &self.hosts {
             if let Some(process) = &host.process {
@@ -422,8 +416,8 @@ impl Cluster<'_> {
         }
         let mut errors = NodeErrors::default();
         for (index, host) in std::mem::take(&mut self.hosts).into_iter().enumerate() {
-            if let Some(lines) = host.process.and_then(Process::end_with_error) {
-                errors.add(&format!("the end of n{index}'s stderr"), lines);
+            if let Some(next_line_id) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
+                errors.add(&format!("the end of n{index}'s stderr"), next_line_id);
             }
         }
         let Clients { late, stand_ins, .. } = self.clients;
@@ -441,7 +435,7 @@ impl Cluster<'_> {
             crashes: self.crashes,
         };
         let (problems, warnings) = (self.violations.problems(), self.violations.warnings());
-        let ended = Ended { seen, problems, warnings, last_words: self.last_words, too_busy, interrupted };
+        let ended = Ended { seen, problems, warnings, last_words: self.stderr_tails, too_busy, interrupted };
         (ended, errors.texts())
     }
 }

@@ -12,15 +12,15 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 const RESERVED: u64 = 64;
 
 /// Number of open files that the runner needs for each node: the pipes for stdin, stdout and stderr.
-pub(super) const FOR_EACH_NODE: u64 = 3;
+pub(super) const FILES_PER_NODE: u64 = 3;
 
 /// The limit on open files before this program raised the limit. The inner value is `None` if there was no limit, or if it was not raised.
-static BEFORE: OnceLock<Option<u64>> = OnceLock::new();
+static ORIGINAL_LIMIT: OnceLock<Option<u64>> = OnceLock::new();
 
 /// Raises the limit on open files as far as the system allows. Returns the number of files that are available for nodes.
 pub(super) fn raise() -> u64 {
     let limit = getrlimit(Resource::Nofile);
-    BEFORE.get_or_init(|| {
+    ORIGINAL_LIMIT.get_or_init(|| {
         setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).ok()?;
         limit.current
     });
@@ -29,7 +29,7 @@ pub(super) fn raise() -> u64 {
 
 /// Returns the limit on open files for nodes, or `None` if nodes have the same limit as this program.
 pub(super) fn for_nodes() -> Option<u64> {
-    *BEFORE.get()?
+    *ORIGINAL_LIMIT.get()?
 }
 
 /// Sets the limit on open files of this process. A supervisor calls this function, so that its node gets the original limit.
@@ -40,58 +40,58 @@ pub fn lower(files: u64) {
 }
 
 /// Returns whether an error means that the system has no more processes, threads, files or memory.
-pub(super) fn is_short(error: &io::Error) -> bool {
-    let short = [Errno::AGAIN, Errno::MFILE, Errno::NFILE, Errno::NOMEM];
-    short.iter().any(|errno| error.raw_os_error() == Some(errno.raw_os_error()))
+pub(super) fn is_exhaustion(error: &io::Error) -> bool {
+    let errnos = [Errno::AGAIN, Errno::MFILE, Errno::NFILE, Errno::NOMEM];
+    errnos.iter().any(|errno| error.raw_os_error() == Some(errno.raw_os_error()))
 }
 
 /// Returns the maximum number of simultaneous runs in real time, for runs of `nodes` nodes.
 pub fn max_parallel_runs(nodes: usize) -> usize {
-    let each = FOR_EACH_NODE * nodes as u64;
-    usize::try_from(raise() / each.max(1)).unwrap_or(usize::MAX).max(1)
+    let files_per_run = FILES_PER_NODE * nodes as u64;
+    usize::try_from(raise() / files_per_run.max(1)).unwrap_or(usize::MAX).max(1)
 }
 
 /// A semaphore that limits the open files of simultaneous runs. If no other run is active, a run may always begin, however many files it
 /// needs.
 #[derive(Debug, Default)]
-pub(super) struct Room(Mutex<Taken>, Condvar);
+pub(super) struct FileSemaphore(Mutex<FileUsage>, Condvar);
 
 #[derive(Debug, Default)]
-struct Taken {
+struct FileUsage {
     runs: u32,
     files: u64,
 }
 
 /// The open files that are reserved for a run. Dropping this value frees them.
 #[derive(Debug)]
-pub(super) struct Place<'a> {
-    room: &'a Room,
+pub(super) struct FilePermit<'a> {
+    semaphore: &'a FileSemaphore,
     files: u64,
 }
 
 /// A number of files above any limit. A run that reserves this number of files runs alone.
-pub(super) const ALL: u64 = 1 << 40;
+pub(super) const EXCLUSIVE: u64 = 1 << 40;
 
-impl Room {
-    /// Reserves `files` open files for a run, out of `all` files that may be open. Waits until `files` are free, or until no other run is
+impl FileSemaphore {
+    /// Reserves `files` open files for a run, out of `limit` files that may be open. Waits until `files` are free, or until no other run is
     /// active.
-    pub(super) fn enter(&self, files: u64, all: u64) -> Place<'_> {
-        let taken = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_full = |taken: &mut Taken| taken.runs > 0 && taken.files + files > all;
-        let mut taken = self.1.wait_while(taken, is_full).unwrap_or_else(PoisonError::into_inner);
-        taken.runs += 1;
-        taken.files += files;
-        Place { room: self, files }
+    pub(super) fn acquire(&self, files: u64, limit: u64) -> FilePermit<'_> {
+        let usage = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_full = |usage: &mut FileUsage| usage.runs > 0 && usage.files + files > limit;
+        let mut usage = self.1.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
+        usage.runs += 1;
+        usage.files += files;
+        FilePermit { semaphore: self, files }
     }
 }
 
-impl Drop for Place<'_> {
+impl Drop for FilePermit<'_> {
     fn drop(&mut self) {
-        let Room(taken, left) = self.room;
-        let mut taken = taken.lock().unwrap_or_else(PoisonError::into_inner);
-        taken.runs -= 1;
-        taken.files -= self.files;
-        left.notify_all();
+        let FileSemaphore(usage, freed) = self.semaphore;
+        let mut usage = usage.lock().unwrap_or_else(PoisonError::into_inner);
+        usage.runs -= 1;
+        usage.files -= self.files;
+        freed.notify_all();
     }
 }
 
@@ -100,17 +100,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_waits_until_there_is_room() {
-        let room = Room::default();
-        let first = room.enter(10, 4);
+    fn a_run_waits_until_enough_files_are_free() {
+        let semaphore = FileSemaphore::default();
+        let first = semaphore.acquire(10, 4);
         std::thread::scope(|scope| {
-            let second = scope.spawn(|| room.enter(2, 4));
+            let second = scope.spawn(|| semaphore.acquire(2, 4));
             std::thread::sleep(std::time::Duration::from_millis(20));
             assert!(!second.is_finished());
             drop(first);
             let second = second.join().unwrap();
-            drop((room.enter(2, 4), second));
+            drop((semaphore.acquire(2, 4), second));
         });
-        assert_eq!(room.0.lock().unwrap().runs, 0);
+        assert_eq!(semaphore.0.lock().unwrap().runs, 0);
     }
 }

@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use super::line::{Complaint, shorten_line};
+use super::line::{Violation, shorten_line};
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 
-/// The content of a request.
+/// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum RequestKind {
     /// The `init` message.
     Init,
     /// The `topology` message.
@@ -22,17 +22,17 @@ pub(super) enum What {
 
 /// A request to a node that has no response yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Question {
-    pub(super) what: What,
+pub(super) struct SentRequest {
+    pub(super) kind: RequestKind,
     /// When the request was sent.
-    pub(super) since: Time,
+    pub(super) sent_at: Time,
 }
 
 /// The result of looking up the request that a response belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum ReplyMatch {
     /// The response belongs to this request.
-    Question(Question),
+    Matched(SentRequest),
     /// The response belongs to no open request.
     Unmatched(UnmatchedReply),
 }
@@ -52,34 +52,34 @@ pub(super) enum UnmatchedReply {
 
 impl UnmatchedReply {
     /// Describes the mistake in a response for the author of the node.
-    pub(super) fn describe(self, client: ClientId, in_reply_to: Option<u64>, body: &str) -> Complaint {
-        let shown = shorten_line(body.as_bytes());
+    pub(super) fn describe(self, client: ClientId, in_reply_to: Option<u64>, body: &str) -> Violation {
+        let excerpt = shorten_line(body.as_bytes());
         match (self, in_reply_to) {
             (UnmatchedReply::Answered, _) => {
-                ("answers twice", format!("answers {client} twice: {shown}; answer each request once"))
+                ("answers twice", format!("answers {client} twice: {excerpt}; answer each request once"))
             }
-            (UnmatchedReply::NoSuchRequest, Some(number)) => {
+            (UnmatchedReply::NoSuchRequest, Some(msg_id)) => {
                 let text = format!(
-                    "answers {client} with in_reply_to {number}, but {client} sent no such request: {shown}; in_reply_to must be the \
+                    "answers {client} with in_reply_to {msg_id}, but {client} sent no such request: {excerpt}; in_reply_to must be the \
                      request's msg_id"
                 );
                 ("wrong in_reply_to", text)
             }
             (UnmatchedReply::NoSuchRequest, None) => {
                 let text = format!(
-                    "answers {client} without in_reply_to: {shown}; set it to the request's msg_id, an integer"
+                    "answers {client} without in_reply_to: {excerpt}; set it to the request's msg_id, an integer"
                 );
                 ("no in_reply_to", text)
             }
             (UnmatchedReply::Disconnected, _) => (
                 "answers nobody",
                 format!(
-                    "answers {client} again, but {client} disconnected after the first answer: {shown}; answer each request once"
+                    "answers {client} again, but {client} disconnected after the first answer: {excerpt}; answer each request once"
                 ),
             ),
             (UnmatchedReply::NoSuchClient, _) => {
                 let text = format!(
-                    "answers {client}, but there is no such client: {shown}; dest must be the request's src"
+                    "answers {client}, but there is no such client: {excerpt}; dest must be the request's src"
                 );
                 ("answers nobody", text)
             }
@@ -88,38 +88,43 @@ impl UnmatchedReply {
 }
 
 /// Describes a response that took longer than the clients' timeout.
-pub(super) fn late(client: ClientId, [took, patience]: [Span; 2], has_gone: bool, body: &str) -> Complaint {
-    let (kind, goes_on) = match has_gone {
+pub(super) fn describe_late_reply(
+    client: ClientId,
+    [latency, timeout]: [Span; 2],
+    is_disconnected: bool,
+    body: &str,
+) -> Violation {
+    let (kind, suffix) = match is_disconnected {
         true => ("late", ""),
         false => ("late, and overlooked", " and continue with another request"),
     };
-    let shown = shorten_line(body.as_bytes());
+    let excerpt = shorten_line(body.as_bytes());
     let text = format!(
-        "answers {client} after {took}, but clients time out after {patience}{goes_on}: {shown}; answer first, and do slow work afterwards"
+        "answers {client} after {latency}, but clients time out after {timeout}{suffix}: {excerpt}; answer first, and do slow work afterwards"
     );
     (kind, text)
 }
 
 /// The open requests of all clients.
 #[derive(Debug, Default)]
-pub(super) struct Questions(BTreeMap<ClientId, Asker>);
+pub(super) struct OpenRequests(BTreeMap<ClientId, PerClientRequests>);
 
 #[derive(Debug, Default)]
-struct Asker {
+struct PerClientRequests {
     /// The `msg_id` of the client's last request.
-    last: u64,
+    last_msg_id: u64,
     /// Requests without a response, by `msg_id`. They include those that have timed out.
-    open: BTreeMap<u64, Question>,
+    open: BTreeMap<u64, SentRequest>,
     is_disconnected: bool,
 }
 
-impl Questions {
+impl OpenRequests {
     /// Adds a request and returns its `msg_id`.
-    pub(super) fn add_request(&mut self, client: ClientId, what: What, since: Time) -> u64 {
-        let asker = self.0.entry(client).or_default();
-        asker.last += 1;
-        asker.open.insert(asker.last, Question { what, since });
-        asker.last
+    pub(super) fn add_request(&mut self, client: ClientId, kind: RequestKind, sent_at: Time) -> u64 {
+        let requests = self.0.entry(client).or_default();
+        requests.last_msg_id += 1;
+        requests.open.insert(requests.last_msg_id, SentRequest { kind, sent_at });
+        requests.last_msg_id
     }
 
     /// Resets the state of a client number, so that another client can use the number.
@@ -133,35 +138,36 @@ impl Questions {
     }
 
     /// Finds the request that a response belongs to, and removes it from the open requests.
-    pub(super) fn match_reply(&mut self, client: ClientId, in_reply_to: Option<u64>) -> Found {
-        let Some(asker) = self.0.get_mut(&client) else {
-            return Found::Unmatched(UnmatchedReply::NoSuchClient);
+    pub(super) fn match_reply(&mut self, client: ClientId, in_reply_to: Option<u64>) -> ReplyMatch {
+        let Some(requests) = self.0.get_mut(&client) else {
+            return ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient);
         };
-        match in_reply_to.and_then(|number| asker.open.remove(&number)) {
+        match in_reply_to.and_then(|msg_id| requests.open.remove(&msg_id)) {
             // Even if the client has disconnected, the result names the request that was answered.
-            Some(question) => Found::Question(question),
-            None if asker.is_disconnected => Found::Unmatched(UnmatchedReply::Disconnected),
-            None if in_reply_to.is_some_and(|number| (1..=asker.last).contains(&number)) => {
-                Found::Unmatched(UnmatchedReply::Answered)
+            Some(request) => ReplyMatch::Matched(request),
+            None if requests.is_disconnected => ReplyMatch::Unmatched(UnmatchedReply::Disconnected),
+            None if in_reply_to.is_some_and(|msg_id| (1..=requests.last_msg_id).contains(&msg_id)) => {
+                ReplyMatch::Unmatched(UnmatchedReply::Answered)
             }
-            None => Found::Unmatched(UnmatchedReply::NoSuchRequest),
+            None => ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest),
         }
     }
 
-    /// Returns the clients that have an open request with this content.
-    pub(super) fn waiting_for(&self, what: What) -> impl Iterator<Item = ClientId> {
-        let waits = move |asker: &Asker| asker.open.values().any(|question| question.what == what);
-        self.0.iter().filter(move |(_, asker)| waits(asker)).map(|(client, _)| *client)
+    /// Returns the clients that have an open request of this kind.
+    pub(super) fn waiting_for(&self, kind: RequestKind) -> impl Iterator<Item = ClientId> {
+        let is_waiting =
+            move |requests: &PerClientRequests| requests.open.values().any(|request| request.kind == kind);
+        self.0.iter().filter(move |(_, requests)| is_waiting(requests)).map(|(client, _)| *client)
     }
 
     /// Returns whether a client exists and is connected.
     pub(super) fn is_connected(&self, client: ClientId) -> bool {
-        self.0.get(&client).is_some_and(|asker| !asker.is_disconnected)
+        self.0.get(&client).is_some_and(|requests| !requests.is_disconnected)
     }
 
     /// Returns whether a client has disconnected.
     pub(super) fn is_disconnected(&self, client: ClientId) -> bool {
-        self.0.get(&client).is_some_and(|asker| asker.is_disconnected)
+        self.0.get(&client).is_some_and(|requests| requests.is_disconnected)
     }
 }
 
@@ -170,24 +176,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_client_counts_from_one_and_hears_each_answer_once() {
-        let (mut questions, [one, two]) = (Questions::default(), [ClientId(7), ClientId(8)]);
-        let question = |operation| Question { what: What::Operation(operation), since: Time::ZERO };
-        assert_eq!(questions.add_request(one, What::Operation(0), Time::ZERO), 1);
-        assert_eq!(questions.add_request(two, What::Operation(1), Time::ZERO), 1);
-        assert_eq!(questions.add_request(one, What::Operation(2), Time::ZERO), 2);
-        assert_eq!(questions.match_reply(one, Some(2)), Found::Question(question(2)));
-        assert_eq!(questions.match_reply(one, Some(2)), Found::Unmatched(UnmatchedReply::Answered));
-        assert_eq!(questions.match_reply(one, Some(3)), Found::Unmatched(UnmatchedReply::NoSuchRequest));
-        assert_eq!(questions.match_reply(one, None), Found::Unmatched(UnmatchedReply::NoSuchRequest));
+    fn msg_ids_start_at_one_per_client_and_match_one_reply() {
+        let (mut requests, [a, b]) = (OpenRequests::default(), [ClientId(7), ClientId(8)]);
+        let request =
+            |operation| SentRequest { kind: RequestKind::Operation(operation), sent_at: Time::ZERO };
+        assert_eq!(requests.add_request(a, RequestKind::Operation(0), Time::ZERO), 1);
+        assert_eq!(requests.add_request(b, RequestKind::Operation(1), Time::ZERO), 1);
+        assert_eq!(requests.add_request(a, RequestKind::Operation(2), Time::ZERO), 2);
+        assert_eq!(requests.match_reply(a, Some(2)), ReplyMatch::Matched(request(2)));
+        assert_eq!(requests.match_reply(a, Some(2)), ReplyMatch::Unmatched(UnmatchedReply::Answered));
+        assert_eq!(requests.match_reply(a, Some(3)), ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest));
+        assert_eq!(requests.match_reply(a, None), ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest));
         assert_eq!(
-            questions.match_reply(ClientId(9), Some(1)),
-            Found::Unmatched(UnmatchedReply::NoSuchClient)
+            requests.match_reply(ClientId(9), Some(1)),
+            ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient)
         );
-        questions.disconnect(one);
-        assert_eq!(questions.match_reply(one, Some(1)), Found::Question(question(0)));
-        assert_eq!(questions.match_reply(one, Some(1)), Found::Unmatched(UnmatchedReply::Disconnected));
-        questions.reset_client(one);
-        assert_eq!(questions.add_request(one, What::Init, Time::ZERO), 1);
+        requests.disconnect(a);
+        assert_eq!(requests.match_reply(a, Some(1)), ReplyMatch::Matched(request(0)));
+        assert_eq!(requests.match_reply(a, Some(1)), ReplyMatch::Unmatched(UnmatchedReply::Disconnected));
+        requests.reset_client(a);
+        assert_eq!(requests.add_request(a, RequestKind::Init, Time::ZERO), 1);
     }
 }

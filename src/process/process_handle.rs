@@ -11,28 +11,28 @@ use crate::base::text::file_names::to_os;
 
 /// A running process. Dropping it kills the process and its children, and waits for its exit.
 #[derive(Debug)]
-pub(super) enum Running {
+pub(super) enum ProcessHandle {
     /// A child process of the runner: the program itself, or its supervisor.
     Child { child: Child, is_guarded: bool },
-    /// A fork of another traced process. The tracer reports the exit of the fork with `hear_end`.
+    /// A fork of another traced process. The tracer reports the exit of the fork with `set_exit_status`.
     #[cfg_attr(
         not(all(target_os = "linux", target_arch = "x86_64")),
         expect(dead_code, reason = "only traced programs are forked")
     )]
-    Copy { pid: Pid, ended: Option<ExitStatus> },
+    Fork { pid: Pid, exit_status: Option<ExitStatus> },
 }
 
 /// The runner's ends of a process's pipes: stdin, stdout and stderr.
 pub(super) type Pipes = (ChildStdin, ChildStdout, ChildStderr);
 
 impl Program {
-    fn alone(&self) -> Command {
+    fn plain_command(&self) -> Command {
         let mut command = Command::new(&self.path);
-        command.args(self.args.iter().map(|word| to_os(word)));
+        command.args(self.args.iter().map(|arg| to_os(arg)));
         command
     }
 
-    fn guarded(&self) -> Option<Command> {
+    fn guarded_command(&self) -> Option<Command> {
         match self.guard {
             Guard::Nobody => None,
             Guard::ThisProgram => guard::command(self),
@@ -40,78 +40,80 @@ impl Program {
     }
 }
 
-impl Running {
+impl ProcessHandle {
     /// Starts a program with additional environment variables.
-    pub(super) fn start(program: &Program, variables: &[(&str, &str)]) -> io::Result<(Running, Pipes)> {
-        let guarded = program.guarded();
+    pub(super) fn spawn(program: &Program, variables: &[(&str, &str)]) -> io::Result<(ProcessHandle, Pipes)> {
+        let guarded = program.guarded_command();
         let is_guarded = guarded.is_some();
-        let mut command = guarded.unwrap_or_else(|| program.alone());
-        command.env(java::VARIABLE, java::options("")).envs(variables.iter().copied());
+        let mut command = guarded.unwrap_or_else(|| program.plain_command());
+        command.env(java::OPTIONS_VARIABLE, java::options("")).envs(variables.iter().copied());
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         // The process gets its own group, so that Ctrl-C reaches only the runner, which then ends all nodes.
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let mut child = command.spawn()?;
-        let ends = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let (Some(stdin), Some(stdout), Some(stderr)) = ends else {
+        let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
             unreachable!("stdin, stdout and stderr were requested as pipes")
         };
-        Ok((Running::Child { child, is_guarded }, (stdin, stdout, stderr)))
+        Ok((ProcessHandle::Child { child, is_guarded }, (stdin, stdout, stderr)))
     }
 
     /// Sends a signal to the process and its children: SIGSTOP, SIGCONT or SIGKILL. If the process is a fork, its children get no signal.
     pub(super) fn signal(&self, signal: Signal) -> io::Result<()> {
-        let sent = match self {
-            Running::Child { child, is_guarded: true } => guard::pass_on(Pid::from_child(child), signal),
-            Running::Child { child, .. } => kill_process_group(Pid::from_child(child), signal),
+        let result = match self {
+            ProcessHandle::Child { child, is_guarded: true } => {
+                guard::forward_signal(Pid::from_child(child), signal)
+            }
+            ProcessHandle::Child { child, .. } => kill_process_group(Pid::from_child(child), signal),
             // The fork has exited, so the system may have given its process id to another process.
-            Running::Copy { ended: Some(_), .. } => Ok(()),
-            Running::Copy { pid, .. } => kill_process(*pid, signal),
+            ProcessHandle::Fork { exit_status: Some(_), .. } => Ok(()),
+            ProcessHandle::Fork { pid, .. } => kill_process(*pid, signal),
         };
-        Ok(sent?)
+        Ok(result?)
     }
 
     /// Returns the process id of the program. `None` until the supervisor has started the program.
-    pub(super) fn node(&self) -> Option<i32> {
+    pub(super) fn pid(&self) -> Option<i32> {
         match self {
-            Running::Child { child, is_guarded: true } => {
+            ProcessHandle::Child { child, is_guarded: true } => {
                 let guard = child.id();
                 let children =
                     std::fs::read_to_string(format!("/proc/{guard}/task/{guard}/children")).ok()?;
                 children.split_ascii_whitespace().next()?.parse().ok()
             }
-            Running::Child { child, .. } => i32::try_from(child.id()).ok(),
-            Running::Copy { pid, .. } => Some(pid.as_raw_nonzero().get()),
+            ProcessHandle::Child { child, .. } => i32::try_from(child.id()).ok(),
+            ProcessHandle::Fork { pid, .. } => Some(pid.as_raw_nonzero().get()),
         }
     }
 
     /// Returns the exit status, if the process has exited.
-    pub(super) fn ended(&mut self) -> Option<ExitStatus> {
+    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
         match self {
-            Running::Child { child, .. } => child.try_wait().ok().flatten(),
-            Running::Copy { ended, .. } => *ended,
+            ProcessHandle::Child { child, .. } => child.try_wait().ok().flatten(),
+            ProcessHandle::Fork { exit_status, .. } => *exit_status,
         }
     }
 
     /// Stores the exit status of a fork.
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-    pub(super) fn hear_end(&mut self, status: Option<ExitStatus>) {
-        if let Running::Copy { ended, .. } = self {
-            *ended = status;
+    pub(super) fn set_exit_status(&mut self, status: Option<ExitStatus>) {
+        if let ProcessHandle::Fork { exit_status, .. } = self {
+            *exit_status = status;
         }
     }
 
     /// Kills the process and waits for its exit.
-    pub(super) fn end(&mut self) {
+    pub(super) fn kill(&mut self) {
         // The only possible error is that the process has already exited.
         _ = self.signal(Signal::KILL);
-        if let Running::Child { child, .. } = self {
+        if let ProcessHandle::Child { child, .. } = self {
             _ = child.wait();
         }
     }
 }
 
-impl Drop for Running {
+impl Drop for ProcessHandle {
     fn drop(&mut self) {
-        self.end();
+        self.kill();
     }
 }

@@ -2,69 +2,68 @@
 
 use std::time::{Duration, Instant};
 
-use super::process_handle::Running;
+use super::process_handle::ProcessHandle;
 use super::read_clock;
 
 /// Returns a process and all its descendants.
-pub(super) fn family(process: i32) -> Vec<i32> {
+pub(super) fn with_descendants(pid: i32) -> Vec<i32> {
     let children = |parent: i32| {
         let lists = threads(parent).into_iter().filter_map(move |thread| {
             std::fs::read_to_string(format!("/proc/{parent}/task/{thread}/children")).ok()
         });
         lists.flat_map(|list| list.split_whitespace().filter_map(|id| id.parse().ok()).collect::<Vec<i32>>())
     };
-    let (mut family, mut known) = (vec![process], 0);
-    while let Some(parent) = family.get(known).copied() {
-        known += 1;
-        family.extend(children(parent));
+    let (mut tree, mut index) = (vec![pid], 0);
+    while let Some(parent) = tree.get(index).copied() {
+        index += 1;
+        tree.extend(children(parent));
     }
-    family
+    tree
 }
 
 /// Returns the threads of a process.
-pub(super) fn threads(process: i32) -> Vec<i32> {
-    let tasks = std::fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten();
+pub(super) fn threads(pid: i32) -> Vec<i32> {
+    let tasks = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten();
     tasks.filter_map(|task| task.ok()?.file_name().to_str()?.parse().ok()).collect()
 }
 
 /// CPU use of a node: the total of all its threads since each of them started.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Activity {
-    ran: Duration,
+pub(super) struct CpuUsage {
+    cpu_time: Duration,
     /// Total time for which the threads waited for a CPU. A wait counts only after it has ended.
-    pub(super) starved: Duration,
+    pub(super) cpu_wait: Duration,
     /// The longest time for which a single thread waited for a CPU.
-    pub(super) longest: Duration,
+    pub(super) max_cpu_wait: Duration,
     /// Time for which the runner's current thread waited for a CPU.
     pub(super) runner_cpu_wait: Duration,
     /// Whether a thread is running, runnable or waiting for a disk.
     is_busy: bool,
 }
 
-impl Activity {
-    pub(super) fn of(running: &Running) -> Activity {
-        let mut activity = Activity { runner_cpu_wait: waited_here(), ..Activity::default() };
-        for process in running.node().map(family).unwrap_or_default() {
-            for thread in threads(process) {
-                let about = |what: &str| {
-                    std::fs::read_to_string(format!("/proc/{process}/task/{thread}/{what}"))
-                        .unwrap_or_default()
+impl CpuUsage {
+    pub(super) fn sample(process: &ProcessHandle) -> CpuUsage {
+        let mut usage = CpuUsage { runner_cpu_wait: current_thread_cpu_wait(), ..CpuUsage::default() };
+        for pid in process.pid().map(with_descendants).unwrap_or_default() {
+            for thread in threads(pid) {
+                let read_proc = |name: &str| {
+                    std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
                 };
-                let counts = about("schedstat");
+                let counts = read_proc("schedstat");
                 let mut counts = counts.split_whitespace().map(|count| count.parse().unwrap_or_default());
-                activity.ran += Duration::from_nanos(counts.next().unwrap_or_default());
-                let starved = Duration::from_nanos(counts.next().unwrap_or_default());
-                activity.starved += starved;
-                activity.longest = activity.longest.max(starved);
-                activity.is_busy |= ['R', 'D'].contains(&state(&about("stat")));
+                usage.cpu_time += Duration::from_nanos(counts.next().unwrap_or_default());
+                let cpu_wait = Duration::from_nanos(counts.next().unwrap_or_default());
+                usage.cpu_wait += cpu_wait;
+                usage.max_cpu_wait = usage.max_cpu_wait.max(cpu_wait);
+                usage.is_busy |= ['R', 'D'].contains(&thread_state(&read_proc("stat")));
             }
         }
-        activity
+        usage
     }
 }
 
 /// Returns the time for which the current thread has waited for a CPU since it started.
-fn waited_here() -> Duration {
+fn current_thread_cpu_wait() -> Duration {
     let counts = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     let waited = counts.split_whitespace().nth(1).and_then(|nanos| nanos.parse().ok());
     Duration::from_nanos(waited.unwrap_or_default())
@@ -72,52 +71,52 @@ fn waited_here() -> Duration {
 
 /// Parses the state of a thread from its `stat` file. The state follows the thread's name, which may contain any character and ends at the
 /// last parenthesis.
-pub(super) fn state(stat: &str) -> char {
+pub(super) fn thread_state(stat: &str) -> char {
     stat.rsplit(')').next().and_then(|rest| rest.trim_start().chars().next()).unwrap_or(' ')
 }
 
 /// A time limit for a process, in real time. Time spent waiting for a CPU does not count, so that a busy machine causes no false reports.
 #[derive(Debug)]
-pub(super) struct Limit {
-    began: Instant,
+pub(super) struct ProcessTimeout {
+    started_at: Instant,
     limit: Duration,
-    /// CPU use of the process when the time limit began. It is sampled only after [`SOON`], because most processes finish earlier.
-    before: Option<Activity>,
-    /// The process is checked when this much time has passed since the call of `begin`.
-    until: Duration,
+    /// CPU use of the process when the time limit began. It is sampled only after [`CHECK_INTERVAL`], because most processes finish earlier.
+    initial_usage: Option<CpuUsage>,
+    /// The process is checked when this much time has passed since the call of `start`.
+    next_check: Duration,
 }
 
 /// Time until the first sample of the CPU use, and between two checks of a busy process.
-const SOON: Duration = Duration::from_millis(50);
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-impl Limit {
-    pub(super) fn begin(limit: Duration) -> Limit {
-        Limit { began: read_clock(), limit, before: None, until: limit }
+impl ProcessTimeout {
+    pub(super) fn start(limit: Duration) -> ProcessTimeout {
+        ProcessTimeout { started_at: read_clock(), limit, initial_usage: None, next_check: limit }
     }
 
     /// Returns whether the process has exceeded its limit.
-    pub(super) fn is_over(&mut self, running: &Running) -> bool {
-        let passed = self.began.elapsed();
-        if passed >= SOON && self.before.is_none() {
-            self.before = Some(Activity::of(running));
+    pub(super) fn is_expired(&mut self, process: &ProcessHandle) -> bool {
+        let elapsed = self.started_at.elapsed();
+        if elapsed >= CHECK_INTERVAL && self.initial_usage.is_none() {
+            self.initial_usage = Some(CpuUsage::sample(process));
         }
-        if passed >= self.until {
-            let (before, now) = (self.before.unwrap_or_default(), Activity::of(running));
-            self.until = match now.is_busy && now.ran.saturating_sub(before.ran) < self.limit {
-                true => passed + SOON,
+        if elapsed >= self.next_check {
+            let (before, now) = (self.initial_usage.unwrap_or_default(), CpuUsage::sample(process));
+            self.next_check = match now.is_busy && now.cpu_time.saturating_sub(before.cpu_time) < self.limit {
+                true => elapsed + CHECK_INTERVAL,
                 // An idle node may wait for input that the runner was too slow to deliver, so subtract the time for which the runner waited
                 // for a CPU, too.
                 false => {
-                    let here = now.runner_cpu_wait.saturating_sub(before.runner_cpu_wait);
-                    self.limit + now.starved.saturating_sub(before.starved) + here
+                    let runner_wait = now.runner_cpu_wait.saturating_sub(before.runner_cpu_wait);
+                    self.limit + now.cpu_wait.saturating_sub(before.cpu_wait) + runner_wait
                 }
             };
         }
-        passed >= self.until
+        elapsed >= self.next_check
     }
 
-    /// Returns the real time since the call of `begin`, including time spent waiting for a CPU.
-    pub(super) fn passed(&self) -> Duration {
-        self.began.elapsed()
+    /// Returns the real time since the call of `start`, including time spent waiting for a CPU.
+    pub(super) fn elapsed(&self) -> Duration {
+        self.started_at.elapsed()
     }
 }

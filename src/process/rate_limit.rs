@@ -4,46 +4,46 @@
 use std::time::{Duration, Instant};
 
 /// Maximum number of lines that a node may print in one second. Busy nodes print about a hundredth of this number.
-pub(super) const MOST_A_SECOND: u32 = 20_000;
+pub(super) const MAX_LINES_PER_SECOND: u32 = 20_000;
 
 /// Number of lines that a process has printed in the current window of one second.
 #[derive(Debug)]
 pub(super) struct OutputRateLimiter {
     lines: u32,
-    since: Instant,
+    window_start: Instant,
 }
 
 /// What to do with a line that a process has printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Turn {
+pub(super) enum LineAction {
     /// Handle the line.
-    Heard,
+    Handle,
     /// Report a flood: this line is the first one above the limit.
-    TooMany,
+    ReportFlood,
     /// Skip the line: the flood has already been reported.
-    Skipped,
+    Skip,
 }
 
 impl OutputRateLimiter {
-    pub(super) fn since(now: Instant) -> OutputRateLimiter {
-        OutputRateLimiter { lines: 0, since: now }
+    pub(super) fn new(now: Instant) -> OutputRateLimiter {
+        OutputRateLimiter { lines: 0, window_start: now }
     }
 
     /// Returns whether the process has exceeded the limit in the current window of one second.
-    pub(super) fn is_too_much(&self) -> bool {
-        self.lines > MOST_A_SECOND
+    pub(super) fn is_exceeded(&self) -> bool {
+        self.lines > MAX_LINES_PER_SECOND
     }
 
     /// Counts a line that was read at `now`, and returns what to do with the line.
-    pub(super) fn one_more(&mut self, now: Instant) -> Turn {
-        if now.duration_since(self.since) >= Duration::from_secs(1) {
-            *self = OutputRateLimiter::since(now);
+    pub(super) fn count_line(&mut self, now: Instant) -> LineAction {
+        if now.duration_since(self.window_start) >= Duration::from_secs(1) {
+            *self = OutputRateLimiter::new(now);
         }
         self.lines = self.lines.saturating_add(1);
         match self.lines {
-            ..=MOST_A_SECOND => Turn::Heard,
-            lines if lines == MOST_A_SECOND + 1 => Turn::TooMany,
-            _ => Turn::Skipped,
+            ..=MAX_LINES_PER_SECOND => LineAction::Handle,
+            lines if lines == MAX_LINES_PER_SECOND + 1 => LineAction::ReportFlood,
+            _ => LineAction::Skip,
         }
     }
 }
@@ -54,16 +54,16 @@ mod tests {
 
     #[test]
     fn the_rate_limit_counts_lines_per_second() {
-        let began = crate::process::read_clock();
-        let at = |millis| began + Duration::from_millis(millis);
-        let mut pace = OutputRateLimiter::since(began);
-        let mut turns = |lines: u32, now| -> [u32; 3] {
-            let turns: Vec<Turn> = (0..lines).map(|_| pace.one_more(now)).collect();
-            [Turn::Heard, Turn::TooMany, Turn::Skipped]
-                .map(|turn| turns.iter().filter(|it| **it == turn).count() as u32)
+        let start = crate::process::read_clock();
+        let at = |millis| start + Duration::from_millis(millis);
+        let mut limiter = OutputRateLimiter::new(start);
+        let mut count_actions = |lines: u32, now| -> [u32; 3] {
+            let actions: Vec<LineAction> = (0..lines).map(|_| limiter.count_line(now)).collect();
+            [LineAction::Handle, LineAction::ReportFlood, LineAction::Skip]
+                .map(|expected| actions.iter().filter(|action| **action == expected).count() as u32)
         };
-        assert_eq!(turns(MOST_A_SECOND, at(0)), [MOST_A_SECOND, 0, 0]);
-        assert_eq!(turns(5, at(999)), [0, 1, 4]);
-        assert_eq!(turns(MOST_A_SECOND + 5, at(1_000)), [MOST_A_SECOND, 1, 4]);
+        assert_eq!(count_actions(MAX_LINES_PER_SECOND, at(0)), [MAX_LINES_PER_SECOND, 0, 0]);
+        assert_eq!(count_actions(5, at(999)), [0, 1, 4]);
+        assert_eq!(count_actions(MAX_LINES_PER_SECOND + 5, at(1_000)), [MAX_LINES_PER_SECOND, 1, 4]);
     }
 }

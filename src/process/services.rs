@@ -2,51 +2,53 @@
 
 use std::sync::Arc;
 
-use super::byte_budget::Load;
-use super::host::Written;
-use super::{Body, Cluster, Pending};
+use super::byte_budget::BytePermit;
+use super::host::WriteOutcome;
+use super::{Body, Runner, RunnerEvent};
 use crate::base::id::NodeId;
 use crate::node::service::Service;
-use crate::sim::deliverer::Item;
-use crate::sim::network::Direction;
+use crate::sim::deliverer::DeliveryItem;
+use crate::sim::network::RpcDirection;
 use crate::sim::{Observer as _, TraceEvent};
 
 /// A message in flight between a node and a service.
 #[derive(Debug)]
-pub(super) struct Errand {
+pub(super) struct InFlightServiceMessage {
     node: NodeId,
     service: Service,
     /// The incarnation of the node that sent the request. Later incarnations of the node do not get the response.
     incarnation: u32,
     body: Body,
-    way: Direction,
+    direction: RpcDirection,
     /// The bytes that the request reserves in the node's byte limit until the response arrives.
-    _load: Arc<Load>,
+    _permit: Arc<BytePermit>,
 }
 
-impl Cluster<'_> {
-    pub(super) fn ask_service(&mut self, node: NodeId, service: Service, body: Body, load: Load) {
-        let errand = Errand {
+impl Runner<'_> {
+    pub(super) fn ask_service(&mut self, node: NodeId, service: Service, body: Body, permit: BytePermit) {
+        let message = InFlightServiceMessage {
             node,
             service,
             incarnation: self.host(node).incarnation,
             body,
-            way: Direction::Request,
-            _load: Arc::new(load),
+            direction: RpcDirection::Request,
+            _permit: Arc::new(permit),
         };
-        self.send_service_message(errand);
+        self.send_service_message(message);
     }
 
-    fn send_service_message(&mut self, errand: Errand) {
+    fn send_service_message(&mut self, message: InFlightServiceMessage) {
         self.counters.sent += 1;
         let now = self.now();
-        let due = self.network.service_due(errand.service, errand.node, errand.way, now);
-        let (slot, node, way) = (self.next_slot, errand.node, errand.way);
+        let due = self.network.service_due(message.service, message.node, message.direction, now);
+        let (slot, node, direction) = (self.next_slot, message.node, message.direction);
         self.next_slot = self.next_slot.wrapping_add(1);
-        self.service_messages.insert(slot, errand);
-        match (&self.deliverers, way) {
-            (Some(_), Direction::Response) => self.enqueue_delivery(node, due, Item::Message(slot)),
-            (Some(_) | None, _) => self.at(due, Pending::ServiceMessage(slot)),
+        self.service_messages.insert(slot, message);
+        match (&self.deliverers, direction) {
+            (Some(_), RpcDirection::Response) => {
+                self.enqueue_delivery(node, due, DeliveryItem::Message(slot))
+            }
+            (Some(_) | None, _) => self.schedule(due, RunnerEvent::ServiceMessage(slot)),
         }
     }
 
@@ -57,32 +59,33 @@ impl Cluster<'_> {
 
     /// Delivers a message between a node and a service: the service handles a request, or the node gets the response.
     pub(super) fn deliver_service_message(&mut self, slot: u32) {
-        let Some(errand) = self.service_messages.remove(&slot) else { return };
-        let (now, Errand { node, service, incarnation: life, body, way, _load }) = (self.now(), errand);
-        match way {
-            Direction::Request => {
+        let Some(message) = self.service_messages.remove(&slot) else { return };
+        let (now, InFlightServiceMessage { node, service, incarnation, body, direction, _permit }) =
+            (self.now(), message);
+        match direction {
+            RpcDirection::Request => {
                 self.counters.delivered += 1;
                 self.observer.see(now, &TraceEvent::Asks(node, service, &body));
                 let Some(answer) = self.services.answer(service, node.0, &body.text, &mut self.service_rng)
                 else {
                     return;
                 };
-                let body = Body::new(super::line::in_answer_to(&answer, &body.text));
-                self.send_service_message(Errand {
+                let body = Body::new(super::line::with_in_reply_to(&answer, &body.text));
+                self.send_service_message(InFlightServiceMessage {
                     node,
                     service,
-                    incarnation: life,
+                    incarnation,
                     body,
-                    way: Direction::Response,
-                    _load,
+                    direction: RpcDirection::Response,
+                    _permit,
                 });
             }
-            Direction::Response => {
-                let hears = self.host(node).incarnation == life && {
-                    let line = self.line(service.name(), node, &body.text);
-                    self.write(node, line) == Written::Taken
+            RpcDirection::Response => {
+                let is_delivered = self.host(node).incarnation == incarnation && {
+                    let line = self.format_line(service.name(), node, &body.text);
+                    self.write(node, line) == WriteOutcome::Queued
                 };
-                if hears {
+                if is_delivered {
                     self.counters.delivered += 1;
                     self.observer.see(now, &TraceEvent::Told(node, service, &body));
                 } else {

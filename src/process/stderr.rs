@@ -5,134 +5,134 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 
 use super::Logs;
-use super::host::LONGEST_WORDS;
+use super::host::MAX_STDERR_CHARS;
 use crate::base::id::NodeId;
 use crate::base::text::{cut_short, printable};
 
 /// The destination of one node's stderr.
 #[derive(Debug)]
-pub(super) enum Log {
+pub(super) enum LogSink {
     Nowhere,
     Stderr,
     File(File),
 }
 
 /// Opens the log of a node. The node's first incarnation creates the file anew, and later incarnations append to it.
-pub(super) fn log(logs: &Logs, node: NodeId, life: u32) -> io::Result<Log> {
+pub(super) fn open_log(logs: &Logs, node: NodeId, incarnation: u32) -> io::Result<LogSink> {
     Ok(match logs {
-        Logs::Nowhere => Log::Nowhere,
-        Logs::Stderr => Log::Stderr,
+        Logs::Nowhere => LogSink::Nowhere,
+        Logs::Stderr => LogSink::Stderr,
         Logs::Folder(folder) | Logs::FolderForEachSeed(folder) => {
             std::fs::create_dir_all(folder)?;
             let path = folder.join(format!("{node}.log"));
-            let file = match life {
+            let file = match incarnation {
                 0 => File::create(&path),
                 _ => File::options().append(true).create(true).open(&path),
             };
-            let named = |error| {
+            let with_path = |error| {
                 io::Error::other(format!("the log file {} cannot be written: {error}", path.display()))
             };
-            Log::File(file.map_err(named)?)
+            LogSink::File(file.map_err(with_path)?)
         }
     })
 }
 
 /// Maximum number of bytes of a stderr line that are handled at once. Longer lines are handled in parts.
-const LONGEST_PART: usize = 1 << 13;
+const MAX_CHUNK_BYTES: usize = 1 << 13;
 
 /// Number of stderr lines that are kept for the report. Maelstrom keeps as many.
-const LAST_LINES: usize = 32;
+const TAIL_LINES: usize = 32;
 
 /// Reads stderr to its end and writes it to the log, so that the process never blocks on stderr.
 ///
 /// Returns the last non-empty lines. Of a long line, only the end is returned.
-pub(super) fn copy_stderr(mut stderr: impl Read, node: NodeId, log: Log) -> Vec<String> {
-    let (mut journal, mut chunk) = (Journal::default(), [0; LONGEST_PART]);
-    journal.log_to(node, log);
+pub(super) fn copy_stderr(mut stderr: impl Read, node: NodeId, log: LogSink) -> Vec<String> {
+    let (mut stderr_log, mut chunk) = (StderrLog::default(), [0; MAX_CHUNK_BYTES]);
+    stderr_log.log_to(node, log);
     while let Ok(count @ 1..) = stderr.read(&mut chunk) {
-        journal.add(&chunk[..count]);
+        stderr_log.add(&chunk[..count]);
     }
-    journal.end();
-    journal.last_lines()
+    stderr_log.flush();
+    stderr_log.last_lines()
 }
 
 /// Stderr of a process: written to a log, with the last lines kept in memory.
 #[derive(Debug, Default)]
-pub(super) struct Journal {
+pub(super) struct StderrLog {
     /// The node and its log. `None` while the process is not assigned to a node.
-    log: Option<(NodeId, Log)>,
-    /// Text from before the process was assigned to a node, at most [`MOST_EARLY`] bytes.
-    early: Vec<u8>,
+    log: Option<(NodeId, LogSink)>,
+    /// Text from before the process was assigned to a node, at most [`MAX_UNASSIGNED_BYTES`] bytes.
+    unassigned: Vec<u8>,
     /// Text of the current line that has not been written yet.
-    part: Vec<u8>,
-    last: VecDeque<Vec<u8>>,
-    /// Number of the last lines that [`take_error`](Journal::take_error) has not checked yet.
+    partial_line: Vec<u8>,
+    tail: VecDeque<Vec<u8>>,
+    /// Number of the last lines that [`take_error`](StderrLog::take_error) has not checked yet.
     unchecked: usize,
     /// Whether the next text from stderr continues a line whose beginning has already been written to the log.
     continues_line: bool,
 }
 
 /// Maximum number of stderr bytes that are kept while the process is not assigned to a node.
-const MOST_EARLY: usize = 1 << 16;
+const MAX_UNASSIGNED_BYTES: usize = 1 << 16;
 
-impl Journal {
+impl StderrLog {
     /// Assigns the process to a node, and writes the text that the process has already printed to the node's log.
-    pub(super) fn log_to(&mut self, node: NodeId, log: Log) {
+    pub(super) fn log_to(&mut self, node: NodeId, log: LogSink) {
         self.log = Some((node, log));
-        let early = std::mem::take(&mut self.early);
-        early.split_inclusive(|byte| *byte == b'\n').for_each(|part| self.write(part));
+        let unassigned = std::mem::take(&mut self.unassigned);
+        unassigned.split_inclusive(|byte| *byte == b'\n').for_each(|chunk| self.write(chunk));
     }
 
     /// Ends the assignment of the process to a node, and discards the text that is kept.
     pub(super) fn reset(&mut self) {
-        self.end();
-        *self = Journal::default();
+        self.flush();
+        *self = StderrLog::default();
     }
 
     /// Adds text that has been read from stderr.
     pub(super) fn add(&mut self, text: &[u8]) {
         for piece in text.split_inclusive(|byte| *byte == b'\n') {
-            self.part.extend_from_slice(piece);
-            if self.part.ends_with(b"\n") || self.part.len() >= LONGEST_PART {
-                self.end();
+            self.partial_line.extend_from_slice(piece);
+            if self.partial_line.ends_with(b"\n") || self.partial_line.len() >= MAX_CHUNK_BYTES {
+                self.flush();
             }
         }
     }
 
     /// Writes the text of the current line to the log, even if the line is incomplete.
-    pub(super) fn end(&mut self) {
-        let part = std::mem::take(&mut self.part);
-        if part.is_empty() {
+    pub(super) fn flush(&mut self) {
+        let chunk = std::mem::take(&mut self.partial_line);
+        if chunk.is_empty() {
             return;
         }
-        self.write(&part);
-        match self.last.back_mut() {
+        self.write(&chunk);
+        match self.tail.back_mut() {
             Some(line) if self.continues_line => {
-                line.extend_from_slice(&part);
-                line.drain(..line.len().saturating_sub(LONGEST_WORDS));
+                line.extend_from_slice(&chunk);
+                line.drain(..line.len().saturating_sub(MAX_STDERR_CHARS));
             }
-            Some(_) | None if part.trim_ascii().is_empty() => {}
+            Some(_) | None if chunk.trim_ascii().is_empty() => {}
             Some(_) | None => {
-                self.last.push_back(part.clone());
+                self.tail.push_back(chunk.clone());
                 self.unchecked += 1;
-                self.last.drain(..self.last.len().saturating_sub(LAST_LINES));
+                self.tail.drain(..self.tail.len().saturating_sub(TAIL_LINES));
             }
         }
-        self.continues_line = !part.ends_with(b"\n");
+        self.continues_line = !chunk.ends_with(b"\n");
     }
 
-    fn write(&mut self, part: &[u8]) {
+    fn write(&mut self, chunk: &[u8]) {
         // Errors are ignored: a log that cannot be written does not end a run.
         _ = match &mut self.log {
             None => {
-                let room = MOST_EARLY - self.early.len();
-                self.early.extend_from_slice(&part[..part.len().min(room)]);
+                let room = MAX_UNASSIGNED_BYTES - self.unassigned.len();
+                self.unassigned.extend_from_slice(&chunk[..chunk.len().min(room)]);
                 Ok(())
             }
-            Some((_, Log::Nowhere)) => Ok(()),
-            Some((_, Log::File(file))) => file.write_all(part),
-            Some((node, Log::Stderr)) => {
-                let text = printable(String::from_utf8_lossy(part).trim_end());
+            Some((_, LogSink::Nowhere)) => Ok(()),
+            Some((_, LogSink::File(file))) => file.write_all(chunk),
+            Some((node, LogSink::Stderr)) => {
+                let text = printable(String::from_utf8_lossy(chunk).trim_end());
                 writeln!(io::stderr(), "{node}: {text}")
             }
         };
@@ -146,25 +146,25 @@ impl Journal {
         }
         let lines = self.last_lines();
         let lines = &lines[lines.len().saturating_sub(count)..];
-        lines.iter().any(|line| names_error(line)).then(|| lines.to_vec())
+        lines.iter().any(|line| looks_like_error(line)).then(|| lines.to_vec())
     }
 
     /// Returns the last non-empty lines of stderr.
     pub(super) fn last_lines(&self) -> Vec<String> {
-        self.last.iter().map(|line| String::from_utf8_lossy(line.trim_ascii_end()).into_owned()).collect()
+        self.tail.iter().map(|line| String::from_utf8_lossy(line.trim_ascii_end()).into_owned()).collect()
     }
 }
 
-/// Formats the last lines on stderr for the report. `whose` is the node's name with an apostrophe, such as `n0's`.
+/// Formats the last lines on stderr for the report. `owner` is the node's name with an apostrophe, such as `n0's`.
 ///
 /// Returns `None` for a single line, because the report already shows a single line next to the exit status.
-pub(super) fn last_words(whose: &str, lines: &[String]) -> Option<String> {
-    (lines.len() > 1).then(|| quoted(&format!("the end of {whose} stderr"), lines))
+pub(super) fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
+    (lines.len() > 1).then(|| format_excerpt(&format!("the end of {owner} stderr"), lines))
 }
 
 /// Formats lines of stderr for the report, below a heading.
-pub(super) fn quoted(heading: &str, lines: &[String]) -> String {
-    let lines: Vec<_> = lines.iter().map(|line| cut_short(line, LONGEST_WORDS)).collect();
+pub(super) fn format_excerpt(heading: &str, lines: &[String]) -> String {
+    let lines: Vec<_> = lines.iter().map(|line| cut_short(line, MAX_STDERR_CHARS)).collect();
     format!("{heading}:\n  {}", lines.join("\n  "))
 }
 
@@ -189,7 +189,7 @@ impl NodeErrors {
 
     /// Returns the errors as texts for the report.
     pub(super) fn texts(&self) -> Vec<String> {
-        self.0.iter().map(|(heading, lines)| quoted(heading, lines)).collect()
+        self.0.iter().map(|(heading, lines)| format_excerpt(heading, lines)).collect()
     }
 }
 
@@ -197,7 +197,7 @@ impl NodeErrors {
 const MAX_ERRORS: usize = 3;
 
 /// Whether a line of stderr looks like the cause of an error. Lines of stack traces are indented.
-pub(super) fn names_error(line: &str) -> bool {
+pub(super) fn looks_like_error(line: &str) -> bool {
     let is_indented = line.starts_with([' ', '\t']);
     !is_indented && ["panic", "Error", "Exception", "fatal", "error:"].iter().any(|word| line.contains(word))
 }
@@ -206,11 +206,11 @@ pub(super) fn names_error(line: &str) -> bool {
 ///
 /// Most languages print a stack trace after the cause. So this function returns the last line that looks like an error, or if there is
 /// none, the last line of the log.
-pub(super) fn reason(lines: &[String]) -> Option<String> {
-    let at = lines.iter().rposition(|line| names_error(line)).or(lines.len().checked_sub(1))?;
+pub(super) fn exit_cause(lines: &[String]) -> Option<String> {
+    let index = lines.iter().rposition(|line| looks_like_error(line)).or(lines.len().checked_sub(1))?;
     // Rust prints the panic message on the line after the location.
-    let more = lines.get(at + 1).filter(|_| lines[at].ends_with(':'));
-    Some(more.map_or(lines[at].clone(), |more| format!("{} {}", lines[at], more.trim())))
+    let next_line = lines.get(index + 1).filter(|_| lines[index].ends_with(':'));
+    Some(next_line.map_or(lines[index].clone(), |next_line| format!("{} {}", lines[index], next_line.trim())))
 }
 
 #[cfg(test)]

@@ -1,21 +1,21 @@
 //! Violations of the process protocol by nodes. Each kind is reported once, with the number of occurrences, the nodes, and what Maelstrom
 //! would do.
 
-use crate::base::id::{NodeId, few};
+use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::time::Time;
 use crate::workload::Problem;
 
 /// All violations of the process protocol in a run, one entry for each kind, in the order of their first occurrence.
 #[derive(Debug, Default)]
-pub(super) struct Complaints(Vec<Complaint>);
+pub(super) struct ViolationLog(Vec<ViolationGroup>);
 
 #[derive(Debug)]
-struct Complaint {
+struct ViolationGroup {
     kind: &'static str,
     /// The nodes with this violation, in the order of their first one.
     nodes: Vec<NodeId>,
     text: String,
-    more: u64,
+    repeats: u64,
 }
 
 /// How Maelstrom reacts to a violation.
@@ -74,22 +74,22 @@ const REFUSED_AT_START: &str = "refused at start";
 const NOT_STARTED: &str = "not started";
 
 /// Returns whether a violation of this kind is the node's fault, and not the system's.
-pub(super) fn is_of_a_node(kind: &str) -> bool {
+pub(super) fn is_nodes_fault(kind: &str) -> bool {
     kind != NOT_STARTED
 }
 
 /// Returns the kind under which a violation is reported if the node has not started yet.
-pub(super) fn at_start(kind: &'static str) -> &'static str {
-    if mutes(kind) { REFUSED_AT_START } else { kind }
+pub(super) fn kind_during_startup(kind: &'static str) -> &'static str {
+    if maelstrom_mutes(kind) { REFUSED_AT_START } else { kind }
 }
 
 /// Returns whether Maelstrom ignores all further output of a node after a violation of this kind.
-pub(super) fn mutes(kind: &str) -> bool {
+pub(super) fn maelstrom_mutes(kind: &str) -> bool {
     maelstrom_behaviour(kind) == MaelstromBehaviour::Mutes
 }
 
 /// Returns whether Maelstrom aborts a test without a result after a violation of this kind.
-pub(super) fn aborts(kind: &str) -> bool {
+pub(super) fn maelstrom_aborts(kind: &str) -> bool {
     maelstrom_behaviour(kind) == MaelstromBehaviour::Aborts
 }
 
@@ -109,52 +109,55 @@ impl MaelstromBehaviour {
     }
 }
 
-impl Complaints {
+impl ViolationLog {
     /// Records a violation. `text` is a sentence without its subject, such as "closed its stdin". Reports put the node's name before it.
-    pub(super) fn add(&mut self, node: NodeId, at: Time, kind: &'static str, text: String) {
-        match self.0.iter_mut().find(|other| other.kind == kind) {
-            Some(first) => {
-                first.more += 1;
-                if !first.nodes.contains(&node) {
-                    first.nodes.push(node);
+    pub(super) fn add(&mut self, node: NodeId, time: Time, kind: &'static str, text: String) {
+        match self.0.iter_mut().find(|group| group.kind == kind) {
+            Some(group) => {
+                group.repeats += 1;
+                if !group.nodes.contains(&node) {
+                    group.nodes.push(node);
                 }
             }
-            None => self.0.push(Complaint {
+            None => self.0.push(ViolationGroup {
                 kind,
                 nodes: vec![node],
-                text: format!("{node}, {at}: {text}"),
-                more: 0,
+                text: format!("{node}, {time}: {text}"),
+                repeats: 0,
             }),
         }
     }
 
     /// Returns whether any node has committed a violation of this kind.
-    pub(super) fn any(&self, kind: &str) -> bool {
-        self.0.iter().any(|complaint| complaint.kind == kind)
+    pub(super) fn contains(&self, kind: &str) -> bool {
+        self.0.iter().any(|group| group.kind == kind)
     }
 
     /// Returns the violations that fail the run.
     pub(super) fn problems(&self) -> Vec<Problem> {
-        let failing = self.0.iter().filter(|it| !it.is_overlooked());
-        failing.map(|it| Problem { kind: it.kind.into(), text: it.describe(), value: None }).collect()
+        let failing = self.0.iter().filter(|group| !group.is_warning());
+        failing
+            .map(|group| Problem { kind: group.kind.into(), text: group.describe(), value: None })
+            .collect()
     }
 
     /// Returns the violations that do not fail the run.
     pub(super) fn warnings(&self) -> Vec<String> {
-        self.0.iter().filter(|it| it.is_overlooked()).map(Complaint::describe).collect()
+        self.0.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
     }
 }
 
-impl Complaints {
+impl ViolationLog {
     /// Returns the number of warnings that concern only this machine. The figure `warnings` leaves them out.
     pub(super) fn machine_warnings(&self) -> u64 {
-        let of_machine = |it: &&Complaint| maelstrom_behaviour(it.kind) == MaelstromBehaviour::NoViolation;
-        self.0.iter().filter(of_machine).count() as u64
+        let concerns_machine =
+            |group: &&ViolationGroup| maelstrom_behaviour(group.kind) == MaelstromBehaviour::NoViolation;
+        self.0.iter().filter(concerns_machine).count() as u64
     }
 }
 
-impl Complaint {
-    fn is_overlooked(&self) -> bool {
+impl ViolationGroup {
+    fn is_warning(&self) -> bool {
         matches!(
             maelstrom_behaviour(self.kind),
             MaelstromBehaviour::Ignores | MaelstromBehaviour::MayMute | MaelstromBehaviour::NoViolation
@@ -162,11 +165,13 @@ impl Complaint {
     }
 
     fn describe(&self) -> String {
-        let Complaint { kind, nodes, text, more } = self;
-        let others = match (nodes.len(), more) {
+        let ViolationGroup { kind, nodes, text, repeats } = self;
+        let others = match (nodes.len(), repeats) {
             (1, 0) => String::new(),
-            (1, more) => format!(" (and {more} more like this)"),
-            (_, more) => format!(" (and {more} more like this, also by {})", few(&nodes[1..])),
+            (1, repeats) => format!(" (and {repeats} more like this)"),
+            (_, repeats) => {
+                format!(" (and {repeats} more like this, also by {})", abbreviate_nodes(&nodes[1..]))
+            }
         };
         format!("{text}{others}{}", maelstrom_behaviour(kind).describe())
     }

@@ -20,9 +20,9 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use rustix::process::Signal;
 
-use super::child::in_background;
+use super::child::spawn_io_thread;
 use super::erased_workload::ErasedWorkload;
-use super::open_file_limit::{self, Room};
+use super::open_file_limit::{self, FileSemaphore};
 use super::process_tree::threads;
 use super::{Logs, Program, Wire};
 use crate::base::id::{Members, NodeId};
@@ -63,7 +63,7 @@ use traced::{ForkServer, TracedProcess};
 
 use stepped_process::Process;
 
-pub(super) use run_state::{SharedRunState, TIMER};
+pub(super) use run_state::{SharedRunState, TIMER_SENDER};
 pub(super) use stepped_process::SteppedProcess;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) use traced::trap_environment_calls;
@@ -73,7 +73,7 @@ pub(super) use traced::trap_environment_calls;
 pub enum Unfit {
     /// The process cannot be spawned.
     NotStarted(io::Error),
-    /// The program does not behave as required. The text is a predicate that follows the program's name.
+    /// The program does not behave as required. The text continues a sentence that begins with the program's name.
     Unready(String),
 }
 
@@ -81,7 +81,7 @@ impl fmt::Display for Unfit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Unfit::NotStarted(error) => write!(f, "cannot be started: {error}"),
-            Unfit::Unready(why) => f.write_str(why),
+            Unfit::Unready(reason) => f.write_str(reason),
         }
     }
 }
@@ -91,18 +91,18 @@ impl fmt::Display for Unfit {
 const GRACE: Span = Span::from_secs(1);
 
 /// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
-const MOST_AFTER_THE_END: u64 = 20_000;
+const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
 
 /// Number of template processes for each node that open files are reserved for. A template is a stopped process from which others are
 /// forked.
-const ORIGINALS: u64 = 3;
+const TEMPLATES_PER_NODE: u64 = 3;
 
 /// Open files needed to trace one thread.
-const FILES_FOR_EACH_THREAD: u64 = 3;
+const FILES_PER_THREAD: u64 = 3;
 
 /// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
 /// each line, so a livelock is found within seconds.
-const MOST_AT_ONE_INSTANT: u64 = 100_000;
+const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
 
 /// One incarnation of a node in a run: from a start of its process to the next crash. The random numbers that the process sees depend on
 /// these fields.
@@ -129,26 +129,26 @@ impl Incarnation {
 pub struct ProgramPool {
     program: Program,
     /// How the program is run. Determined when the first cluster is known.
-    kind: OnceLock<Kind>,
+    mode: OnceLock<StepMode>,
     /// A process that may speak the lockstep protocol, but has not received `init` yet.
     candidate: Mutex<Option<Lockstep>>,
     name: String,
     arguments: String,
     /// Idle processes that speak the lockstep protocol and can serve as any node.
     idle: Mutex<Vec<Lockstep>>,
-    starts: Sender<Sender<io::Result<Lockstep>>>,
+    spawner: Sender<Sender<io::Result<Lockstep>>>,
     /// Number of open files needed for each node.
-    files: AtomicU64,
-    room: Room,
+    files_per_node: AtomicU64,
+    file_semaphore: FileSemaphore,
     /// The system error of a run that lacked processes, files or memory although no other run was active.
     shortage: OnceLock<io::Error>,
     /// Seeds that have been run. Only the first run of a seed writes logs.
-    logged: Mutex<BTreeSet<u64>>,
+    logged_seeds: Mutex<BTreeSet<u64>>,
 }
 
 /// How the program shows that it has handled an input.
 #[derive(Debug)]
-enum Kind {
+enum StepMode {
     /// The program speaks the lockstep protocol. `resets`: a later `init` drops all state, so the process can serve as another node.
     Lockstep { resets: bool },
     /// The program is traced. A single thread of the simulator traces a process from its start to its end, as ptrace requires.
@@ -168,37 +168,37 @@ impl ProgramPool {
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
     pub fn gather(program: Program, arguments: String) -> Result<ProgramPool, Unfit> {
         if cfg!(target_os = "linux") && !Path::new("/proc/self").exists() {
-            let why = "cannot run in virtual time, because /proc is not mounted; mount it, for example with mount -t proc proc /proc, or \
+            let reason = "cannot run in virtual time, because /proc is not mounted; mount it, for example with mount -t proc proc /proc, or \
                        test in real time: test --bin without --virtual";
-            return Err(Unfit::Unready(why.to_owned()));
+            return Err(Unfit::Unready(reason.to_owned()));
         }
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise();
         let mut first = Lockstep::start(&program).map_err(Unfit::NotStarted)?;
         let may_speak_lockstep = first.may_speak_lockstep()?;
-        let starts = starter(program.clone()).map_err(Unfit::NotStarted)?;
-        let (kind, candidate, idle) = (OnceLock::new(), Mutex::default(), Mutex::default());
-        let company = ProgramPool {
+        let spawner = start_spawner(program.clone()).map_err(Unfit::NotStarted)?;
+        let (mode, candidate, idle) = (OnceLock::new(), Mutex::default(), Mutex::default());
+        let pool = ProgramPool {
             program,
-            kind,
+            mode,
             candidate,
             name,
             arguments,
             idle,
-            starts,
-            files: AtomicU64::new(open_file_limit::FOR_EACH_NODE),
-            room: Room::default(),
+            spawner,
+            files_per_node: AtomicU64::new(open_file_limit::FILES_PER_NODE),
+            file_semaphore: FileSemaphore::default(),
             shortage: OnceLock::new(),
-            logged: Mutex::default(),
+            logged_seeds: Mutex::default(),
         };
         // A program that may speak lockstep gets its first `init` as soon as the cluster is known.
         if may_speak_lockstep {
-            *company.candidate() = Some(first);
+            *pool.candidate() = Some(first);
         } else {
-            _ = company.kind.set(company.watched(first.process)?);
+            _ = pool.mode.set(pool.probe_tracing(first.process)?);
         }
-        Ok(company)
+        Ok(pool)
     }
 
     /// Returns how the program is run. If this is not known yet, first sends a process the `init` message of the first member, and checks
@@ -206,28 +206,28 @@ impl ProgramPool {
     ///
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
-    fn kind(&self, members: &Members) -> Result<&Kind, Unfit> {
+    fn mode(&self, members: &Members) -> Result<&StepMode, Unfit> {
         let mut candidate = self.candidate();
-        if let Some(kind) = self.kind.get() {
-            return Ok(kind);
+        if let Some(mode) = self.mode.get() {
+            return Ok(mode);
         }
-        let mut asked = match candidate.take() {
+        let mut probe = match candidate.take() {
             Some(process) => process,
-            None => self.start().map_err(Unfit::NotStarted)?,
+            None => self.spawn_lockstep().map_err(Unfit::NotStarted)?,
         };
-        let kind = match asked.speaks_lockstep(members)? {
+        let mode = match probe.speaks_lockstep(members)? {
             Some(resets) => {
-                self.return_to_pool(asked, resets);
-                Kind::Lockstep { resets }
+                self.return_to_pool(probe, resets);
+                StepMode::Lockstep { resets }
             }
-            None => self.watched(asked.process)?,
+            None => self.probe_tracing(probe.process)?,
         };
-        Ok(self.kind.get_or_init(|| kind))
+        Ok(self.mode.get_or_init(|| mode))
     }
 
     /// Returns the program with its log settings for a run with this seed. Repeated runs of a seed write no logs.
-    fn logged(&self, seed: u64) -> Program {
-        let is_first = self.logged.lock().unwrap_or_else(PoisonError::into_inner).insert(seed);
+    fn program_for_seed(&self, seed: u64) -> Program {
+        let is_first = self.logged_seeds.lock().unwrap_or_else(PoisonError::into_inner).insert(seed);
         match &self.program.logs {
             Logs::FolderForEachSeed(folder) if is_first => {
                 Program { logs: Logs::Folder(folder.join(format!("seed-{seed}"))), ..self.program.clone() }
@@ -241,26 +241,26 @@ impl ProgramPool {
         self.candidate.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts a traced process to check that the program can be traced. `like` is a process of the program that has finished its `exec`
+    /// Starts a traced process to check that the program can be traced. `process` is a process of the program that has finished its `exec`
     /// calls.
-    fn watched(&self, like: Process) -> Result<Kind, Unfit> {
-        let try_it = |model: Option<&Process>| {
-            let life = Incarnation { seed: 0, node: NodeId(0), number: 0 };
-            let mut plain =
-                TracedProcess::begin(&self.program, model.and_then(|it| it.running.node()), life)?;
-            plain.wait_until_reading(&mut []).map(|()| plain.can_be_copied())
+    fn probe_tracing(&self, process: Process) -> Result<StepMode, Unfit> {
+        let try_trace = |model: Option<&Process>| {
+            let incarnation = Incarnation { seed: 0, node: NodeId(0), number: 0 };
+            let mut traced =
+                TracedProcess::spawn(&self.program, model.and_then(|model| model.handle.pid()), incarnation)?;
+            traced.wait_until_reading(&mut []).map(|()| traced.can_fork())
         };
-        let threads = like.running.node().map_or(1, |process| threads(process).len() as u64);
-        self.files
-            .store(open_file_limit::FOR_EACH_NODE + 1 + FILES_FOR_EACH_THREAD * threads, Ordering::Relaxed);
-        let mut model = like.running.signal(Signal::STOP).ok().map(|()| like);
-        let can_be_copied = try_it(model.as_ref()).or_else(|_| {
+        let threads = process.handle.pid().map_or(1, |pid| threads(pid).len() as u64);
+        self.files_per_node
+            .store(open_file_limit::FILES_PER_NODE + 1 + FILES_PER_THREAD * threads, Ordering::Relaxed);
+        let mut model = process.handle.signal(Signal::STOP).ok().map(|()| process);
+        let can_fork = try_trace(model.as_ref()).or_else(|_| {
             model = None;
-            try_it(None)
+            try_trace(None)
         })?;
-        let like = model.as_ref().and_then(|model| model.running.node());
-        let originals = can_be_copied.then(|| ForkServer::gather(&self.program, like)).flatten();
-        Ok(Kind::Traced { model: model.map(Box::new), fork_server: originals })
+        let model_pid = model.as_ref().and_then(|model| model.handle.pid());
+        let fork_server = can_fork.then(|| ForkServer::start(&self.program, model_pid)).flatten();
+        Ok(StepMode::Traced { model: model.map(Box::new), fork_server })
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
@@ -270,19 +270,19 @@ impl ProgramPool {
 
     /// Returns the server that forks processes, if the program is traced and can be forked.
     fn fork_server(&self) -> Option<&ForkServer> {
-        match self.kind.get()? {
-            Kind::Traced { fork_server: originals, .. } => originals.as_ref(),
-            Kind::Lockstep { .. } => None,
+        match self.mode.get()? {
+            StepMode::Traced { fork_server, .. } => fork_server.as_ref(),
+            StepMode::Lockstep { .. } => None,
         }
     }
 
     /// Starts a traced process.
-    fn begin(&self, life: Incarnation) -> Result<TracedProcess, Unfit> {
-        let model = match self.kind.get() {
-            Some(Kind::Traced { model, .. }) => model.as_deref(),
-            Some(Kind::Lockstep { .. }) | None => None,
+    fn spawn_traced(&self, incarnation: Incarnation) -> Result<TracedProcess, Unfit> {
+        let model = match self.mode.get() {
+            Some(StepMode::Traced { model, .. }) => model.as_deref(),
+            Some(StepMode::Lockstep { .. }) | None => None,
         };
-        TracedProcess::begin(&self.program, model.and_then(|model| model.running.node()), life)
+        TracedProcess::spawn(&self.program, model.and_then(|model| model.handle.pid()), incarnation)
     }
 
     /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
@@ -300,37 +300,39 @@ impl ProgramPool {
     }
 
     /// Returns a process that speaks the lockstep protocol: an idle one if possible, or a new one.
-    fn engage(&self) -> Result<Lockstep, Unfit> {
+    fn acquire_lockstep(&self) -> Result<Lockstep, Unfit> {
         let idle = self.idle().pop();
-        idle.map_or_else(|| self.start(), Ok).map_err(Unfit::NotStarted)
+        idle.map_or_else(|| self.spawn_lockstep(), Ok).map_err(Unfit::NotStarted)
     }
 
     /// Ensures that at least `count` processes are idle. They start up in parallel, because some programs start slowly.
-    fn expect(&self, count: usize) {
+    fn prespawn(&self, count: usize) {
         while self.idle().len() < count
-            && let Ok(started) = self.start()
+            && let Ok(process) = self.spawn_lockstep()
         {
-            self.idle().push(started);
+            self.idle().push(process);
         }
     }
 
-    fn start(&self) -> io::Result<Lockstep> {
-        let (to, started) = channel();
-        let started = self.starts.send(to).ok().and_then(|()| started.recv().ok());
-        started.unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
+    fn spawn_lockstep(&self) -> io::Result<Lockstep> {
+        let (reply, receiver) = channel();
+        let result = self.spawner.send(reply).ok().and_then(|()| receiver.recv().ok());
+        result.unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
     }
 
     /// Returns the process of a stopped node to the idle pool, if the program can drop its state.
-    pub(super) fn dismiss(&self, part: SteppedProcess) {
-        if let (SteppedProcess::Lockstep(part), Some(Kind::Lockstep { resets })) = (part, self.kind.get()) {
-            self.return_to_pool(part, *resets);
+    pub(super) fn release(&self, process: SteppedProcess) {
+        if let (SteppedProcess::Lockstep(process), Some(StepMode::Lockstep { resets })) =
+            (process, self.mode.get())
+        {
+            self.return_to_pool(process, *resets);
         }
     }
 
     fn return_to_pool(&self, mut process: Lockstep, resets: bool) {
         // First read the remaining output: it belongs to the log of the node that the process has served as.
         if resets && process.process.read_output().is_ok() {
-            process.process.journal.reset();
+            process.process.stderr_log.reset();
             self.idle().push(process);
         }
     }
@@ -338,18 +340,18 @@ impl ProgramPool {
 
 /// Spawns a thread that starts all processes and runs until the simulator exits. A process is killed when the thread that started it ends,
 /// and simulation threads are short-lived.
-fn starter(program: Program) -> io::Result<Sender<Sender<io::Result<Lockstep>>>> {
-    let (starts, orders) = channel::<Sender<_>>();
-    in_background(move || orders.iter().for_each(|to| drop(to.send(Lockstep::start(&program)))))?;
-    Ok(starts)
+fn start_spawner(program: Program) -> io::Result<Sender<Sender<io::Result<Lockstep>>>> {
+    let (spawner, requests) = channel::<Sender<_>>();
+    spawn_io_thread(move || requests.iter().for_each(|reply| drop(reply.send(Lockstep::start(&program)))))?;
+    Ok(spawner)
 }
 
 /// How the processes of a run are created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Processes {
+enum SpawnMode {
     /// No process is created, because the run would exceed the limit on open files.
     None,
     New,
     /// Processes are forked from templates, if the program can be forked.
-    Copies,
+    Fork,
 }

@@ -64,14 +64,14 @@ impl Protocols {
     where
         N: Node<Workload: Workload, Config: JsonSchema>,
     {
-        self.with::<N>(name, compile::<N>())
+        self.register::<N>(name, compile::<N>())
     }
 
     fn built_in<N: Node<Workload: Workload>>(self, name: &'static str) -> Protocols {
-        self.with::<N>(name, built_in(name))
+        self.register::<N>(name, built_in(name))
     }
 
-    fn with<N: Node<Workload: Workload>>(mut self, name: &'static str, compiled: Compiled) -> Protocols {
+    fn register<N: Node<Workload: Workload>>(mut self, name: &'static str, compiled: Compiled) -> Protocols {
         assert!(
             self.find(name).is_none(),
             "the protocol name {name:?} is already registered; choose another one"
@@ -95,16 +95,16 @@ impl Protocols {
     /// Replaces every protocol by an external program that serves the same workload in virtual time.
     #[cfg(unix)]
     #[must_use]
-    pub fn played_by(mut self, company: &'static ProgramPool) -> Protocols {
-        for named in &mut self.0 {
-            named.protocol = company.in_place_of(named.protocol, named.judge);
+    pub fn played_by(mut self, pool: &'static ProgramPool) -> Protocols {
+        for entry in &mut self.0 {
+            entry.protocol = pool.in_place_of(entry.protocol, entry.judge);
         }
         self
     }
 
     /// Returns the protocol with this name.
     pub fn find(&self, name: &str) -> Option<&Named> {
-        self.0.iter().find(|named| named.name == name)
+        self.0.iter().find(|entry| entry.name == name)
     }
 
     /// Returns all protocols in the order of registration.
@@ -114,10 +114,10 @@ impl Protocols {
 
     /// Returns the first protocol of each workload.
     pub fn one_for_each_workload(&self) -> impl Iterator<Item = &Named> {
-        let is_first = |(at, named): &(usize, &Named)| {
-            self.0[..*at].iter().all(|other| other.workload != named.workload)
+        let is_first = |(index, entry): &(usize, &Named)| {
+            self.0[..*index].iter().all(|other| other.workload != entry.workload)
         };
-        self.0.iter().enumerate().filter(is_first).map(|(_, named)| named)
+        self.0.iter().enumerate().filter(is_first).map(|(_, entry)| entry)
     }
 }
 
@@ -150,12 +150,12 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
     let mut generator = schemars::generate::SchemaSettings::draft2020_12().into_generator();
     let (mut by_name, mut workloads) = (serde_json::Map::new(), serde_json::Map::new());
     let mut figures: Vec<Figure> = METRICS.to_vec();
-    for named in protocols.iter() {
-        let SettingsSchemas { protocol, workload } = (named.schemas)(&mut generator);
-        by_name.insert(named.name.to_owned(), without_null(protocol));
-        workloads.insert(named.workload.to_owned(), workload.to_value());
-        let new = |figure: &&Figure| !figures.iter().any(|other| other.name == figure.name);
-        figures.extend(named.figures.iter().filter(new).collect::<Vec<_>>());
+    for entry in protocols.iter() {
+        let SettingsSchemas { protocol, workload } = (entry.schemas)(&mut generator);
+        by_name.insert(entry.name.to_owned(), settings_schema(protocol));
+        workloads.insert(entry.workload.to_owned(), workload.to_value());
+        let is_new = |figure: &&Figure| !figures.iter().any(|other| other.name == figure.name);
+        figures.extend(entry.figures.iter().filter(is_new).collect::<Vec<_>>());
     }
     let mut schema = generator.into_root_schema_for::<crate::scenario::Scenario>().to_value();
     let choice = |properties: serde_json::Map<String, serde_json::Value>, about: &str| {
@@ -170,8 +170,8 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
         definitions.remove("Choice");
     }
     figures.sort_unstable_by_key(|figure| figure.name);
-    for place in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
-        if let Some(bounds) = schema.pointer_mut(place) {
+    for pointer in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
+        if let Some(bounds) = schema.pointer_mut(pointer) {
             figures.iter().for_each(|figure| add_bound(bounds, figure));
         }
     }
@@ -203,7 +203,7 @@ fn add_bound(bounds: &mut serde_json::Value, figure: &Figure) {
 }
 
 /// Returns the schema of a protocol's settings. A protocol without settings takes an empty object.
-fn without_null(schema: Schema) -> serde_json::Value {
+fn settings_schema(schema: Schema) -> serde_json::Value {
     let schema = schema.to_value();
     if schema["type"] == "null" {
         return serde_json::json!({ "type": "object", "additionalProperties": false });

@@ -12,21 +12,21 @@ use std::path::{Path, PathBuf};
 /// # Errors
 /// If the file cannot be written. A regular file then keeps its previous content.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut draft = Draft::begin(path)?;
+    let mut draft = Draft::create(path)?;
     draft.write_all(bytes)?;
     // Some file systems report a full disk only here.
-    if draft.beside.is_some() {
+    if draft.paths.is_some() {
         draft.file.sync_all()?;
     }
-    draft.keep()
+    draft.commit()
 }
 
-/// A file that is being written. Dropping it without [`keep`](Draft::keep) deletes the temporary file.
+/// A file that is being written. Dropping it without [`commit`](Draft::commit) deletes the temporary file.
 #[derive(Debug)]
 pub(crate) struct Draft {
     file: File,
     /// The temporary path and the target path; `None` if the target is written directly.
-    beside: Option<(PathBuf, PathBuf)>,
+    paths: Option<(PathBuf, PathBuf)>,
 }
 
 impl Draft {
@@ -34,47 +34,47 @@ impl Draft {
     ///
     /// # Errors
     /// If the path is not writable.
-    pub(crate) fn begin(path: &Path) -> io::Result<Draft> {
-        let at_once = |file| Ok(Draft { file, beside: None });
+    pub(crate) fn create(path: &Path) -> io::Result<Draft> {
+        let direct = |file| Ok(Draft { file, paths: None });
         match std::fs::metadata(path) {
-            Ok(there) => match stdout_or_stderr(&there) {
-                Some(file) => at_once(file),
+            Ok(target) => match stdout_or_stderr(&target) {
+                Some(file) => direct(file),
                 // Opening the file checks the permission: a read-only file must not be replaced.
                 None => match OpenOptions::new().write(true).open(path)? {
-                    file if !there.is_file() => at_once(file),
+                    file if !target.is_file() => direct(file),
                     // For a symbolic link the target is replaced, not the link.
-                    _ => Draft::beside(path.canonicalize()?, Some(there.permissions())),
+                    _ => Draft::with_temp_file(path.canonicalize()?, Some(target.permissions())),
                 },
             },
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             // A dangling symbolic link is followed. A path that ends with a slash gives the error of the system.
             Err(_) if path.is_symlink() || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
-                at_once(File::create(path)?)
+                direct(File::create(path)?)
             }
-            Err(_) => Draft::beside(path.to_owned(), None),
+            Err(_) => Draft::with_temp_file(path.to_owned(), None),
         }
     }
 
-    fn beside(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
+    fn with_temp_file(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
         let create = |number: u32| {
             let name = format!(".rumormill-{}-{number}.part", std::process::id());
-            let beside = path.with_file_name(name);
-            (OpenOptions::new().write(true).create_new(true).open(&beside), beside)
+            let temp_path = path.with_file_name(name);
+            (OpenOptions::new().write(true).create_new(true).open(&temp_path), temp_path)
         };
         // A killed process with the same process ID may have left its temporary file.
-        let taken = |made: &io::Result<File>| {
-            made.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists)
+        let is_taken = |result: &io::Result<File>| {
+            result.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists)
         };
-        let made = (0..).map(create).find(|(made, _)| !taken(made));
-        match made.expect("one of 2^32 file names is unused") {
-            (Ok(file), beside) => {
-                let draft = Draft { file, beside: Some((beside, path)) };
+        let result = (0..).map(create).find(|(result, _)| !is_taken(result));
+        match result.expect("one of 2^32 file names is unused") {
+            (Ok(file), temp_path) => {
+                let draft = Draft { file, paths: Some((temp_path, path)) };
                 permissions.map_or(Ok(()), |permissions| draft.file.set_permissions(permissions))?;
                 Ok(draft)
             }
             // An existing file can be writable in a folder that is not.
             (Err(error), _) if error.kind() == ErrorKind::PermissionDenied && permissions.is_some() => {
-                Ok(Draft { file: File::create(path)?, beside: None })
+                Ok(Draft { file: File::create(path)?, paths: None })
             }
             (Err(error), _) => Err(error),
         }
@@ -84,10 +84,10 @@ impl Draft {
     ///
     /// # Errors
     /// If the file cannot be renamed. The target then keeps its previous content.
-    pub(crate) fn keep(mut self) -> io::Result<()> {
-        if let Some((beside, path)) = &self.beside {
-            std::fs::rename(beside, path)?;
-            self.beside = None;
+    pub(crate) fn commit(mut self) -> io::Result<()> {
+        if let Some((temp_path, path)) = &self.paths {
+            std::fs::rename(temp_path, path)?;
+            self.paths = None;
         }
         Ok(())
     }
@@ -105,9 +105,9 @@ impl Write for Draft {
 
 impl Drop for Draft {
     fn drop(&mut self) {
-        if let Some((beside, _)) = &self.beside {
+        if let Some((temp_path, _)) = &self.paths {
             // If this fails, a hidden file named `.rumormill-*.part` is left.
-            _ = std::fs::remove_file(beside);
+            _ = std::fs::remove_file(temp_path);
         }
     }
 }
@@ -115,13 +115,13 @@ impl Drop for Draft {
 /// Returns this process's stdout or stderr if the path leads to the same file, as /dev/stdout does. Replacing that file would
 /// lose what is printed.
 #[cfg(unix)]
-fn stdout_or_stderr(there: &Metadata) -> Option<File> {
+fn stdout_or_stderr(target: &Metadata) -> Option<File> {
     use std::os::fd::AsFd as _;
     use std::os::unix::fs::MetadataExt as _;
-    let file = |metadata: &Metadata| (metadata.dev(), metadata.ino());
-    let own = [io::stdout().as_fd().try_clone_to_owned(), io::stderr().as_fd().try_clone_to_owned()];
-    let mut own = own.into_iter().flatten().map(File::from);
-    own.find(|own| own.metadata().is_ok_and(|own| file(&own) == file(there)))
+    let file_id = |metadata: &Metadata| (metadata.dev(), metadata.ino());
+    let streams = [io::stdout().as_fd().try_clone_to_owned(), io::stderr().as_fd().try_clone_to_owned()];
+    let mut streams = streams.into_iter().flatten().map(File::from);
+    streams.find(|stream| stream.metadata().is_ok_and(|stream| file_id(&stream) == file_id(target)))
 }
 
 #[cfg(not(unix))]
@@ -141,11 +141,11 @@ mod tests {
     }
 
     #[test]
-    fn until_it_is_kept_nothing_has_changed() {
+    fn the_target_is_unchanged_until_commit() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a");
         write(&path, b"before").unwrap();
-        let mut draft = Draft::begin(&path).unwrap();
+        let mut draft = Draft::create(&path).unwrap();
         draft.write_all(b"half").unwrap();
         assert_eq!(std::fs::read(&path).unwrap(), b"before");
         drop(draft);
@@ -161,28 +161,28 @@ mod tests {
     }
 
     #[test]
-    fn where_no_file_can_be_it_is_said_at_once() {
+    fn an_invalid_path_fails_on_creation() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("file"), "").unwrap();
         for name in ["", "no/such", "new/", "file/below"] {
-            assert!(Draft::begin(&folder.path().join(name)).is_err(), "{name}");
+            assert!(Draft::create(&folder.path().join(name)).is_err(), "{name}");
         }
         assert_eq!(names(folder.path()), ["file"]);
     }
 
     #[cfg(unix)]
     #[test]
-    fn a_link_stays_a_link_and_a_mode_a_mode() {
+    fn symlinks_and_permissions_are_preserved() {
         use std::os::unix::fs::{PermissionsExt as _, symlink};
         let folder = tempfile::tempdir().unwrap();
-        let [file, link, loose] = ["file", "link", "loose"].map(|name| folder.path().join(name));
+        let [file, link, dangling] = ["file", "link", "loose"].map(|name| folder.path().join(name));
         write(&file, b"before").unwrap();
         std::fs::set_permissions(&file, Permissions::from_mode(0o600)).unwrap();
         symlink("file", &link).unwrap();
-        symlink("later", &loose).unwrap();
+        symlink("later", &dangling).unwrap();
         write(&link, b"after").unwrap();
-        write(&loose, b"there").unwrap();
-        assert!(link.is_symlink() && loose.is_symlink());
+        write(&dangling, b"there").unwrap();
+        assert!(link.is_symlink() && dangling.is_symlink());
         assert_eq!(std::fs::read(&file).unwrap(), b"after");
         assert_eq!(std::fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(std::fs::read(folder.path().join("later")).unwrap(), b"there");
@@ -190,7 +190,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn what_is_no_regular_file_is_written_straight_away() {
+    fn special_files_are_written_directly() {
         write(Path::new("/dev/null"), b"gone").unwrap();
         assert_eq!(write(Path::new("/dev/full"), b"x").unwrap_err().kind(), ErrorKind::StorageFull);
     }

@@ -7,9 +7,10 @@ use std::fmt::Write as _;
 use crate::base::ratio::Quotient;
 use crate::base::text::{counted, printable, wrapped};
 use crate::base::time::Span;
+pub use crate::former_names::report::*;
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::scenario::expect::{Bounds, Expect, good};
+use crate::scenario::expect::{Bounds, Expect, valid_bounds};
 use crate::sim::{Counters, ENGINE};
 use crate::workload::{Metric, Verdict, time_to_all};
 
@@ -22,18 +23,14 @@ mod summary;
 mod warnings;
 
 use map::Results;
-pub use summary::{ReportSummary, Shown, Trouble};
-
-/// Names in earlier versions.
-#[doc(hidden)]
-pub use self::ReportSummary as Told;
+pub use summary::{ReportSummary, ReportedFigure, ReportedProblem};
 
 /// The version of the JSON report.
 pub const FORMAT: u32 = 2;
 /// Maximum number of explanations of lost values in the text report. The JSON report has all of them.
-const MOST_STORIES: usize = 3;
+const MAX_PRINTED_STORIES: usize = 3;
 /// Maximum number of problems in the text report. The JSON report has all of them.
-const MOST_PROBLEMS: usize = 5;
+const MAX_PRINTED_PROBLEMS: usize = 5;
 
 /// Whether the command line changed the scenario. The digest in `expect` is only checked if it did not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,14 +84,15 @@ impl<'a> Report<'a> {
             unmet[0] += if expected == Verdict::Fail { FIXED_BUG_ADVICE } else { "" };
             return Report { scenario, summary, replay, unmet, storm_unmet: Vec::new(), notes: Vec::new() };
         }
-        unmet.extend(missed(&expect.bounds, summary));
-        let storm_unmet = missed(&expect.storm, summary).map(|text| format!("the storm: {text}")).collect();
+        unmet.extend(missed_bounds(&expect.bounds, summary));
+        let storm_unmet =
+            missed_bounds(&expect.storm, summary).map(|text| format!("the storm: {text}")).collect();
         let mut notes = Vec::new();
         if overridden == Overridden::No {
-            match digest_differs(expect, &summary.digest.to_string()) {
+            match digest_mismatch(expect, &summary.digest.to_string()) {
                 None => {}
-                Some(Differs::SameEngine(text)) => unmet.push(text),
-                Some(Differs::OtherEngine(text)) => notes.push(text),
+                Some(DigestMismatch::SameEngine(text)) => unmet.push(text),
+                Some(DigestMismatch::OtherEngine(text)) => notes.push(text),
             }
         }
         Report { scenario, summary, replay, unmet, storm_unmet, notes }
@@ -122,20 +120,20 @@ impl<'a> Report<'a> {
     /// Returns the full text report.
     pub fn text(&self, paint: Paint) -> String {
         let mut text = String::new();
-        self.head(&mut text, paint);
+        self.write_header(&mut text, paint);
         self.write_problems(&mut text);
         text.push('\n');
-        self.figures(&mut text);
-        self.end(&mut text);
+        self.write_figures(&mut text);
+        self.write_footer(&mut text);
         text
     }
 
     /// Returns the text report without figures: the verdict, the problems and the digest.
     pub fn text_in_short(&self, paint: Paint) -> String {
         let mut text = String::new();
-        self.head(&mut text, paint);
+        self.write_header(&mut text, paint);
         self.write_problems(&mut text);
-        self.end(&mut text);
+        self.write_footer(&mut text);
         text
     }
 
@@ -144,30 +142,30 @@ impl<'a> Report<'a> {
         let mut text = String::new();
         let map =
             edn::pretty(&serde_json::to_string(&self.results()).expect("results can be written as JSON"));
-        map.lines().for_each(|told| line(&mut text, &printable(told)));
+        map.lines().for_each(|line| write_line(&mut text, &printable(line)));
         text
     }
 
     fn results(&self) -> Results<'_> {
-        Results::of(self.scenario, self.summary)
+        Results::new(self.scenario, self.summary)
     }
 
-    fn end(&self, text: &mut String) {
+    fn write_footer(&self, text: &mut String) {
         text.push('\n');
         // These lines are not wrapped, so that users can copy them.
-        line(text, &format!("{:<15} {}", "digest", self.summary.digest));
-        line(text, &format!("{:<15} {ENGINE}", "engine"));
-        line(text, &format!("{:<15} {}", "replay", printable(self.replay)));
+        write_line(text, &format!("{:<15} {}", "digest", self.summary.digest));
+        write_line(text, &format!("{:<15} {ENGINE}", "engine"));
+        write_line(text, &format!("{:<15} {}", "replay", printable(self.replay)));
     }
 
-    fn head(&self, text: &mut String, paint: Paint) {
+    fn write_header(&self, text: &mut String, paint: Paint) {
         // The word agrees with the exit code, except for a run that passes although a failure was expected.
         let verdict = match (self.exit_code(), self.summary.verdict) {
             (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
             (_, verdict) => verdict,
         };
         let word = verdict.to_string().to_uppercase();
-        let painted = match (paint, verdict) {
+        let coloured = match (paint, verdict) {
             (Paint::Plain, _) => word.clone(),
             (Paint::Colour, Verdict::Pass) => format!("\x1b[1;32m{word}\x1b[0m"),
             (Paint::Colour, Verdict::Unknown) => format!("\x1b[1;33m{word}\x1b[0m"),
@@ -176,25 +174,25 @@ impl<'a> Report<'a> {
         let Scenario { name, workload, protocol, .. } = self.scenario;
         // The name is left out if it only repeats the workload and the protocol, which this line names anyway. Scenarios of `test` have
         // such names.
-        let given =
+        let generated =
             [&protocol.name, self.scenario.nodes_are()].map(|nodes| format!("{}-{nodes}", workload.name));
-        let name = if given.contains(name) { String::new() } else { format!("{name}: ") };
-        let head = printable(&format!("{word}{}  {name}{}", self.expected(), self.subject()));
+        let name = if generated.contains(name) { String::new() } else { format!("{name}: ") };
+        let head = printable(&format!("{word}{}  {name}{}", self.verdict_remark(), self.subject()));
         let head = wrapped(&head, 6);
-        line(text, &head.replacen(&word, &painted, 1));
-        line(text, &wrapped(&format!("      {}", self.verdicts()), 6));
+        write_line(text, &head.replacen(&word, &coloured, 1));
+        write_line(text, &wrapped(&format!("      {}", self.describe_verdicts()), 6));
     }
 
     /// Returns the remark behind the verdict word, such as " (as expected)"; empty if the verdict needs none.
-    fn expected(&self) -> String {
+    fn verdict_remark(&self) -> String {
         let verdict = self.summary.verdict;
-        let expected = self.scenario.expect.verdict == Some(verdict) && verdict != Verdict::Pass;
+        let is_expected = self.scenario.expect.verdict == Some(verdict) && verdict != Verdict::Pass;
         let missed = self.all_unmet().len();
         if self.summary.passes_unexpectedly(self.scenario) {
             let unknown = self.scenario.expect.verdict == Some(Verdict::Unknown);
             return if unknown { " (unknown was expected)" } else { " (a failure was expected)" }.to_owned();
         }
-        match (expected, verdict, missed) {
+        match (is_expected, verdict, missed) {
             (true, _, 0) => " (as expected)".to_owned(),
             (_, Verdict::Pass, 1) => " (1 expectation is not met)".to_owned(),
             (_, Verdict::Pass, 2..) => format!(" ({missed} expectations are not met)"),
@@ -211,28 +209,28 @@ impl<'a> Report<'a> {
     }
 
     /// Returns a sentence with the strict verdict, and the one that Maelstrom would have given if it has the workload.
-    fn verdicts(&self) -> String {
+    fn describe_verdicts(&self) -> String {
         let verdict = self.summary.verdict;
         if !self.summary.is_in_maelstrom {
             return format!("strict verdict {verdict}");
         }
-        let maelstrom = match self.maelstrom() {
+        let maelstrom = match self.maelstrom_verdict() {
             ABORTED => "would have aborted".to_owned(),
             _ if self.summary.mutes => "would have stopped reading from a node".to_owned(),
             "fail"
                 if verdict == Verdict::Pass
-                    && self.summary.metric("forgiven").is_some_and(|it| it != Metric::Count(0)) =>
+                    && self.summary.metric("forgiven").is_some_and(|count| count != Metric::Count(0)) =>
             {
                 "says fail, since it also counts values whose only disk was lost".to_owned()
             }
             verdict => format!("says {verdict}"),
         };
-        let decides = if verdict == Verdict::Pass && self.exit_code() != 0 { "" } else { " (decisive)" };
-        format!("strict verdict {verdict}{decides}; Maelstrom {maelstrom}")
+        let suffix = if verdict == Verdict::Pass && self.exit_code() != 0 { "" } else { " (decisive)" };
+        format!("strict verdict {verdict}{suffix}; Maelstrom {maelstrom}")
     }
 
     /// Returns the verdict in the map that Maelstrom would have printed, or "aborted" if it would not have printed one.
-    fn maelstrom(&self) -> &'static str {
+    fn maelstrom_verdict(&self) -> &'static str {
         match map::verdict(self.scenario, self.summary) {
             _ if self.summary.aborts => ABORTED,
             Verdict::Pass => "pass",
@@ -243,119 +241,126 @@ impl<'a> Report<'a> {
 
     fn write_problems(&self, text: &mut String) {
         let problems = &self.summary.problems;
-        for problem in problems.iter().take(MOST_PROBLEMS) {
-            item(text, "  - ", &problem.text);
+        for problem in problems.iter().take(MAX_PRINTED_PROBLEMS) {
+            write_item(text, "  - ", &problem.text);
         }
-        if problems.len() > MOST_PROBLEMS {
-            line(text, &format!("  - and {} more (--json lists them)", problems.len() - MOST_PROBLEMS));
+        if problems.len() > MAX_PRINTED_PROBLEMS {
+            write_line(
+                text,
+                &format!("  - and {} more (--json lists them)", problems.len() - MAX_PRINTED_PROBLEMS),
+            );
         }
         if self.summary.verdict == Verdict::Unknown && problems.is_empty() {
-            let why = match self.summary.counters.invocations {
+            let reason = match self.summary.counters.invocations {
                 0 => "clients sent no requests, so there is nothing to judge",
                 _ => "no value from a client was acknowledged, so there is nothing to judge",
             };
-            item(text, "  - ", why);
+            write_item(text, "  - ", reason);
         }
         let stories = &self.summary.stories;
-        for story in stories.iter().take(MOST_STORIES) {
-            story.lines().for_each(|told| line(text, &wrapped(&format!("    {}", printable(told)), 8)));
+        for story in stories.iter().take(MAX_PRINTED_STORIES) {
+            story.lines().for_each(|line| write_line(text, &wrapped(&format!("    {}", printable(line)), 8)));
         }
-        if stories.len() > MOST_STORIES {
-            line(
+        if stories.len() > MAX_PRINTED_STORIES {
+            write_line(
                 text,
-                &format!("    and {} more explanations (--json has them)", stories.len() - MOST_STORIES),
+                &format!(
+                    "    and {} more explanations (--json has them)",
+                    stories.len() - MAX_PRINTED_STORIES
+                ),
             );
         }
         for unmet in self.all_unmet() {
-            item(text, "  ! ", unmet);
+            write_item(text, "  ! ", unmet);
         }
-        for warning in warnings::in_short(&self.summary.warnings) {
-            item(text, "  WARN ", &warning);
+        for warning in warnings::summarize(&self.summary.warnings) {
+            write_item(text, "  WARN ", &warning);
         }
         for note in &self.notes {
-            item(text, "  NOTE ", note);
+            write_item(text, "  NOTE ", note);
         }
     }
 
-    fn figures(&self, text: &mut String) {
+    fn write_figures(&self, text: &mut String) {
         let Summary { stats, counters, ended, .. } = self.summary;
-        self.rows(text);
-        self.row(text, "operations", &stats.line());
-        if let Some(load) = load::Load::of(self.scenario, self.summary) {
-            self.row(text, "load", &load.describe());
+        self.write_workload_rows(text);
+        self.write_row(text, "operations", &stats.line());
+        if let Some(load) = load::AchievedLoad::new(self.scenario, self.summary) {
+            self.write_row(text, "load", &load.describe());
         }
         let per_op = Quotient::of(counters.sent, counters.invocations).as_f64();
         let per_value = match self.summary.metric("msgs_per_value") {
             Some(Metric::Number(number)) => format!("{number:.2} per value, "),
             Some(_) | None => String::new(),
         };
-        let between = if counters.services > 0 { "nodes and services" } else { "nodes" };
-        let told = match counters.sent {
-            0 => format!("none between {between}"),
+        let parties = if counters.services > 0 { "nodes and services" } else { "nodes" };
+        let messages = match counters.sent {
+            0 => format!("none between {parties}"),
             sent => {
                 format!(
-                    "{sent} between {between}, {per_value}{per_op:.2} per operation; {}",
+                    "{sent} between {parties}, {per_value}{per_op:.2} per operation; {}",
                     message_outcomes(counters)
                 )
             }
         };
-        self.row(text, "messages", &told);
-        self.row(
+        self.write_row(text, "messages", &messages);
+        self.write_row(
             text,
             "storm",
             &storm::summarize_faults(&self.summary.faults, &self.scenario.deviations, counters),
         );
-        for fault in storm::one_by_one(self.summary) {
-            let fault = self.scenario.regions.as_ref().map_or(fault.clone(), |it| it.name_nodes(&fault));
-            line(text, &wrapped(&format!("{:<15} {}", "", printable(&fault)), 18));
+        for fault in storm::describe_faults(self.summary) {
+            let fault =
+                self.scenario.regions.as_ref().map_or(fault.clone(), |regions| regions.name_nodes(&fault));
+            write_line(text, &wrapped(&format!("{:<15} {}", "", printable(&fault)), 18));
         }
         let seconds = ended.as_nanos() as f64 / 1e9;
         // Runs with real processes count no events.
         match counters.events {
-            0 => self.row(text, "time", &format!("{seconds:.3} s")),
-            events => self.row(text, "time", &format!("{seconds:.3} s simulated, {events} events")),
+            0 => self.write_row(text, "time", &format!("{seconds:.3} s")),
+            events => self.write_row(text, "time", &format!("{seconds:.3} s simulated, {events} events")),
         }
     }
 
     /// Writes the workload's figures.
-    fn rows(&self, text: &mut String) {
+    fn write_workload_rows(&self, text: &mut String) {
         for (label, row) in &self.summary.rows {
-            self.row(text, label, row);
+            self.write_row(text, label, row);
             if *label == time_to_all::LABEL {
-                self.within(text);
+                self.write_shares_within(text);
             }
         }
     }
 
     /// For each time limit that the scenario bounds in `expect`, writes the share of the workload's durations within this limit.
-    fn within(&self, text: &mut String) {
+    fn write_shares_within(&self, text: &mut String) {
         let Some(times) = self.summary.times.first().filter(|times| times.count() > 0) else { return };
-        let bounds = good(&self.scenario.expect.bounds);
+        let bounds = valid_bounds(&self.scenario.expect.bounds);
         let limits = bounds.filter_map(|(name, bound)| bound.span().or_else(|| times.limit(name)));
         let mut limits: Vec<Span> = limits.collect();
         limits.sort_unstable();
         limits.dedup();
         for limit in limits {
             if let Metric::Number(share) = times.within(limit) {
-                let told = format!("{:.3} % within {limit}", 100.0 * share);
-                self.row(text, "", &told);
+                let row = format!("{:.3} % within {limit}", 100.0 * share);
+                self.write_row(text, "", &row);
             }
         }
     }
 
-    fn row(&self, text: &mut String, label: &str, row: &str) {
-        line(text, &wrapped(&format!("{label:<15} {}", printable(row)), 16));
+    fn write_row(&self, text: &mut String, label: &str, write_row: &str) {
+        write_line(text, &wrapped(&format!("{label:<15} {}", printable(write_row)), 16));
     }
 }
 
-fn line(text: &mut String, line: &str) {
-    text.push_str(line.trim_end());
+fn write_line(text: &mut String, write_line: &str) {
+    text.push_str(write_line.trim_end());
     text.push('\n');
 }
 
 /// Writes an entry of a list.
-fn item(text: &mut String, mark: &str, told: &str) {
-    line(text, &wrapped(&format!("{mark}{}", printable(told)), 4));
+fn write_item(text: &mut String, mark: &str, item: &str) {
+    write_line(text, &wrapped(&format!("{mark}{}", printable(item)), 4));
 }
 
 /// Advice for a run that passes although the scenario expects a failure.
@@ -366,49 +371,50 @@ const FIXED_BUG_ADVICE: &str = ". If you fixed the bug, change `expect` in the f
 const ABORTED: &str = "aborted";
 
 /// A difference between a run's digest and the one in `expect`, with the sentence that explains it.
-enum Differs {
+enum DigestMismatch {
     /// The same engine made both digests, so the scenario, the node or the program has changed.
     SameEngine(String),
     /// Another engine made the expected digest. The difference means nothing: the digest depends on the engine.
     OtherEngine(String),
 }
 
-fn digest_differs(expect: &Expect, digest: &str) -> Option<Differs> {
+fn digest_mismatch(expect: &Expect, digest: &str) -> Option<DigestMismatch> {
     let pinned = expect.digest.as_deref().filter(|pinned| *pinned != digest)?;
     if expect.engine == Some(ENGINE) {
-        return Some(Differs::SameEngine(format!(
+        return Some(DigestMismatch::SameEngine(format!(
             "expected the digest {pinned}, but it is {digest}: the scenario, the node or the program has changed since. If the \
              change is intended, write the new digest into `expect`, or remove `digest` there"
         )));
     }
-    let made = match expect.engine {
+    let origin = match expect.engine {
         Some(engine) => format!("it is from engine {engine}, and this program has engine {ENGINE}"),
         None => {
             format!("`expect` does not say which engine it is from, and this program has engine {ENGINE}")
         }
     };
-    Some(Differs::OtherEngine(format!(
-        "the digest {pinned} in `expect` was not checked: {made}. The verdict and the bounds were checked. To check the digest, \
+    Some(DigestMismatch::OtherEngine(format!(
+        "the digest {pinned} in `expect` was not checked: {origin}. The verdict and the bounds were checked. To check the digest, \
          too, write \"digest\": \"{digest}\", \"engine\": {ENGINE}"
     )))
 }
 
 /// Returns the bounds that a run does not meet, one sentence each.
-fn missed<'a>(bounds: &'a Bounds, summary: &'a Summary) -> impl Iterator<Item = String> + 'a {
-    good(bounds).filter_map(|(name, bound)| {
+fn missed_bounds<'a>(bounds: &'a Bounds, summary: &'a Summary) -> impl Iterator<Item = String> + 'a {
+    valid_bounds(bounds).filter_map(|(name, bound)| {
         let metric = summary.metric(name).unwrap_or(Metric::None);
-        let found = match metric {
+        let actual = match metric {
             Metric::None => "this run has no value for it".to_owned(),
             metric => format!("it is {metric}"),
         };
-        (!bound.holds(metric)).then(|| format!("expected {name} {}, but {found}", Phrase(&bound.to_string())))
+        (!bound.holds(metric))
+            .then(|| format!("expected {name} {}, but {actual}", SpacedBound(&bound.to_string())))
     })
 }
 
 /// A bound written for a sentence, with a space behind the sign: `< 5`.
-struct Phrase<'a>(&'a str);
+struct SpacedBound<'a>(&'a str);
 
-impl std::fmt::Display for Phrase<'_> {
+impl std::fmt::Display for SpacedBound<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let split = self.0.find(|c| !"<>=".contains(c)).unwrap_or(0);
         let (sign, limit) = self.0.split_at(split);
@@ -418,7 +424,7 @@ impl std::fmt::Display for Phrase<'_> {
 
 fn message_outcomes(counters: &Counters) -> String {
     let mut text = String::new();
-    for (count, what) in [
+    for (count, label) in [
         (counters.lost - counters.overflows, "lost"),
         (counters.overflows, "waited too long for bandwidth"),
         (counters.cut, "dropped at cut links"),
@@ -427,7 +433,7 @@ fn message_outcomes(counters: &Counters) -> String {
     ] {
         if count > 0 {
             let comma = if text.is_empty() { "" } else { ", " };
-            _ = write!(text, "{comma}{count} {what}");
+            _ = write!(text, "{comma}{count} {label}");
         }
     }
     if !text.is_empty() {
@@ -436,6 +442,6 @@ fn message_outcomes(counters: &Counters) -> String {
     let Counters { sent, duplicated, delivered, .. } = counters;
     match (sent + duplicated).saturating_sub(*delivered) {
         0 => "all arrived".to_owned(),
-        under_way => format!("none dropped; {under_way} still in flight when the run ended"),
+        in_flight => format!("none dropped; {in_flight} still in flight when the run ended"),
     }
 }

@@ -4,6 +4,7 @@
 //! runs one seed. The submodules are the parts of a stored sweep: the varied settings, the line written for each run, the folder that
 //! holds the lines, and the statistics over all runs.
 
+pub use crate::former_names::sweep::*;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -30,10 +31,6 @@ pub mod vary;
 
 pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, Tally};
 
-/// Names in earlier versions.
-#[doc(hidden)]
-pub use self::FAULT_EVENTS as SOMETIMES;
-
 /// Maximum distance, in seeds, between the newest seed started and the oldest unfinished one. Bounds the memory for results that wait for
 /// their turn.
 const MAX_SEEDS_AHEAD: u64 = 4_096;
@@ -45,46 +42,46 @@ const MAX_SEEDS_AHEAD: u64 = 4_096;
 /// on.
 ///
 /// # Errors
-/// Returns the first error in the order of the seeds, from `run` or from `each`.
+/// Returns the first error in the order of the seeds, from `run` or from `on_outcome`.
 pub fn sweep<T: Send, E: Send>(
     seeds: Range<u64>,
     jobs: usize,
     stop: &AtomicBool,
     run: impl Fn(u64) -> Result<T, E> + Sync,
-    mut each: impl FnMut(T) -> Result<(), E>,
+    mut on_outcome: impl FnMut(T) -> Result<(), E>,
 ) -> Result<(), E> {
-    let queue = Queue::new(seeds.end.saturating_sub(seeds.start));
+    let queue = SeedQueue::new(seeds.end.saturating_sub(seeds.start));
     let (sender, receiver) = sync_channel(4 * jobs.max(1));
     std::thread::scope(|scope| {
         // On every way out, including errors and panics, wakes up the threads that wait for their next seed.
-        let _end = End(&queue);
-        let thread = |_| {
+        let _guard = CloseOnDrop(&queue);
+        let spawn_worker = |_| {
             let (sender, queue, run) = (sender.clone(), &queue, &run);
             Builder::new().spawn_scoped(scope, move || {
-                let _end = End(queue);
-                while let Some(place) = queue.take(stop) {
-                    if sender.send((place, run(seeds.start + place))).is_err() {
+                let _guard = CloseOnDrop(queue);
+                while let Some(offset) = queue.take(stop) {
+                    if sender.send((offset, run(seeds.start + offset))).is_err() {
                         return;
                     }
                 }
             })
         };
-        let threads = (0..jobs.max(1)).map_while(|job| thread(job).ok()).count();
+        let threads = (0..jobs.max(1)).map_while(|job| spawn_worker(job).ok()).count();
         drop(sender);
         if threads == 0 {
-            while let Some(place) = queue.take(stop) {
-                queue.done(place + 1);
-                each(run(seeds.start + place)?)?;
+            while let Some(offset) = queue.take(stop) {
+                queue.set_done(offset + 1);
+                on_outcome(run(seeds.start + offset)?)?;
             }
             return Ok(());
         }
-        let (mut waiting, mut expected) = (BTreeMap::new(), 0);
-        for (place, outcome) in receiver {
-            waiting.insert(place, outcome);
-            while let Some(outcome) = waiting.remove(&expected) {
+        let (mut buffered, mut expected) = (BTreeMap::new(), 0);
+        for (offset, outcome) in receiver {
+            buffered.insert(offset, outcome);
+            while let Some(outcome) = buffered.remove(&expected) {
                 expected += 1;
-                queue.done(expected);
-                each(outcome?)?;
+                queue.set_done(expected);
+                on_outcome(outcome?)?;
             }
         }
         Ok(())
@@ -93,51 +90,55 @@ pub fn sweep<T: Send, E: Send>(
 
 /// Hands out seeds to threads as offsets from the first seed. Each offset is handed out once, at most [`MAX_SEEDS_AHEAD`] past the oldest
 /// unfinished one.
-struct Queue {
+struct SeedQueue {
     count: u64,
-    state: Mutex<State>,
-    moved: Condvar,
+    state: Mutex<SeedProgress>,
+    changed: Condvar,
 }
 
-struct State {
+struct SeedProgress {
     next: u64,
     done: u64,
-    ended: bool,
+    is_closed: bool,
 }
 
 /// Ends the queue when dropped: after the last seed, after an error, or while a thread panics.
-struct End<'a>(&'a Queue);
+struct CloseOnDrop<'a>(&'a SeedQueue);
 
-impl Queue {
-    fn new(count: u64) -> Queue {
-        Queue { count, state: Mutex::new(State { next: 0, done: 0, ended: false }), moved: Condvar::new() }
+impl SeedQueue {
+    fn new(count: u64) -> SeedQueue {
+        SeedQueue {
+            count,
+            state: Mutex::new(SeedProgress { next: 0, done: 0, is_closed: false }),
+            changed: Condvar::new(),
+        }
     }
 
     /// Returns the next offset, and blocks while this offset is too far ahead of the oldest unfinished one. `None` if no seed is left or
     /// the sweep was stopped.
     fn take(&self, stop: &AtomicBool) -> Option<u64> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        while !state.ended && state.next - state.done >= MAX_SEEDS_AHEAD {
-            state = self.moved.wait(state).unwrap_or_else(PoisonError::into_inner);
+        while !state.is_closed && state.next - state.done >= MAX_SEEDS_AHEAD {
+            state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
-        if state.ended || stop.load(Ordering::Relaxed) || state.next == self.count {
+        if state.is_closed || stop.load(Ordering::Relaxed) || state.next == self.count {
             return None;
         }
         state.next += 1;
         Some(state.next - 1)
     }
 
-    fn done(&self, done: u64) {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).done = done;
-        self.moved.notify_all();
+    fn set_done(&self, set_done: u64) {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).done = set_done;
+        self.changed.notify_all();
     }
 }
 
-impl Drop for End<'_> {
+impl Drop for CloseOnDrop<'_> {
     /// Offsets that were already handed out are still run.
     fn drop(&mut self) {
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner).ended = true;
-        self.0.moved.notify_all();
+        self.0.state.lock().unwrap_or_else(PoisonError::into_inner).is_closed = true;
+        self.0.changed.notify_all();
     }
 }
 
@@ -145,7 +146,7 @@ impl Drop for End<'_> {
 mod tests {
     use super::*;
 
-    static NEVER: AtomicBool = AtomicBool::new(false);
+    static NO_STOP: AtomicBool = AtomicBool::new(false);
 
     fn outcome(seed: u64) -> SeedOutcome {
         let reason = (seed % 10 == 7).then(|| format!("seed {seed} is bad"));
@@ -162,46 +163,49 @@ mod tests {
 
     fn tally(jobs: usize) -> Tally {
         let mut tally = Tally::default();
-        let each = |outcome| {
+        let on_outcome = |outcome| {
             tally.add(&outcome);
             Ok(())
         };
-        assert_eq!(sweep(0..100, jobs, &NEVER, |seed| Ok::<_, ()>(outcome(seed)), each), Ok(()));
+        assert_eq!(sweep(0..100, jobs, &NO_STOP, |seed| Ok::<_, ()>(outcome(seed)), on_outcome), Ok(()));
         tally
     }
 
     /// Returns the seeds that were passed on, up to the first for which `until` returns `true`, and the result of the sweep.
-    fn seen(
+    fn run_sweep(
         seeds: Range<u64>,
         jobs: usize,
         stop: &AtomicBool,
         run: impl Fn(u64) -> Result<u64, u64> + Sync,
         until: impl Fn(u64) -> bool,
     ) -> (Vec<u64>, Result<(), u64>) {
-        let mut seen = Vec::new();
-        let each = |seed| {
-            seen.push(seed);
+        let mut delivered = Vec::new();
+        let on_outcome = |seed| {
+            delivered.push(seed);
             if until(seed) { Err(seed) } else { Ok(()) }
         };
-        let ended = sweep(seeds, jobs, stop, run, each);
-        (seen, ended)
+        let result = sweep(seeds, jobs, stop, run, on_outcome);
+        (delivered, result)
     }
 
     #[test]
     fn any_number_of_threads_gives_the_same_result() {
-        let one = tally(1);
-        assert_eq!((one.runs, one.failures, one.unknown, one.acted[0]), (100, 9, 1, 50));
-        assert_eq!(one.first, Some((7, "seed 7 is bad".into())));
-        assert_eq!(one.values[0].len(), 100);
-        assert_eq!(one, tally(2));
-        assert_eq!(one, tally(7));
+        let serial = tally(1);
+        assert_eq!((serial.runs, serial.failures, serial.unknown, serial.acted[0]), (100, 9, 1, 50));
+        assert_eq!(serial.first, Some((7, "seed 7 is bad".into())));
+        assert_eq!(serial.values[0].len(), 100);
+        assert_eq!(serial, tally(2));
+        assert_eq!(serial, tally(7));
     }
 
     #[test]
     fn the_error_of_the_lowest_seed_ends_the_sweep() {
         let run = |seed| if seed >= 5 { Err(seed) } else { Ok(seed) };
         for jobs in [1, 3] {
-            assert_eq!(seen(0..1_000_000, jobs, &NEVER, run, |_| false), (vec![0, 1, 2, 3, 4], Err(5)));
+            assert_eq!(
+                run_sweep(0..1_000_000, jobs, &NO_STOP, run, |_| false),
+                (vec![0, 1, 2, 3, 4], Err(5))
+            );
         }
     }
 
@@ -209,7 +213,7 @@ mod tests {
     fn an_error_from_the_receiver_ends_the_sweep() {
         for jobs in [1, 3] {
             assert_eq!(
-                seen(0..1_000_000, jobs, &NEVER, Ok, |seed| seed == 2),
+                run_sweep(0..1_000_000, jobs, &NO_STOP, Ok, |seed| seed == 2),
                 (vec![0, 1, 2], Err(2)),
                 "{jobs}"
             );
@@ -224,10 +228,12 @@ mod tests {
                 stop.fetch_or(seed == 20, Ordering::Relaxed);
                 Ok(seed)
             };
-            let (seen, ended) = seen(0..1_000_000, jobs, &stop, run, |_| false);
+            let (delivered, result) = run_sweep(0..1_000_000, jobs, &stop, run, |_| false);
             assert!(
-                ended.is_ok() && seen.len() >= 21 && seen.iter().copied().eq(0..seen.len() as u64),
-                "{seen:?}"
+                result.is_ok()
+                    && delivered.len() >= 21
+                    && delivered.iter().copied().eq(0..delivered.len() as u64),
+                "{delivered:?}"
             );
         }
     }
@@ -241,7 +247,7 @@ mod tests {
             }
             Ok(seed)
         };
-        let (seen, ended) = seen(last - 10_000..last, 3, &NEVER, run, |_| false);
-        assert!(ended.is_ok() && seen.iter().copied().eq(last - 10_000..last));
+        let (delivered, result) = run_sweep(last - 10_000..last, 3, &NO_STOP, run, |_| false);
+        assert!(result.is_ok() && delivered.iter().copied().eq(last - 10_000..last));
     }
 }

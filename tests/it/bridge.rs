@@ -34,7 +34,7 @@ impl EventCollector<Event> for Informed {
     }
 }
 
-fn rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
+fn spread_rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
     let broadcast = Operation {
         at: Time::ZERO,
         client: ClientId(0),
@@ -59,7 +59,7 @@ fn rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
 }
 
 /// Returns by how many standard deviations the chi-square of the counts lies above its mean. Rare counts share a cell.
-fn sigmas(counts: &[u64], expected: &[f64]) -> f64 {
+fn chi_square_z_score(counts: &[u64], expected: &[f64]) -> f64 {
     let total: u64 = counts.iter().sum();
     let (mut chi_square, mut cells, mut rare) = (0.0, 0.0, (0.0, 0.0));
     let mut add = |count: f64, expected: f64| {
@@ -92,7 +92,7 @@ fn simulated_gossip_matches_push_once_without_the_sender() {
         let mut counts = vec![0_u64; NODES as usize + 1];
         let (mut rounds, mut reached) = (0, 0_u64);
         for seed in 0..few_or_many(10_000, 40_000) {
-            let informed = rumour(seed, fanout, loss);
+            let informed = spread_rumour(seed, fanout, loss);
             counts[informed.count] += 1;
             if informed.count == NODES as usize {
                 reached += 1;
@@ -100,14 +100,14 @@ fn simulated_gossip_matches_push_once_without_the_sender() {
             }
         }
         let truth = answer(&setting(fanout, loss, Sender::LeftOut)).unwrap();
-        let off = sigmas(&counts, truth.informed.as_ref().unwrap());
+        let off = chi_square_z_score(&counts, truth.informed.as_ref().unwrap());
         assert!(
             off.abs() < 4.5,
             "fanout {fanout}, loss {loss}: {off:.1} standard deviations off: {counts:?}"
         );
         // The test can fail: it detects nodes that may push back to the sender.
         let other = answer(&setting(fanout, loss, Sender::Drawn)).unwrap();
-        let off = sigmas(&counts, other.informed.as_ref().unwrap());
+        let off = chi_square_z_score(&counts, other.informed.as_ref().unwrap());
         assert!(off > 20.0, "fanout {fanout}, loss {loss}: only {off:.1} standard deviations off");
         if let (Some(to_all), 30..) = (&truth.rounds_to_all_if_reached, reached) {
             let off =

@@ -26,12 +26,12 @@ const SMALL: &str = r#"{
 }
 "#;
 
-fn small() -> Workspace {
+fn small_workspace() -> Workspace {
     Workspace::with("s.json", SMALL)
 }
 
 /// Creates a workspace with the same scenario and another `expect`.
-fn expecting(expect: &str) -> Workspace {
+fn workspace_expecting(expect: &str) -> Workspace {
     Workspace::with("s.json", SMALL.replace(r#""lost": 0"#, expect))
 }
 
@@ -60,7 +60,7 @@ fn help_and_version_go_to_stdout() {
 
 #[test]
 fn an_invalid_command_line_exits_with_64() {
-    let workspace = small();
+    let workspace = small_workspace();
     let lines: &[&[&str]] = &[
         &["rum"],
         &["run"],
@@ -88,7 +88,7 @@ fn an_invalid_command_line_exits_with_64() {
 
 #[test]
 fn a_passing_run_prints_a_report() {
-    let output = small().run(["run", "s.json"]);
+    let output = small_workspace().run(["run", "s.json"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     assert!(
         output.stdout.starts_with("PASS  small: gossip under broadcast, 5 nodes, seed 3\n"),
@@ -113,7 +113,7 @@ fn a_failing_run_names_the_lost_values() {
     assert!(output.code == 0 && output.stdout.starts_with("FAIL (as expected)  small"), "{output:?}");
     assert!(!output.stdout.contains('!'), "nothing is unmet: {output:?}");
 
-    let good = small().run(["run", "s.json", "--set", "expect.verdict=fail"]);
+    let good = small_workspace().run(["run", "s.json", "--set", "expect.verdict=fail"]);
     assert!(good.code == 1 && good.stdout.starts_with("PASS (a failure was expected)  small"), "{good:?}");
     for part in ["! expected the verdict fail, but it is pass.", "fixed the bug, change `expect` in the file"]
     {
@@ -123,7 +123,7 @@ fn a_failing_run_names_the_lost_values() {
 
 #[test]
 fn a_missed_bound_exits_with_1() {
-    let output = expecting(r#""msgs_per_op": "<0.5", "stable_latency_max": "<1ns", "ok": ">0""#)
+    let output = workspace_expecting(r#""msgs_per_op": "<0.5", "stable_latency_max": "<1ns", "ok": ">0""#)
         .run(["run", "s.json"]);
     assert!(
         output.code == 1 && output.stdout.starts_with("FAIL (2 expectations are not met)  small"),
@@ -147,7 +147,7 @@ fn an_unknown_verdict_exits_with_2_unless_expected() {
 
 #[test]
 fn a_run_that_does_not_end_fails_with_advice() {
-    let output = small().run(["run", "s.json", "--set", "max_events=100"]);
+    let output = small_workspace().run(["run", "s.json", "--set", "max_events=100"]);
     assert!(output.code == 1 && output.stdout.starts_with("FAIL  small"), "{output:?}");
     assert!(output.contains("after max_events = 100 events"), "{output:?}");
 }
@@ -196,7 +196,7 @@ fn a_folder_instead_of_a_file_exits_with_74() {
 
 #[test]
 fn an_unwritable_trace_exits_with_74_and_advice() {
-    let workspace = small();
+    let workspace = small_workspace();
     for (path, is_begun) in [("no/such/folder/t", false), (".", false), ("/dev/full", true)] {
         let output = workspace.run(["run", "s.json", "--trace", path]);
         assert_eq!((output.code, output.stdout.starts_with("PASS  small")), (74, is_begun), "{output:?}");
@@ -212,7 +212,7 @@ fn an_unwritable_trace_exits_with_74_and_advice() {
 
 #[test]
 fn json_is_one_object_with_the_figures_of_maelstrom() {
-    let output = small().run(["run", "s.json", "--json"]);
+    let output = small_workspace().run(["run", "s.json", "--json"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     let json = output.json();
     for (pointer, value) in [
@@ -238,7 +238,7 @@ fn json_is_one_object_with_the_figures_of_maelstrom() {
     assert_eq!(json["workload"]["lost_count"], 0);
     assert_eq!(
         output.digest_in_json(),
-        small().run(["run", "s.json"]).digest(),
+        small_workspace().run(["run", "s.json"]).digest(),
         "people and programs are told the same"
     );
 }
@@ -251,7 +251,7 @@ impl CommandOutput {
 
 #[test]
 fn a_json_report_explains_the_failure() {
-    let json = expecting(r#""ok": 0"#).run(["run", "s.json", "--json"]).json();
+    let json = workspace_expecting(r#""ok": 0"#).run(["run", "s.json", "--json"]).json();
     assert_eq!((json["as_expected"].as_bool(), json["verdict"].as_str()), (Some(false), Some("pass")));
     assert!(
         json["unmet"][0].as_str().unwrap().starts_with("expected ok = 0, but it is "),
@@ -262,7 +262,7 @@ fn a_json_report_explains_the_failure() {
 
 #[test]
 fn the_digest_depends_on_the_seed_but_not_on_the_trace() {
-    let workspace = small();
+    let workspace = small_workspace();
     let digest = |args: &[&str]| workspace.run([&["run", "s.json"], args].concat()).digest().to_owned();
     let plain = digest(&[]);
     assert_eq!(digest(&["--seed", "3"]), plain);
@@ -382,11 +382,11 @@ fn every_command_has_a_man_page() {
 
 #[test]
 fn an_expected_digest_is_ignored_if_a_setting_is_overridden() {
-    let digest = small().run(["run", "s.json"]).digest().to_owned();
-    let same = expecting(&format!(r#""digest": "{digest}""#)).run(["run", "s.json"]);
+    let digest = small_workspace().run(["run", "s.json"]).digest().to_owned();
+    let same = workspace_expecting(&format!(r#""digest": "{digest}""#)).run(["run", "s.json"]);
     assert!(same.code == 0 && !same.stdout.contains('!'), "{same:?}");
 
-    let other = expecting(&format!(r#""digest": "0123456789abcdef", "engine": {ENGINE}"#));
+    let other = workspace_expecting(&format!(r#""digest": "0123456789abcdef", "engine": {ENGINE}"#));
     let output = other.run(["run", "s.json"]);
     assert!(output.code == 1 && output.stdout.starts_with("FAIL (1 expectation is not met)"), "{output:?}");
     let line = output.stdout.lines().find(|line| line.starts_with("  ! ")).unwrap();
@@ -406,7 +406,7 @@ fn an_expected_digest_is_ignored_if_a_setting_is_overridden() {
 
 #[test]
 fn a_trace_has_a_header_and_one_object_per_event() {
-    let workspace = small();
+    let workspace = small_workspace();
     let output = workspace.run(["run", "s.json", "--trace", "t.jsonl", "--json"]);
     let trace = workspace.read("t.jsonl");
     let mut lines = trace.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -498,7 +498,7 @@ fn the_replay_command_works_for_a_file_named_like_an_option() {
 
 #[test]
 fn determinism_is_checked_in_a_new_process() {
-    let workspace = small();
+    let workspace = small_workspace();
     let output = workspace.run(["run", "s.json", "--check-determinism", "--set", "protocol.gossip.fanout=3"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     assert!(
@@ -513,7 +513,7 @@ fn determinism_is_checked_in_a_new_process() {
 
 #[test]
 fn a_closed_pipe_is_not_an_error() {
-    let workspace = small();
+    let workspace = small_workspace();
     for line in [
         "run s.json | head -1",
         "run s.json --json | head -1",
@@ -542,14 +542,14 @@ fn a_full_disk_exits_with_74() {
     for line in
         ["run s.json", "check --schema", "list", "completions zsh", "--help", "run --help", "--version"]
     {
-        let output = small().shell(&format!("\"$RUMORMILL\" {line} > /dev/full"));
+        let output = small_workspace().shell(&format!("\"$RUMORMILL\" {line} > /dev/full"));
         assert!(output.code == 74 && output.stderr.starts_with("error: stdout: "), "{line}: {output:?}");
     }
 }
 
 #[test]
 fn devices_and_huge_files_are_refused_as_scenarios() {
-    let workspace = small();
+    let workspace = small_workspace();
     std::fs::File::create(workspace.path("large")).unwrap().set_len(10 << 30).unwrap();
     assert_eq!(workspace.shell("mkfifo pipe").code, 0);
     for (name, code, expected) in [
@@ -571,7 +571,7 @@ fn devices_and_huge_files_are_refused_as_scenarios() {
 
 #[test]
 fn an_output_file_must_differ_from_all_other_files() {
-    let workspace = small();
+    let workspace = small_workspace();
     std::os::unix::fs::symlink("s.json", workspace.path("link")).unwrap();
     for (line, expected) in [
         ("run s.json --trace ./s.json", "--trace ./s.json: this is the scenario"),
@@ -603,7 +603,7 @@ fn an_output_file_must_differ_from_all_other_files() {
 
 #[test]
 fn the_largest_seed_cannot_be_part_of_a_range() {
-    let workspace = small();
+    let workspace = small_workspace();
     for last in ["=18446744073709551615", "18446744073709551616"] {
         let output = workspace.run(["sweep", "s.json", "--seeds", &format!("5..{last}")]);
         let expected =
@@ -615,7 +615,7 @@ fn the_largest_seed_cannot_be_part_of_a_range() {
 
 #[test]
 fn results_are_printed_before_a_failed_save_is_reported() {
-    let workspace = small();
+    let workspace = small_workspace();
     let failing = ["--time-limit", "5", "--loss", "0.5", "--set", "protocol.gossip.anti_entropy=null"];
     let test = |more: &[&str]| workspace.run(["test", "-w", "broadcast"].iter().chain(&failing).chain(more));
     for more in [&["--seed", "0", "--save", "/dev/full"][..], &["--seeds", "0..9", "--save", "/dev/full"]] {
@@ -640,7 +640,7 @@ fn results_are_printed_before_a_failed_save_is_reported() {
 
 #[test]
 fn a_failed_write_keeps_the_old_file() {
-    let workspace = small();
+    let workspace = small_workspace();
     workspace.write("before", "what was there");
     for line in [
         "run s.json --trace before",
@@ -656,7 +656,7 @@ fn a_failed_write_keeps_the_old_file() {
 
 #[test]
 fn a_trace_on_stdout_is_not_mixed_with_the_report() {
-    let workspace = small();
+    let workspace = small_workspace();
     let output = workspace.shell(
         "\"$RUMORMILL\" run s.json --trace /dev/stdout > both; \"$RUMORMILL\" run s.json --trace alone",
     );
@@ -750,7 +750,7 @@ fn completions_include_every_command() {
 
 #[test]
 fn colour_is_used_on_terminals_or_on_request() {
-    let workspace = small();
+    let workspace = small_workspace();
     let painted = |args: &[&str], no_color: Option<&str>| {
         let mut command = workspace.command();
         no_color.map(|value| command.env("NO_COLOR", value));

@@ -74,7 +74,7 @@ fn storm() -> impl Strategy<Value = Storm> {
 
 impl Storm {
     /// Returns whether the fault could have had an effect. A fault of links has none if the nodes send no messages.
-    fn concerns(&self, summary: &Summary) -> bool {
+    fn could_affect(&self, summary: &Summary) -> bool {
         let befalls_hosts = |trouble: &Trouble| trouble.kind >= PAUSE;
         summary.counters.sent > summary.counters.services || self.faults.iter().any(befalls_hosts)
     }
@@ -160,7 +160,7 @@ fn runner(cases: u32) -> TestRunner {
 }
 
 /// Returns whether a fault affected a message, a request or an answer.
-fn acted(summary: &Summary) -> bool {
+fn had_effect(summary: &Summary) -> bool {
     let counters = summary.counters;
     let dropped = counters.lost + counters.cut + counters.down + counters.requests_dropped;
     dropped + counters.held + counters.duplicated > 0
@@ -172,7 +172,7 @@ fn acted(summary: &Summary) -> bool {
 #[test]
 fn every_protocol_converges_after_any_storm() {
     for row in all().iter() {
-        converges(row.name, "{}", row.workload, row.name);
+        assert_converges(row.name, "{}", row.workload, row.name);
     }
 }
 
@@ -185,20 +185,20 @@ fn flood_converges_with_every_overlay_and_with_batches() {
         (r#"{ "overlay": { "tree": 4 }, "batch": "20ms" }"#, "flood-tree"),
         (r#"{ "overlay": { "tree": 1 } }"#, "flood-line"),
     ] {
-        converges("flood", knobs, "broadcast", case);
+        assert_converges("flood", knobs, "broadcast", case);
     }
 }
 
 /// Runs storms over a protocol with these settings. The storm that breaks it is stored in a file named after the case.
-fn converges(name: &str, knobs: &str, workload: &str, case: &str) {
+fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
     let (cases, acting) = (Cell::new(0_u32), Cell::new(0_u32));
     let protocol = format!(r#"{{ "{name}": {knobs} }}"#);
     let storms = few_or_many(60, 1_000) as u32;
     let result = runner(storms).run(&storm(), |storm| {
         let summary = run_file(name, &storm.file(&protocol, workload));
-        if storm.concerns(&summary) {
+        if storm.could_affect(&summary) {
             cases.set(cases.get() + 1);
-            acting.set(acting.get() + u32::from(acted(&summary)));
+            acting.set(acting.get() + u32::from(had_effect(&summary)));
         }
         let texts: Vec<&str> = summary.problems.iter().map(|problem| problem.text.as_str()).collect();
         prop_assert!(
@@ -227,16 +227,16 @@ fn converges(name: &str, knobs: &str, workload: &str, case: &str) {
 /// The property can fail: without repair it often does.
 #[test]
 fn without_repair_gossip_does_not_always_converge() {
-    assert!(failures("gossip", r#"{ "gossip": { "anti_entropy": null } }"#) >= 1);
+    assert!(count_failures("gossip", r#"{ "gossip": { "anti_entropy": null } }"#) >= 1);
 }
 
 #[test]
 fn flood_without_retries_does_not_always_converge() {
-    assert!(failures("flood", r#"{ "flood": { "retry": null } }"#) >= 10);
+    assert!(count_failures("flood", r#"{ "flood": { "retry": null } }"#) >= 10);
 }
 
 /// Returns how many of 100 storms break a protocol.
-fn failures(name: &str, protocol: &str) -> u32 {
+fn count_failures(name: &str, protocol: &str) -> u32 {
     let failures = Cell::new(0_u32);
     let ran = runner(100).run(&storm(), |storm| {
         let summary = run_file(name, &storm.file(protocol, "broadcast"));

@@ -23,7 +23,7 @@ struct Run {
 
 impl Run {
     /// Runs a scenario with the program, and reads the trace.
-    fn of(scenario: Value) -> Run {
+    fn new(scenario: Value) -> Run {
         let workspace = Workspace::with("scenario.json", scenario.to_string());
         let output = workspace.run(["run", "scenario.json", "--json", "--trace", "trace.jsonl"]);
         assert!(output.code <= 2, "{scenario}\n{output:?}");
@@ -110,7 +110,7 @@ impl Choices {
         (self.0 >> 33) % limit
     }
 
-    fn one<T: Clone>(&mut self, items: &[T]) -> T {
+    fn choose<T: Clone>(&mut self, items: &[T]) -> T {
         items[self.below(items.len() as u64) as usize].clone()
     }
 }

@@ -7,25 +7,25 @@ use serde_json::Value;
 
 use crate::program::{CommandOutput, Workspace};
 
-fn ask(line: &str) -> CommandOutput {
+fn run(line: &str) -> CommandOutput {
     Workspace::new().run(line.split_whitespace())
 }
 
 fn json(line: &str) -> Value {
-    let output = ask(&format!("{line} --json"));
+    let output = run(&format!("{line} --json"));
     assert!(output.code == 0 && output.stderr.is_empty(), "{line}: {output:?}");
     serde_json::from_str(&output.stdout).unwrap()
 }
 
-fn shows(line: &str, expected: &Expect) {
-    let output = ask(line);
+fn assert_output(line: &str, expected: &Expect) {
+    let output = run(line);
     assert!(output.code == 0 && output.stderr.is_empty(), "{line}: {output:?}");
     expected.assert_eq(&output.stdout);
 }
 
 #[test]
 fn fanout_compares_three_methods() {
-    shows(
+    assert_output(
         "fanout -n 25 --rounds 5 --target 0.99",
         &expect![[r#"
             To how many peers K must a node send a rumour? 25 nodes, 5 rounds
@@ -94,7 +94,7 @@ fn an_unreachable_target_is_null_with_a_reason() {
     let huge = json("fanout -n 1000000000000 --rounds 20 --target 0.99");
     assert_eq!(huge["push"]["method"], "approximate");
     assert!(huge["formula"]["min_fanout"].as_u64().unwrap() > 100_000_000_000);
-    shows(
+    assert_output(
         "fanout -n 25 --rounds 1 --target 0.99 --loss 0.5",
         &expect![[r#"
             To how many peers K must a node send a rumour? 25 nodes, 1 round,
@@ -127,7 +127,7 @@ fn an_unreachable_target_is_null_with_a_reason() {
 
 #[test]
 fn spread_prints_a_row_per_round() {
-    shows(
+    assert_output(
         "spread -n 25 -k 2 --rounds 10",
         &expect![[r#"
             push among 25 nodes, fanout 2, 10 rounds
@@ -153,7 +153,7 @@ fn spread_prints_a_row_per_round() {
             method             exact; the error of a probability is below 2e-17
         "#]],
     );
-    shows(
+    assert_output(
         "spread -n 25 -k 2 --mode push-once --trials 20000 --seed 1",
         &expect![[r#"
             push-once among 25 nodes, fanout 2, until no node has anything left to send
@@ -193,7 +193,7 @@ fn spread_prints_a_row_per_round() {
             messages           41.21 +- 3.39e-2, off by -1.8 standard errors
         "#]],
     );
-    shows(
+    assert_output(
         "spread -n 30 -k 3 --mode limited --rounds 4 --loss 0.1",
         &expect![[r#"
         limited among 30 nodes, fanout 3, at most 8 copies a node, 4 rounds, loss 0.1
@@ -258,7 +258,7 @@ fn invalid_numbers_are_named() {
         ),
         ("spread -n 25 -k 2 --rounds 3 --mode pusch", "push-once"),
     ] {
-        let output = ask(line);
+        let output = run(line);
         assert!(
             output.code == 64 && output.stderr.contains(expected) && output.stdout.is_empty(),
             "{line}: {output:?}"
@@ -270,7 +270,7 @@ const INIT: &str =
     r#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
 
 /// Returns the answers of a served node to these requests, without the answer to `init`.
-fn served(protocol: &str, bodies: &[&str]) -> Vec<Value> {
+fn serve_requests(protocol: &str, bodies: &[&str]) -> Vec<Value> {
     let mut input = format!("{INIT}\n");
     for (number, body) in bodies.iter().enumerate() {
         input +=
@@ -291,7 +291,7 @@ const SAMPLES: [&str; 4] = [
 #[test]
 fn every_served_broadcast_protocol_answers_calc_fanout() {
     for protocol in ["gossip", "flood"] {
-        let answers = served(protocol, &SAMPLES);
+        let answers = serve_requests(protocol, &SAMPLES);
         let [calc, small, ten, more] = &answers[..] else { panic!("{answers:?}") };
         assert_eq!((&calc["type"], &calc["in_reply_to"]), (&"calc_fanout_ok".into(), &2.into()));
         assert_eq!((&calc["min_fanout"], &small["min_fanout"]), (&15.into(), &3.into()));
@@ -308,13 +308,13 @@ fn every_served_broadcast_protocol_answers_calc_fanout() {
             assert!((0.9..=1.0).contains(&rate) && played["avg_rounds_to_all"].is_number(), "{played}");
         }
     }
-    let [elsewhere] = &served("echo", &SAMPLES[..1])[..] else { panic!("one request, one answer") };
+    let [elsewhere] = &serve_requests("echo", &SAMPLES[..1])[..] else { panic!("one request, one answer") };
     assert_eq!(elsewhere["code"], 10, "it is a question to broadcast nodes: {elsewhere}");
 }
 
 #[test]
 fn calc_fanout_respects_the_method_and_the_seed() {
-    let answers = served(
+    let answers = serve_requests(
         "gossip",
         &[
             r#""type":"calc_fanout","nodes":25,"target_prob":0.99,"rounds":5,"method":"exact""#,
@@ -379,7 +379,7 @@ fn an_invalid_calc_fanout_request_gets_an_explanation() {
         ),
     ];
     let bodies = questions.map(|(body, _)| body);
-    for (answer, (body, expected)) in served("gossip", &bodies).iter().zip(questions) {
+    for (answer, (body, expected)) in serve_requests("gossip", &bodies).iter().zip(questions) {
         assert!(
             answer["code"] == 12 && answer["text"].as_str().unwrap().contains(expected),
             "{body}: {answer}"
@@ -389,7 +389,7 @@ fn an_invalid_calc_fanout_request_gets_an_explanation() {
 
 #[test]
 fn extreme_calc_fanout_requests_are_answered_quickly() {
-    let answers = served(
+    let answers = serve_requests(
         "gossip",
         &[
             r#""type":"calc_fanout","nodes":0,"target_prob":0.99,"rounds":5"#,

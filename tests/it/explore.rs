@@ -61,7 +61,7 @@ impl Protocol for Recorder {
 }
 
 /// Creates a small cluster in which n0 gets one value at the start.
-fn small<N: Node<Workload: Workload>>(nodes: u32, protocol: &str, more: &str) -> Scenario {
+fn small_scenario<N: Node<Workload: Workload>>(nodes: u32, protocol: &str, more: &str) -> Scenario {
     let text = format!(
         r#"{{ "name": "small", "nodes": {nodes}, "protocol": {protocol}, "topology": "total",
             "network": {{ "latency": {{ "constant": "10ms" }} }}, "workload": {{ "broadcast": {{ "time_limit": "2s" }} }},
@@ -71,7 +71,7 @@ fn small<N: Node<Workload: Workload>>(nodes: u32, protocol: &str, more: &str) ->
 }
 
 /// Returns all runs with this number of deviations, in order.
-fn judged<N: Node<Workload: Workload>>(
+fn explored_runs<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     bounds: &Bounds,
     deviations: u32,
@@ -84,7 +84,7 @@ fn judged<N: Node<Workload: Workload>>(
     judged
 }
 
-fn told(sets: Vec<Vec<Deviation>>) -> BTreeSet<String> {
+fn describe_sets(sets: Vec<Vec<Deviation>>) -> BTreeSet<String> {
     let told = |set: &Vec<Deviation>| {
         let told: Vec<String> = set.iter().map(ToString::to_string).collect();
         told.join("; ")
@@ -97,7 +97,7 @@ fn told(sets: Vec<Vec<Deviation>>) -> BTreeSet<String> {
 /// With `without_retries`, flood sends one message between two nodes. The list of all possible deviations was written by hand.
 #[test]
 fn runs_between_two_nodes_match_a_list_made_by_hand() {
-    let scenario = base(of::<Flood>(), &small::<Flood>(2, r#"{ "flood": { "retry": null } }"#, ""));
+    let scenario = base(of::<Flood>(), &small_scenario::<Flood>(2, r#"{ "flood": { "retry": null } }"#, ""));
     let bounds = Bounds::of(2, [Kind::Lose, Kind::Delay, Kind::Duplicate, Kind::Crash, Kind::Pause]);
     let once = [
         "crash n0 at 0.000s, before request, for 1s",
@@ -110,7 +110,7 @@ fn runs_between_two_nodes_match_a_list_made_by_hand() {
         "crash n1 at 0.010s, after n0, for 1s",
         "pause n1 at 0.010s, before n0, for 1s",
     ];
-    assert_eq!(told(judged::<Flood>(&scenario, &bounds, 1)), once.map(str::to_owned).into());
+    assert_eq!(describe_sets(explored_runs::<Flood>(&scenario, &bounds, 1)), once.map(str::to_owned).into());
     // After a deviation of n0 before the request, the request is lost or arrives a second later.
     let message = |first: &str, sent: &str, arrives: &str| {
         let second = [
@@ -137,7 +137,7 @@ fn runs_between_two_nodes_match_a_list_made_by_hand() {
         ["crash n1 at 1.010s, before n0", "crash n1 at 1.010s, after n0", "pause n1 at 1.010s, before n0"]
             .map(|second| format!("{}; {second}, for 1s", once[8])),
     );
-    assert_eq!(told(judged::<Flood>(&scenario, &bounds, 2)), twice.into_iter().collect());
+    assert_eq!(describe_sets(explored_runs::<Flood>(&scenario, &bounds, 2)), twice.into_iter().collect());
 }
 
 /// The messages that a run sends within a window, by link and time.
@@ -212,8 +212,8 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
         };
         let more = format!(r#", "seed": {seed}, "settle": "100ms""#);
         let (scenario, protocol) = match is_flood {
-            true => (small::<Flood>(nodes, protocol, &more), of::<Flood>()),
-            false => (small::<Gossip>(nodes, protocol, &more), of::<Gossip>()),
+            true => (small_scenario::<Flood>(nodes, protocol, &more), of::<Flood>()),
+            false => (small_scenario::<Gossip>(nodes, protocol, &more), of::<Gossip>()),
         };
         let mut scenario = base(protocol, &scenario);
         scenario.network.latency = rumormill::sim::network::Latency::Constant(Span::from_millis(latency));
@@ -221,8 +221,8 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
         let bounds = Bounds { until: Some(until), ..Bounds::of(2, [Kind::Lose]) };
         for deviations in 0..=2 {
             let explored = match is_flood {
-                true => judged::<Flood>(&scenario, &bounds, deviations),
-                false => judged::<Gossip>(&scenario, &bounds, deviations),
+                true => explored_runs::<Flood>(&scenario, &bounds, deviations),
+                false => explored_runs::<Gossip>(&scenario, &bounds, deviations),
             };
             let sets: BTreeSet<Vec<String>> = explored.iter().map(|set| sorted(set)).collect();
             assert_eq!(sets.len(), explored.len(), "seed {seed}: nothing is run twice");
@@ -240,13 +240,13 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
 /// Small numbers of runs are counted, large ones estimated.
 #[test]
 fn the_number_of_runs_is_known_in_advance() {
-    let scenario = base(of::<Gossip>(), &small::<Gossip>(3, r#"{ "gossip": {} }"#, ""));
+    let scenario = base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": {} }"#, ""));
     let bounds = Bounds {
         until: Some(Time::ZERO + Span::from_millis(few_or_many(600, 1_000))),
         ..Bounds::of(4, Kind::ALL)
     };
     let explorer = Explorer::new(of::<Gossip>(), &scenario, bounds.clone());
-    let runs = |deviations| judged::<Gossip>(&scenario, &bounds, deviations).len() as u64;
+    let runs = |deviations| explored_runs::<Gossip>(&scenario, &bounds, deviations).len() as u64;
     let made = [runs(0), runs(1), runs(2), runs(3)];
     let size = |deviations: u32| {
         let one_less = deviations.checked_sub(1).map_or(0, |fewer| made[fewer as usize]);
@@ -260,10 +260,13 @@ fn the_number_of_runs_is_known_in_advance() {
 /// Most runs are judged by a faster path than in `run`, but by the same rules.
 #[test]
 fn each_run_gets_the_verdict_of_the_command_run() {
-    let scenario = base(of::<Gossip>(), &small::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, ""));
+    let scenario =
+        base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, ""));
     let bounds = Bounds::of(2, Kind::ALL);
     let (mut trials, mut failing) = (of::<Gossip>().trials(&scenario), 0);
-    for set in [0, 1, 2].into_iter().flat_map(|deviations| judged::<Gossip>(&scenario, &bounds, deviations)) {
+    for set in
+        [0, 1, 2].into_iter().flat_map(|deviations| explored_runs::<Gossip>(&scenario, &bounds, deviations))
+    {
         let judgement = trials.judge(&set);
         let summary =
             of::<Gossip>().run(&Scenario { deviations: set.clone(), ..scenario.clone() }, None, None);
@@ -281,12 +284,12 @@ fn each_run_gets_the_verdict_of_the_command_run() {
 /// The order changes when a run is made, but not whether it is made.
 #[test]
 fn every_search_order_makes_the_same_runs() {
-    let scenario = base(of::<Flood>(), &small::<Flood>(3, r#"{ "flood": {} }"#, ""));
+    let scenario = base(of::<Flood>(), &small_scenario::<Flood>(3, r#"{ "flood": {} }"#, ""));
     let bounds = Bounds::of(2, [Kind::Lose, Kind::Wipe]);
     let earliest = Bounds { first: SearchOrder::Earliest, ..bounds.clone() };
     for deviations in 0..=2 {
-        let lineage = told(judged::<Flood>(&scenario, &bounds, deviations));
-        assert_eq!(lineage, told(judged::<Flood>(&scenario, &earliest, deviations)));
+        let lineage = describe_sets(explored_runs::<Flood>(&scenario, &bounds, deviations));
+        assert_eq!(lineage, describe_sets(explored_runs::<Flood>(&scenario, &earliest, deviations)));
     }
 }
 
@@ -303,9 +306,9 @@ fn without_repair_the_fewest_losses_equal_the_minimum_cut() {
         fewest
     };
     for (nodes, cut) in [(3, 2), (4, 3), (5, 4)] {
-        let blind = small::<Flood>(nodes, r#"{ "flood": { "retry": null } }"#, "");
+        let blind = small_scenario::<Flood>(nodes, r#"{ "flood": { "retry": null } }"#, "");
         assert_eq!(fewest(of::<Flood>(), &blind), cut, "{nodes} nodes");
     }
-    let gossip = small::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, "");
+    let gossip = small_scenario::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, "");
     assert_eq!(fewest(of::<Gossip>(), &gossip), 2);
 }

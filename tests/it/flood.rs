@@ -24,7 +24,7 @@ fn tree(branches: u32) -> Overlay {
 }
 
 /// Runs forty broadcasts over four seconds. No answer takes a second, and at the end all nodes have all values.
-fn calm(seed: u64, topology: Topology, config: Config) -> Counters {
+fn run_without_faults(seed: u64, topology: Topology, config: Config) -> Counters {
     let broadcast = |number: u32| Operation {
         at: Time::ZERO + Span::from_millis(3_000 + 97 * u64::from(number)),
         client: ClientId(number % NODES),
@@ -68,10 +68,10 @@ fn without_faults_flood_sends_one_message_per_value_and_link() {
     ] {
         for seed in 0..few_or_many(8, 50) {
             let config = Config { overlay, ..without_retries() };
-            let sent = calm(seed, topology, config).sent;
+            let sent = run_without_faults(seed, topology, config).sent;
             assert_eq!(sent, each * u64::from(ADDS), "{topology:?} {overlay:?} blind, seed {seed}");
             let config = Config { overlay, ..Config::default() };
-            let sent = calm(seed, topology, config).sent;
+            let sent = run_without_faults(seed, topology, config).sent;
             assert_eq!(sent, 2 * each * u64::from(ADDS), "{topology:?} {overlay:?}, seed {seed}");
         }
     }
@@ -79,7 +79,7 @@ fn without_faults_flood_sends_one_message_per_value_and_link() {
 
 #[test]
 fn a_tree_overlay_equals_the_tree_topology() {
-    let sim = |topology, overlay| calm(3, topology, Config { overlay, ..Config::default() });
+    let sim = |topology, overlay| run_without_faults(3, topology, Config { overlay, ..Config::default() });
     assert_eq!(sim(Topology::Tree4, Overlay::Given), sim(Topology::Line, tree(4)));
 }
 
@@ -88,7 +88,7 @@ fn batching_joins_values_into_one_message() {
     let sent = |overlay, batch, hub_batch: Option<u64>| {
         let hub_batch = hub_batch.map(Span::from_millis);
         let config = Config { overlay, batch: Span::from_millis(batch), hub_batch, ..without_retries() };
-        calm(5, Topology::Grid, config).sent
+        run_without_faults(5, Topology::Grid, config).sent
     };
     for overlay in [Overlay::Given, Overlay::Star, tree(4)] {
         let counts = [0, 200, 1_000].map(|batch| sent(overlay, batch, None));

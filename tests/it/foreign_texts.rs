@@ -3,13 +3,13 @@
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// A right-to-left override: a terminal shows the text after it in reverse order.
 const OVERRIDE: char = '\u{202e}';
 
 /// A scenario that loses a value. `more` are further keys.
-fn failing(more: &str) -> String {
+fn failing_scenario(more: &str) -> String {
     format!(
         r#"{{ "name": "abc{OVERRIDE}def", "about": "abc{OVERRIDE}def", "nodes": 3, "settle": "1s", "seed": 1,
               "protocol": {{ "gossip": {{ "fanout": 1, "anti_entropy": null }} }}, "network": {{ "latency": "10ms", "loss": 0.5 }},
@@ -19,9 +19,9 @@ fn failing(more: &str) -> String {
 
 #[test]
 fn a_name_cannot_reorder_the_text_on_a_terminal_or_a_page() {
-    let workspace = Workspace::with("s.json", failing(""));
+    let workspace = Workspace::with("s.json", failing_scenario(""));
     let region = format!(r#", "regions": {{ "nodes": {{ "eu{OVERRIDE}": ["n0", "n1"], "us": ["n2"] }} }}"#);
-    workspace.write("regions.json", failing(&region));
+    workspace.write("regions.json", failing_scenario(&region));
     for command in [
         "run s.json --html run.html",
         "view s.json --svg run.svg",
@@ -71,11 +71,11 @@ fn replay(workspace: &Workspace, output: &CommandOutput) -> CommandOutput {
 }
 
 #[test]
-fn a_file_name_needs_not_be_utf_8() {
+fn non_utf8_file_names_are_accepted() {
     let workspace = Workspace::new();
     let name = |text: &[u8]| OsStr::from_bytes(text).to_owned();
     let [scenario, small] = [name(b"caf\xe9.json"), name(b"100% caf\xe9's.json")];
-    std::fs::write(workspace.path("").join(&scenario), failing("")).unwrap();
+    std::fs::write(workspace.path("").join(&scenario), failing_scenario("")).unwrap();
     let run = |args: &[&OsStr]| workspace.run(args);
     let ran = run(&["run".as_ref(), &scenario]);
     assert!(ran.code == 1 && ran.stdout.contains("FAIL"), "{ran:?}");
@@ -94,7 +94,7 @@ fn a_file_name_needs_not_be_utf_8() {
 
 #[test]
 fn a_missing_folder_for_temporary_files_is_named() {
-    let workspace = Workspace::with("s.json", failing(""));
+    let workspace = Workspace::with("s.json", failing_scenario(""));
     let output = workspace.shell("TMPDIR=/no/such/folder $RUMORMILL run s.json --check-determinism");
     assert!(output.code == 74 && output.stderr.contains("set TMPDIR to a folder that exists"), "{output:?}");
 }
@@ -112,7 +112,7 @@ for line in sys.stdin:
 
 #[test]
 fn a_trace_keeps_error_codes_of_the_node() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", REFUSES);

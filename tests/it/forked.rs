@@ -1,6 +1,6 @@
 //! How programs start in virtual time. Processes of many runs are forked from one that has already started, and each behaves like a process
 //! that was started for its run alone.
-use crate::program::{TRACING, Workspace, lacks};
+use crate::program::{TRACING, Workspace, skip_without};
 
 const SCENARIO: &str = r#"{ "name": "small", "nodes": 2, "settle": "1s", "protocol": { "gossip": {} },
     "workload": { "broadcast": { "rate": 5.0, "time_limit": "2s" } } }"#;
@@ -82,8 +82,8 @@ fn assert_forks_are_like_new_processes(program: &[&'static str]) {
 }
 
 #[test]
-fn python_has_random_numbers_of_its_own_in_each_run() {
-    if lacks(&["python3", TRACING]) {
+fn forked_python_is_reseeded_in_each_run() {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     for case in ["only loads", "seeds again", "seeds two", "draws"] {
@@ -92,7 +92,7 @@ fn python_has_random_numbers_of_its_own_in_each_run() {
 }
 
 #[test]
-fn ruby_has_random_numbers_of_its_own_in_each_run() {
+fn forked_ruby_is_reseeded_in_each_run() {
     // Not every machine has Ruby.
     if std::process::Command::new("ruby").arg("--version").output().is_ok() {
         assert_forks_are_like_new_processes(&["ruby", "--", "node.rb"]);
@@ -102,7 +102,7 @@ fn ruby_has_random_numbers_of_its_own_in_each_run() {
 /// A script that waits for another program before it executes the node is not mistaken for a node that polls its input.
 #[test]
 fn a_script_may_wait_before_it_executes_the_node() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("small.json", SCENARIO);
@@ -114,7 +114,7 @@ fn a_script_may_wait_before_it_executes_the_node() {
 
 #[test]
 fn a_node_that_crashes_at_its_start_is_not_blamed_for_the_programs_of_its_script() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("small.json", SCENARIO);

@@ -19,13 +19,13 @@ use page::{Figures, figures, lines, mark, number};
 
 use crate::support::root;
 
-fn committed() -> String {
+fn committed_page() -> String {
     std::fs::read_to_string(root().join("docs/broadcast.md")).unwrap()
 }
 
 #[test]
 fn the_page_has_every_row_and_marks_those_that_meet_the_challenges() {
-    let page = committed();
+    let page = committed_page();
     let unwrapped = page.split_whitespace().collect::<Vec<_>>().join(" ");
     for size in SIZES {
         let told = format!("{} seeds at {} nodes", size.seeds, number_of_nodes(size.nodes));
@@ -62,12 +62,12 @@ fn number_of_nodes(nodes: u32) -> String {
 
 #[test]
 fn the_plot_matches_the_tables() {
-    expect_test::expect_file!["../../docs/broadcast.svg"].assert_eq(&plot::svg(&committed()));
+    expect_test::expect_file!["../../docs/broadcast.svg"].assert_eq(&plot::svg(&committed_page()));
 }
 
 #[test]
 fn a_few_runs_are_close_to_the_figures_of_the_page() {
-    let page = committed();
+    let page = committed_page();
     for (name, profile, weather, seed) in [
         ("relay, 440 ms", Profile::Maelstrom, Weather::Calm, 3),
         ("relay, 1700 ms", Profile::Ideal, Weather::Halves, 4),
@@ -100,7 +100,7 @@ fn a_few_runs_are_close_to_the_figures_of_the_page() {
 
 #[test]
 fn one_row_is_reproduced_exactly() {
-    let (page, size, name) = (committed(), SIZES[0], "relay, 440 ms");
+    let (page, size, name) = (committed_page(), SIZES[0], "relay, 440 ms");
     assert_eq!(size.nodes, 25, "the challenges are for so many");
     let row = rows(size.nodes).find(|row| row.name() == name).unwrap();
     let run = |seed| row.run(size.nodes, Profile::Maelstrom, Weather::Halves, seed);

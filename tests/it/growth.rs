@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::support::run_text;
 
 /// Returns the minimum CPU time of this thread in three attempts, in nanoseconds.
-fn cpu(work: impl Fn()) -> f64 {
+fn cpu_time(work: impl Fn()) -> f64 {
     let now = || {
         let at = clock_gettime(ClockId::ThreadCPUTime);
         at.tv_sec as f64 * 1e9 + at.tv_nsec as f64
@@ -27,7 +27,7 @@ fn cpu(work: impl Fn()) -> f64 {
 
 /// Checks that eight times as much takes less than 16 times as long. With quadratic growth it would take 64 times as long.
 fn assert_linear(count: usize, work: impl Fn(usize)) {
-    let (few, many) = (cpu(|| work(count)), cpu(|| work(8 * count)));
+    let (few, many) = (cpu_time(|| work(count)), cpu_time(|| work(8 * count)));
     assert!(many < 16.0 * few, "{:.1} ms for {count}, {:.1} ms for {}", few / 1e6, many / 1e6, 8 * count);
 }
 

@@ -19,7 +19,7 @@ fn start<'a>(workspace: &Workspace, args: impl IntoIterator<Item = &'a str>) -> 
     let mut command = Command::new(cargo_bin!("rumormill"));
     command.args(args).current_dir(workspace.path("")).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
-    while !is_watching(child.id()) {
+    while !has_signal_handlers(child.id()) {
         assert!(child.try_wait().unwrap().is_none(), "it ended before it could be interrupted");
         std::thread::sleep(Duration::from_millis(2));
     }
@@ -27,7 +27,7 @@ fn start<'a>(workspace: &Workspace, args: impl IntoIterator<Item = &'a str>) -> 
 }
 
 /// Returns whether a process catches SIGINT and SIGTERM.
-fn is_watching(process: u32) -> bool {
+fn has_signal_handlers(process: u32) -> bool {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
     let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"));
     let caught = caught.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or_default();
@@ -39,7 +39,7 @@ fn signal(child: &Child, name: &str) {
 }
 
 /// Sends a signal, and returns stdout and stderr.
-fn interrupted(child: Child, name: &str) -> (String, String) {
+fn interrupt(child: Child, name: &str) -> (String, String) {
     signal(&child, name);
     let Output { status, stdout, stderr } = child.wait_with_output().unwrap();
     let (out, stderr) = (String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap());
@@ -55,7 +55,7 @@ fn completed_seeds_are_counted_and_the_first_failure_is_saved() {
         "test -w broadcast --time-limit 5 --loss 0.5 --set protocol.gossip.anti_entropy=null --shrink";
     let child = start(&workspace, hopeless.split(' ').chain(["--seeds", "0..100000000"]));
     std::thread::sleep(A_MOMENT);
-    let (out, stderr) = interrupted(child, "-INT");
+    let (out, stderr) = interrupt(child, "-INT");
     let counts: Vec<u64> = stderr.split(' ').filter_map(|word| word.parse().ok()).collect();
     assert!(stderr.ends_with(" failed\n") && counts.len() == 3 && counts[1] == 100_000_000, "{stderr}");
     // On a busy machine there may have been no time for a run.
@@ -92,7 +92,7 @@ fn an_interrupted_run_is_not_judged_but_keeps_its_trace() {
         let args = command.iter().chain(scenario).chain(&["--trace", "t.jsonl"]).copied();
         let child = start(&workspace, args);
         std::thread::sleep(A_MOMENT);
-        let (out, stderr) = interrupted(child, "-TERM");
+        let (out, stderr) = interrupt(child, "-TERM");
         assert!(
             out.is_empty() && stderr.contains("nothing can be judged; the events until then are in t.jsonl"),
             "{stderr}"
@@ -108,7 +108,7 @@ fn an_interrupted_run_is_not_judged_but_keeps_its_trace() {
 fn an_interrupted_transcript_has_complete_lines() {
     let workspace = Workspace::new();
     let child = start(&workspace, ["replay"].into_iter().chain(LONG));
-    let (out, stderr) = interrupted(child, "-INT");
+    let (out, stderr) = interrupt(child, "-INT");
     assert!(stderr.contains("nothing can be judged"), "{stderr}");
     assert!(out.is_empty() || out.ends_with('\n'));
 }
@@ -121,7 +121,7 @@ fn partial_results_are_printed() {
     ] {
         let child = start(&Workspace::new(), line.split(' '));
         std::thread::sleep(A_MOMENT);
-        let (out, stderr) = interrupted(child, "-INT");
+        let (out, stderr) = interrupt(child, "-INT");
         assert!(stderr.contains(expected) || stderr.contains(", before "), "{line}: {stderr}");
         assert!(!out.is_empty() || stderr.contains(", before "), "{line}: {stderr}");
     }

@@ -15,7 +15,7 @@ use rumormill::workload::unique_ids::{Request, Response, UniqueIds};
 use rumormill::workload::{Metric, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root};
 
 /// A correct node that answers each request after a delay, and handles any number of requests at once.
@@ -181,7 +181,7 @@ fn slow_program(workload: &str, seconds: &str, more: &[&str]) -> CommandOutput {
 }
 
 #[cfg(unix)]
-fn passes_slowly(output: &CommandOutput, case: &str) {
+fn assert_slow_pass(output: &CommandOutput, case: &str) {
     assert_eq!(output.code, 0, "{case}: {output:?}");
     let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
     let load = &report["load"];
@@ -196,7 +196,7 @@ fn passes_slowly(output: &CommandOutput, case: &str) {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn slow_programs_pass_every_workload_in_virtual_time() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     for seconds in ["0.01", "0.2"] {
@@ -206,7 +206,7 @@ fn slow_programs_pass_every_workload_in_virtual_time() {
             if output.stderr.contains("the right to trace") {
                 return;
             }
-            passes_slowly(&output, &format!("{workload}, {seconds} s"));
+            assert_slow_pass(&output, &format!("{workload}, {seconds} s"));
         }
     }
 }
@@ -214,11 +214,11 @@ fn slow_programs_pass_every_workload_in_virtual_time() {
 #[test]
 #[cfg(unix)]
 fn slow_programs_pass_in_real_time() {
-    if lacks(&["python3"]) {
+    if skip_without(&["python3"]) {
         return;
     }
     let check = |workload, seconds| {
-        passes_slowly(&slow_program(workload, seconds, &[]), &format!("{workload}, {seconds} s"));
+        assert_slow_pass(&slow_program(workload, seconds, &[]), &format!("{workload}, {seconds} s"));
     };
     // They mostly wait, so some run in parallel.
     std::thread::scope(|scope| {

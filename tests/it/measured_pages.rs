@@ -21,7 +21,7 @@ fn row(page: &str, first: &str) -> Vec<f64> {
 }
 
 #[test]
-fn after_random_failures_values_reach_as_many_nodes_as_the_page_says() {
+fn coverage_after_random_failures_matches_the_docs() {
     let page = include_str!("../../docs/overlays.md");
     for percent in [80, 95] {
         let [_, _, _, _, measured, ..] = row(page, &format!("{percent} %"))[..] else {
@@ -37,7 +37,7 @@ fn after_random_failures_values_reach_as_many_nodes_as_the_page_says() {
 }
 
 #[test]
-fn the_accrual_detector_is_as_wrong_and_as_fast_as_the_page_says() {
+fn accrual_detector_errors_and_latency_match_the_docs() {
     let page = include_str!("../../docs/failure-detectors.md");
     let columns = |phi: &str| match row(page, phi)[..] {
         [_, _, wrong, noticed, _] => (wrong, noticed),

@@ -9,7 +9,7 @@ use rumormill::time::Time;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Metric, Verdict};
 
-use crate::program::{TRACING, Workspace, lacks};
+use crate::program::{TRACING, Workspace, skip_without};
 
 fn run(faults: &str, nemesis: &str) -> rumormill::run::Summary {
     let text = format!(
@@ -20,7 +20,7 @@ fn run(faults: &str, nemesis: &str) -> rumormill::run::Summary {
 }
 
 #[test]
-fn a_node_can_fail_for_good_and_another_join_later() {
+fn a_node_can_fail_permanently_and_another_join_later() {
     let summary = run(
         r#"{ "at": "10s", "for": "ever", "fault": { "crash": ["n1"] } }, { "at": "20s", "fault": { "join": ["n5"] } }"#,
         "",
@@ -32,7 +32,7 @@ fn a_node_can_fail_for_good_and_another_join_later() {
 }
 
 #[test]
-fn two_groups_that_are_cut_off_for_good_need_not_list_each_other() {
+fn permanently_partitioned_groups_need_not_list_each_other() {
     let summary =
         run(r#"{ "at": "10s", "for": "ever", "fault": { "partition": [["n0..n2"], ["rest"]] } }"#, "");
     assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
@@ -76,7 +76,7 @@ fn a_busy_node_handles_its_inputs_one_by_one() {
 }
 
 #[test]
-fn faults_that_make_no_sense_are_explained() {
+fn invalid_faults_are_explained() {
     let workspace = Workspace::new();
     let run = |fault: &str| {
         let scenario = format!(
@@ -99,7 +99,7 @@ fn faults_that_make_no_sense_are_explained() {
 #[cfg(unix)]
 #[test]
 fn the_python_example_passes() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let node = crate::support::root().join("examples/membership.py");
@@ -143,7 +143,7 @@ fn a_process_that_hangs_for_ever_has_failed() {
 }
 
 #[test]
-fn a_failure_that_nobody_noticed_was_not_known_in_time() {
+fn an_undetected_failure_does_not_count_as_detected_in_time() {
     let summary = run(
         r#"{ "at": "10s", "for": "1s", "fault": { "crash": ["n1"] } }, { "at": "20s", "for": "ever", "fault": { "crash": ["n2"] } }"#,
         "",

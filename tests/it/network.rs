@@ -184,8 +184,8 @@ fn cause(cause: Cause) -> String {
 struct Case(Setup<Probe>);
 
 impl Case {
-    fn of(nodes: u32) -> Case {
-        Case(Setup { storm_end: read("60s"), end: read("60s"), ..Setup::new(17, nodes, ()) })
+    fn new(nodes: u32) -> Case {
+        Case(Setup { storm_end: parse("60s"), end: parse("60s"), ..Setup::new(17, nodes, ()) })
     }
 
     /// Changes any other setting.
@@ -207,10 +207,12 @@ impl Case {
         self.with(|setup| setup.faults.push(fault(interval, kind)))
     }
 
-    /// Adds requests, separated by semicolons; see [`ask`].
-    fn asks(self, asks: &str) -> Case {
-        asks.split(';').fold(self, |case, text| {
-            case.with(|setup| setup.operations.push(ask(text.trim(), setup.operations.len() as u32)))
+    /// Adds requests, separated by semicolons; see [`parse_request`].
+    fn requests(self, requests: &str) -> Case {
+        requests.split(';').fold(self, |case, text| {
+            case.with(|setup| {
+                setup.operations.push(parse_request(text.trim(), setup.operations.len() as u32))
+            })
         })
     }
 
@@ -219,7 +221,7 @@ impl Case {
         let nodes = self.0.members.count();
         let shouts =
             (1..80).flat_map(|tenth| (0..nodes).map(move |node| format!("{}ms n{node} shout", tenth * 100)));
-        shouts.fold(self, |case, shout| case.asks(&shout))
+        shouts.fold(self, |case, shout| case.requests(&shout))
     }
 
     fn run(self) -> Finished {
@@ -228,33 +230,34 @@ impl Case {
         let stop = sim.run();
         let (digest, counters) = (sim.digest(), sim.counters());
         let history = sim.history().iter();
-        let outcomes =
-            history.map(|it| format!("{} {} {}", it.client, word(&it.outcome), it.completed.at)).collect();
+        let outcomes = history
+            .map(|it| format!("{} {} {}", it.client, outcome_name(&it.outcome), it.completed.at))
+            .collect();
         drop(sim);
         Finished { stop, digest, counters, outcomes, transcript }
     }
 }
 
 /// Parses a time, a duration or a node.
-fn read<T: FromStr>(text: &str) -> T {
+fn parse<T: FromStr>(text: &str) -> T {
     text.parse().ok().unwrap_or_else(|| panic!("`{text}` cannot be read"))
 }
 
 /// Creates a fault that lasts "from..to", or "from.." to the end of the storm.
 fn fault(interval: &str, kind: Value) -> Fault {
     let (from, to) = interval.split_once("..").expect("an interval");
-    let (at, lasts) = (read(from), (!to.is_empty()).then(|| read::<Time>(to) - read(from)));
+    let (at, lasts) = (parse(from), (!to.is_empty()).then(|| parse::<Time>(to) - parse(from)));
     Fault { at, lasts, fault: serde_json::from_value(kind).expect("a fault") }
 }
 
 /// Parses "1s n0>n1 m3", "1s n0>n1 m1..m9", "1s n0 set t1 2s", "1s n0 cancel t1" or "1s n0 count" (add, hold, shout, clock). A client may
 /// come first. A question mark at the end makes the request a read.
-fn ask(text: &str, turn: u32) -> Operation<Ask> {
+fn parse_request(text: &str, turn: u32) -> Operation<Ask> {
     let effect = if text.ends_with('?') { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
     let words: Vec<&str> = text.trim_end_matches('?').split(' ').collect();
     let number = |name: &str| name[1..].parse().expect("a name ends in a number");
     let (client, words) = match words[0].strip_prefix('c') {
-        Some(client) => (read(client), &words[1..]),
+        Some(client) => (parse(client), &words[1..]),
         None => (turn, &words[..]),
     };
     let (node, to) = words[1].split_once('>').unwrap_or((words[1], "nobody"));
@@ -264,19 +267,19 @@ fn ask(text: &str, turn: u32) -> Operation<Ask> {
         ["hold"] => Ask::Hold,
         ["shout"] => Ask::Shout,
         ["clock"] => Ask::Clock,
-        ["set", timer, after] => Ask::Set { timer: number(timer) as u8, after: read(after) },
+        ["set", timer, after] => Ask::Set { timer: number(timer) as u8, after: parse(after) },
         ["cancel", timer] => Ask::Cancel { timer: number(timer) as u8 },
         [notes] => {
             let (first, last) = notes.split_once("..").unwrap_or((notes, notes));
-            Ask::Send { to: read(to), first: number(first), last: number(last) }
+            Ask::Send { to: parse(to), first: number(first), last: number(last) }
         }
         _ => panic!("`{text}` asks nothing"),
     };
-    let (at, client, node) = (read(words[0]), ClientId(client), read(node));
+    let (at, client, node) = (parse(words[0]), ClientId(client), parse(node));
     Operation { at, client, node, request, effect, phase: Phase::Storm }
 }
 
-fn word(outcome: &Outcome<u64>) -> &'static str {
+fn outcome_name(outcome: &Outcome<u64>) -> &'static str {
     match outcome {
         Outcome::Open => "open",
         Outcome::Ok(_) => "ok",
@@ -312,7 +315,7 @@ impl Finished {
     }
 
     /// Returns the lines of these kinds. "serve@n1" selects those that concern n1 or are addressed to it.
-    fn of(&self, kinds: &str) -> Vec<&str> {
+    fn lines_of(&self, kinds: &str) -> Vec<&str> {
         let kinds = kinds.split(' ').map(|kind| kind.split_once('@').unwrap_or((kind, "")));
         let kinds: Vec<(&str, &str)> = kinds.collect();
         assert!(kinds.iter().all(|(kind, _)| KINDS.contains(kind)), "{kinds:?} are not all kinds of lines");
@@ -326,17 +329,17 @@ impl Finished {
 
     /// Checks that the lines of these kinds are exactly the expected ones. A # begins a remark.
     #[track_caller]
-    fn shows(self, kinds: &str, expected: &str) -> Finished {
+    fn assert_log(self, kinds: &str, expected: &str) -> Finished {
         let rows = expected.lines().map(|row| row.split('#').next().unwrap_or(row).trim());
         let rows: Vec<&str> = rows.filter(|row| !row.is_empty()).collect();
-        assert_eq!(self.of(kinds), rows, "{kinds}");
+        assert_eq!(self.lines_of(kinds), rows, "{kinds}");
         self
     }
 
     /// Returns the messages that were sent at this time on this link, in the order of arrival.
     fn arrivals(&self, sent: &str, link: &str) -> Vec<Arrival> {
         let on =
-            |it: &&Arrival| it.way.sent == read(sent) && format!("{}>{}", it.way.src, it.way.dst) == link;
+            |it: &&Arrival| it.way.sent == parse(sent) && format!("{}>{}", it.way.src, it.way.dst) == link;
         self.transcript.arrivals.iter().filter(on).copied().collect()
     }
 
@@ -353,13 +356,13 @@ fn notes(arrivals: &[Arrival]) -> Vec<u32> {
 }
 
 fn instant(line: &str) -> Time {
-    read(line.split(' ').next().expect("a line begins with its instant"))
+    parse(line.split(' ').next().expect("a line begins with its instant"))
 }
 
 /// Returns from which nodes each node receives messages during the fault, including itself.
-fn hears(nodes: u32, fault: Fault) -> Vec<BTreeSet<u32>> {
-    let case = Case::of(nodes).with(|setup| setup.faults.push(fault));
-    let ran = (0..nodes).fold(case, |case, node| case.asks(&format!("5s n{node} shout"))).run();
+fn senders_by_node(nodes: u32, fault: Fault) -> Vec<BTreeSet<u32>> {
+    let case = Case::new(nodes).with(|setup| setup.faults.push(fault));
+    let ran = (0..nodes).fold(case, |case, node| case.requests(&format!("5s n{node} shout"))).run();
     let mut heard: Vec<BTreeSet<u32>> = (0..nodes).map(|node| BTreeSet::from([node])).collect();
     for Arrival { way, .. } in ran.transcript.arrivals {
         heard[way.dst.index()].insert(way.src.0);
@@ -368,12 +371,12 @@ fn hears(nodes: u32, fault: Fault) -> Vec<BTreeSet<u32>> {
 }
 
 /// Returns the same as digits, one word per node.
-fn heard(nodes: u32, kind: Value) -> String {
+fn reachability(nodes: u32, kind: Value) -> String {
     let digits = |set: &BTreeSet<u32>| set.iter().map(u32::to_string).collect::<String>();
-    hears(nodes, fault("1s..9s", kind)).iter().map(digits).collect::<Vec<_>>().join(" ")
+    senders_by_node(nodes, fault("1s..9s", kind)).iter().map(digits).collect::<Vec<_>>().join(" ")
 }
 
-fn drawn(kind: &str, nodes: u32, seed: u64) -> Fault {
+fn draw_fault(kind: &str, nodes: u32, seed: u64) -> Fault {
     fault("1s..9s", json!({ "partition": kind })).drawn(seed, &Members::all(nodes), 0)
 }
 
@@ -388,10 +391,10 @@ fn each_message_has_its_own_latency_within_the_bounds() {
         (json!({ "exponential": { "mean": "20ms" } }), "0s", "20ms", "740ms", 990),
         (json!({ "lognormal": { "median": "20ms", "sigma": 0.5 } }), "270us", "22.663ms", "1460ms", 990),
     ] {
-        let case = Case::of(3).network(json!({ "latency": &latency }));
-        let ran = case.asks("1s n0>n1 m1..m1000; 1s n0>n2 m1..m1000; 2s n0>n1 m1..m1000").run();
+        let case = Case::new(3).network(json!({ "latency": &latency }));
+        let ran = case.requests("1s n0>n1 m1..m1000; 1s n0>n2 m1..m1000; 2s n0>n1 m1..m1000").run();
         let all = ran.latencies("1s", "n0>n1");
-        let (least, mean, most): (Span, Span, Span) = (read(least), read(mean), read(most));
+        let (least, mean, most): (Span, Span, Span) = (parse(least), parse(mean), parse(most));
         assert!(all.len() == 1_000 && all.iter().all(|it| (least..=most).contains(it)), "{latency}: {all:?}");
         let ratio = all.iter().map(|it| it.as_secs_f64()).sum::<f64>() / 1e3 / mean.as_secs_f64();
         assert!((0.93..1.07).contains(&ratio), "{latency}: the mean is {ratio} times what it should be");
@@ -406,9 +409,9 @@ fn each_message_has_its_own_latency_within_the_bounds() {
 fn loss_is_decided_when_a_message_is_sent() {
     let lost = |loss: f64| {
         let network = json!({ "latency": { "constant": "1s" }, "loss": loss });
-        let ran = Case::of(2).network(network).asks("1s n0>n1 m1..m1000").run();
+        let ran = Case::new(2).network(network).requests("1s n0>n1 m1..m1000").run();
         assert_eq!(ran.counters.lost + ran.counters.delivered, 1_000);
-        ran.of("drop").into_iter().map(str::to_owned).collect::<BTreeSet<String>>()
+        ran.lines_of("drop").into_iter().map(str::to_owned).collect::<BTreeSet<String>>()
     };
     let (few, more) = (lost(0.2), lost(0.4));
     assert!(
@@ -429,8 +432,8 @@ fn loss_is_decided_when_a_message_is_sent() {
 fn each_copy_of_a_duplicate_has_its_own_latency() {
     let of = |duplicate: f64| {
         let latency = json!({ "uniform": { "min": "10ms", "max": "30ms" } });
-        let case = Case::of(2).network(json!({ "latency": latency, "duplicate": duplicate }));
-        case.asks("1s n0>n1 m1..m1000").run()
+        let case = Case::new(2).network(json!({ "latency": latency, "duplicate": duplicate }));
+        case.requests("1s n0>n1 m1..m1000").run()
     };
     let (all, some) = (of(1.0), of(0.3).counters);
     let latencies = all.latencies("1s", "n0>n1");
@@ -442,8 +445,8 @@ fn each_copy_of_a_duplicate_has_its_own_latency() {
 #[test]
 fn each_copy_of_a_duplicate_is_dropped_if_its_link_is_cut_on_arrival() {
     let network = json!({ "latency": { "uniform": { "min": "1s", "max": "3s" } }, "duplicate": 1.0 });
-    let case = Case::of(2).network(network).fault("3s..4s", json!({ "partition": [["n0"], ["n1"]] }));
-    let ran = case.asks("1s n0>n1 m1..m20").run();
+    let case = Case::new(2).network(network).fault("3s..4s", json!({ "partition": [["n0"], ["n1"]] }));
+    let ran = case.requests("1s n0>n1 m1..m20").run();
     let arrived = notes(&ran.arrivals("1s", "n0>n1"));
     assert_eq!(ran.counters.delivered + ran.counters.cut, 40);
     let once = (1..=20).filter(|note| arrived.iter().filter(|other| *other == note).count() == 1);
@@ -454,8 +457,8 @@ fn each_copy_of_a_duplicate_is_dropped_if_its_link_is_cut_on_arrival() {
 fn a_fifo_link_delays_only_messages_that_would_overtake() {
     let of = |order: &str| {
         let latency = json!({ "uniform": { "min": "10ms", "max": "90ms" } });
-        let case = Case::of(3).network(json!({ "latency": latency, "order": order }));
-        case.asks("1s n0>n1 m1..m50; 1.02s n0>n1 m51..m60; 1s n2>n1 m1..m50").run()
+        let case = Case::new(3).network(json!({ "latency": latency, "order": order }));
+        case.requests("1s n0>n1 m1..m50; 1.02s n0>n1 m51..m60; 1s n2>n1 m1..m50").run()
     };
     let (any, fifo) = (of("any"), of("fifo"));
     for link in ["n0>n1", "n2>n1"] {
@@ -477,16 +480,17 @@ fn a_fifo_link_delays_only_messages_that_would_overtake() {
 
 #[test]
 fn a_fifo_link_keeps_its_order_despite_lower_latency_and_duplicates() {
-    Case::of(2)
+    Case::new(2)
         .network(json!({ "order": "fifo" }))
         .fault("1s..2s", json!({ "link": { "latency": { "constant": "1s" } } }))
-        .asks("1.5s n0>n1 m1; 2.1s n0>n1 m2")
+        .requests("1.5s n0>n1 m1; 2.1s n0>n1 m2")
         .run()
-        .shows("deliver", "2.500s deliver n0>n1 m1\n 2.500s deliver n0>n1 m2");
+        .assert_log("deliver", "2.500s deliver n0>n1 m1\n 2.500s deliver n0>n1 m2");
 
     let network =
         json!({ "latency": { "exponential": { "mean": "1s" } }, "duplicate": 0.5, "order": "fifo" });
-    let arrived = notes(&Case::of(2).network(network).asks("1s n0>n1 m1..m50").run().arrivals("1s", "n0>n1"));
+    let arrived =
+        notes(&Case::new(2).network(network).requests("1s n0>n1 m1..m50").run().arrivals("1s", "n0>n1"));
     assert!(arrived.len() > 50 && arrived.is_sorted(), "{arrived:?}");
 }
 
@@ -502,9 +506,9 @@ fn later_link_settings_override_earlier_ones_by_field() {
         (json!([narrow, wide]), "1.200s deliver n0>n1 m1", "1.200s deliver n0>n2 m2"),
         (json!([deaf, wide]), "1.200s deliver n0>n1 m1", "1.000s drop n0>n2 m2 lost"),
     ] {
-        let case = Case::of(3).network(json!({ "latency": { "constant": "100ms" }, "links": links }));
-        let ran = case.asks("1s n0>n1 m1; 1s n0>n2 m2; 1s n1>n0 m3").run();
-        let lines: BTreeSet<&str> = ran.of("deliver drop").into_iter().collect();
+        let case = Case::new(3).network(json!({ "latency": { "constant": "100ms" }, "links": links }));
+        let ran = case.requests("1s n0>n1 m1; 1s n0>n2 m2; 1s n1>n0 m3").run();
+        let lines: BTreeSet<&str> = ran.lines_of("deliver drop").into_iter().collect();
         assert_eq!(lines, BTreeSet::from([to_n1, to_n2, "1.100s deliver n1>n0 m3"]), "{links}");
     }
 }
@@ -513,13 +517,13 @@ fn later_link_settings_override_earlier_ones_by_field() {
 fn a_link_fault_affects_messages_sent_during_it() {
     let to_n1 = |latency: &str| json!({ "link": { "to": ["n1"], "latency": { "constant": latency } } });
     let permanent = json!({ "from": ["n0"], "latency": { "constant": "100ms" } });
-    Case::of(2)
+    Case::new(2)
         .network(json!({ "links": [permanent] }))
         .fault("3s..5s", to_n1("300ms"))
         .fault("2s..4s", to_n1("400ms"))
-        .asks("1.99s n0>n1 m1; 2s n0>n1 m2; 3s n0>n1 m3; 3s n1>n0 m4; 4s n0>n1 m5; 5s n0>n1 m6")
+        .requests("1.99s n0>n1 m1; 2s n0>n1 m2; 3s n0>n1 m3; 3s n1>n0 m4; 4s n0>n1 m5; 5s n0>n1 m6")
         .run()
-        .shows(
+        .assert_log(
             "deliver",
             "2.090s deliver n0>n1 m1
              2.400s deliver n0>n1 m2
@@ -532,12 +536,12 @@ fn a_link_fault_affects_messages_sent_during_it() {
 
 #[test]
 fn a_link_fault_changes_loss_and_duplication() {
-    Case::of(2)
+    Case::new(2)
         .fault("1s..2s", json!({ "link": { "loss": 1.0 } }))
         .fault("3s..4s", json!({ "link": { "from": ["n0"], "duplicate": 1.0 } }))
-        .asks("1s n0>n1 m1; 2s n0>n1 m2; 3s n0>n1 m3; 3s n1>n0 m4")
+        .requests("1s n0>n1 m1; 2s n0>n1 m2; 3s n0>n1 m3; 3s n1>n0 m4")
         .run()
-        .shows(
+        .assert_log(
             "deliver drop",
             "1.000s drop n0>n1 m1 lost
              2.000s deliver n0>n1 m2
@@ -551,12 +555,12 @@ fn a_link_fault_changes_loss_and_duplication() {
 
 #[test]
 fn a_cut_link_drops_messages_only_on_arrival() {
-    Case::of(2)
+    Case::new(2)
         .latency("1s")
         .fault("2s..4s", json!({ "partition": [["n0"], ["n1"]] }))
-        .asks("0.999s n0>n1 m1; 1s n0>n1 m2; 2s n1>n0 m3; 2.999s n0>n1 m4; 3s n0>n1 m5; 3.5s n1>n0 m6")
+        .requests("0.999s n0>n1 m1; 1s n0>n1 m2; 2s n1>n0 m3; 2.999s n0>n1 m4; 3s n0>n1 m5; 3.5s n1>n0 m6")
         .run()
-        .shows(
+        .assert_log(
             "begin end deliver drop",
             "1.999s deliver n0>n1 m1
              2.000s begin 0
@@ -571,13 +575,13 @@ fn a_cut_link_drops_messages_only_on_arrival() {
 
 #[test]
 fn a_link_is_cut_until_no_fault_cuts_it() {
-    Case::of(2)
+    Case::new(2)
         .fault("1s..3s", json!({ "partition": [["n0"], ["rest"]] }))
         .fault("2s..4s", json!({ "cut": { "from": ["n0"], "to": ["n1"] } }))
-        .asks("1.5s n0>n1 m1; 2.5s n0>n1 m2; 3.5s n0>n1 m3; 4.5s n0>n1 m4")
-        .asks("1.5s n1>n0 m1; 2.5s n1>n0 m2; 3.5s n1>n0 m3; 4.5s n1>n0 m4")
+        .requests("1.5s n0>n1 m1; 2.5s n0>n1 m2; 3.5s n0>n1 m3; 4.5s n0>n1 m4")
+        .requests("1.5s n1>n0 m1; 2.5s n1>n0 m2; 3.5s n1>n0 m3; 4.5s n1>n0 m4")
         .run()
-        .shows(
+        .assert_log(
             "deliver drop",
             "1.500s drop n0>n1 m1 cut 0
              1.500s drop n1>n0 m1 cut 0
@@ -601,7 +605,7 @@ fn partitions_cuts_and_rings_cut_the_right_links() {
         (json!({ "partition": { "ring": ["n4", "n0..n3"] } }), "014 012 123 234 034"),
         (json!({ "partition": { "ring": ["n2", "n0", "n3", "n1"] } }), "0234 1234 0124 0134 01234"),
     ] {
-        assert_eq!(heard(5, kind.clone()), heard_by_each, "{kind}");
+        assert_eq!(reachability(5, kind.clone()), heard_by_each, "{kind}");
     }
 }
 
@@ -609,7 +613,7 @@ fn partitions_cuts_and_rings_cut_the_right_links() {
 fn in_a_random_ring_each_node_sees_a_different_majority() {
     let mut unlike = Vec::new();
     for nodes in 3..=30 {
-        let sees = hears(nodes, drawn("ring", nodes, u64::from(nodes)));
+        let sees = senders_by_node(nodes, draw_fault("ring", nodes, u64::from(nodes)));
         let majority = sees.iter().all(|seen| 2 * seen.len() > sees.len());
         let back =
             |node: u32, seen: &BTreeSet<u32>| seen.iter().all(|other| sees[*other as usize].contains(&node));
@@ -635,7 +639,7 @@ fn random_partitions_have_the_named_shape() {
     ] {
         for seed in 0..5 {
             let mut sizes: Vec<usize> =
-                hears(nodes, drawn(kind, nodes, seed)).iter().map(BTreeSet::len).collect();
+                senders_by_node(nodes, draw_fault(kind, nodes, seed)).iter().map(BTreeSet::len).collect();
             sizes.sort_unstable();
             assert_eq!(sizes, heard_by_each, "{kind} of {nodes}");
         }
@@ -645,7 +649,7 @@ fn random_partitions_have_the_named_shape() {
 #[test]
 fn a_random_partition_depends_only_on_the_seed() {
     let whole = Members::all(9);
-    let fewer = Members::all(9).without(&read("n2..n3"));
+    let fewer = Members::all(9).without(&parse("n2..n3"));
     for kind in ["halves", "isolate-one", "minority-third", "bridge", "ring"] {
         let (it, longer) = (json!({ "partition": kind }), fault("1s..", json!({ "partition": kind })));
         let it = fault("1s..9s", it);
@@ -664,24 +668,24 @@ fn a_random_partition_depends_only_on_the_seed() {
 
 #[test]
 fn links_of_clients_have_no_loss_and_no_partitions() {
-    Case::of(2)
+    Case::new(2)
         .network(json!({ "loss": 1.0, "duplicate": 1.0, "latency": { "constant": "9s" } }))
         .fault("1s..", json!({ "partition": [["n0"], ["n1"]] }))
-        .asks("2s n0 count; 2s n1 add")
+        .requests("2s n0 count; 2s n1 add")
         .run()
-        .shows("answer", "2.000s answer c0<n0 0\n 2.000s answer c1<n1 1");
+        .assert_log("answer", "2.000s answer c0<n0 0\n 2.000s answer c1<n1 1");
 }
 
 // ---- the order of events at the same time
 
 #[test]
 fn at_the_same_time_faults_begin_and_end_before_other_events() {
-    Case::of(2)
+    Case::new(2)
         .latency("1s")
         .fault("2s..3s", json!({ "crash": ["n1"] }))
-        .asks("1s n0>n1 m1; 1s n1 set t1 1s; 2s n1 count; 2s n0>n1 m2; 3s n1 count")
+        .requests("1s n0>n1 m1; 1s n1 set t1 1s; 2s n1 count; 2s n0>n1 m2; 3s n1 count")
         .run()
-        .shows(
+        .assert_log(
             "crash start deliver drop timer unheard serve@n1",
             "1.000s serve c1>n1
              2.000s crash n1
@@ -695,12 +699,12 @@ fn at_the_same_time_faults_begin_and_end_before_other_events() {
 
 #[test]
 fn at_the_same_time_faults_begin_before_others_end() {
-    Case::of(3)
+    Case::new(3)
         .fault("2s..3s", json!({ "crash": ["n1"] }))
         .fault("1s..2s", json!({ "crash": ["n2"] }))
         .fault("2s..3s", json!({ "pause": ["n0"] }))
         .run()
-        .shows(
+        .assert_log(
             "begin end crash pause",
             "1.000s begin 1
              1.000s crash n2
@@ -716,24 +720,28 @@ fn at_the_same_time_faults_begin_before_others_end() {
 
 #[test]
 fn deliveries_and_timers_of_the_same_time_keep_the_order_of_requests() {
-    Case::of(2).latency("1s").asks("0.5s n1 set t1 1.5s; 1s n0>n1 m1; 1.5s n1 set t2 0.5s").run().shows(
-        "deliver timer",
-        "2.000s timer n1 t1
+    Case::new(2)
+        .latency("1s")
+        .requests("0.5s n1 set t1 1.5s; 1s n0>n1 m1; 1.5s n1 set t2 0.5s")
+        .run()
+        .assert_log(
+            "deliver timer",
+            "2.000s timer n1 t1
              2.000s deliver n0>n1 m1
              2.000s timer n1 t2",
-    );
+        );
 }
 
 // ---- crashes
 
 #[test]
 fn a_crash_keeps_the_disk_and_a_wipe_loses_it() {
-    let ran = Case::of(2)
+    let ran = Case::new(2)
         .fault("2s..3s", json!({ "crash": ["n0"] }))
         .fault("2s..3s", json!({ "wipe": ["n1"] }))
-        .asks("1s n0 add; 1s n1 add; 4s n0 count; 4s n1 count")
+        .requests("1s n0 add; 1s n1 add; 4s n0 count; 4s n1 count")
         .run()
-        .shows(
+        .assert_log(
             "crash wipe start disk answer",
             "1.000s answer c0<n0 1
              1.000s answer c1<n1 1
@@ -751,11 +759,11 @@ fn a_crash_keeps_the_disk_and_a_wipe_loses_it() {
 
 #[test]
 fn a_crash_drops_the_timers() {
-    Case::of(1)
+    Case::new(1)
         .fault("2s..3s", json!({ "crash": ["n0"] }))
-        .asks("1s n0 set t1 3s; 1s n0 set t2 3s; 1s n0 set t3 1.5s; 3.5s n0 set t2 1s")
+        .requests("1s n0 set t1 3s; 1s n0 set t2 3s; 1s n0 set t3 1.5s; 3.5s n0 set t2 1s")
         .run()
-        .shows(
+        .assert_log(
             "crash start timer",
             "2.000s crash n0
              3.000s start n0 life 1
@@ -765,13 +773,13 @@ fn a_crash_drops_the_timers() {
 
 #[test]
 fn only_the_last_setting_of_a_timer_counts() {
-    let ran = Case::of(1)
-        .asks("1s n0 set t1 1s; 1.5s n0 set t1 1s") // later
-        .asks("1s n0 set t2 9s; 1.5s n0 set t2 0.3s") // earlier
-        .asks("1s n0 set t3 1s; 1.5s n0 cancel t3")
-        .asks("1s n0 set t4 1s; 1.5s n0 cancel t4; 1.6s n0 set t4 1s")
+    let ran = Case::new(1)
+        .requests("1s n0 set t1 1s; 1.5s n0 set t1 1s") // later
+        .requests("1s n0 set t2 9s; 1.5s n0 set t2 0.3s") // earlier
+        .requests("1s n0 set t3 1s; 1.5s n0 cancel t3")
+        .requests("1s n0 set t4 1s; 1.5s n0 cancel t4; 1.6s n0 set t4 1s")
         .run()
-        .shows(
+        .assert_log(
             "timer",
             "1.800s timer n0 t2
              2.500s timer n0 t1
@@ -782,12 +790,12 @@ fn only_the_last_setting_of_a_timer_counts() {
 
 #[test]
 fn messages_in_flight_arrive_after_their_sender_crashed() {
-    Case::of(2)
+    Case::new(2)
         .network(json!({ "latency": { "constant": "1s" }, "client_latency": { "constant": "1s" } }))
         .fault("2s..9s", json!({ "wipe": ["n0"] }))
-        .asks("0.5s n0>n1 m1")
+        .requests("0.5s n0>n1 m1")
         .run()
-        .shows(
+        .assert_log(
             "serve wipe deliver answer",
             "1.500s serve c0>n0
              2.000s wipe n0
@@ -798,12 +806,12 @@ fn messages_in_flight_arrive_after_their_sender_crashed() {
 
 #[test]
 fn messages_to_a_crashed_host_are_dropped() {
-    let ran = Case::of(2)
+    let ran = Case::new(2)
         .latency("1s")
         .fault("2s..4s", json!({ "crash": ["n1"] }))
-        .asks("0.999s n0>n1 m1; 1s n0>n1 m2; 2.999s n0>n1 m3; 3s n0>n1 m4; 3s n1 count")
+        .requests("0.999s n0>n1 m1; 1s n0>n1 m2; 2.999s n0>n1 m3; 3s n0>n1 m4; 3s n1 count")
         .run()
-        .shows(
+        .assert_log(
             "deliver drop unheard",
             "1.999s deliver n0>n1 m1
              2.000s drop n0>n1 m2 down
@@ -827,14 +835,14 @@ fn a_host_restarts_when_its_last_crash_ends() {
         ("1s..2s", "wipe", "2s..3s", wiped),
     ] {
         let case =
-            Case::of(1).fault(one, json!({ "crash": ["n0"] })).fault(interval, json!({ other: ["n0"] }));
-        case.asks("0.5s n0 add").run().shows("crash wipe start disk", lines);
+            Case::new(1).fault(one, json!({ "crash": ["n0"] })).fault(interval, json!({ other: ["n0"] }));
+        case.requests("0.5s n0 add").run().assert_log("crash wipe start disk", lines);
     }
 }
 
 #[test]
 fn a_host_that_is_down_at_the_beginning_starts_later() {
-    Case::of(2).fault("0s..1s", json!({ "crash": ["n1"] })).run().shows(
+    Case::new(2).fault("0s..1s", json!({ "crash": ["n1"] })).run().assert_log(
         "crash boot start",
         "0.000s crash n1
          0.000s boot n0
@@ -846,12 +854,12 @@ fn a_host_that_is_down_at_the_beginning_starts_later() {
 
 #[test]
 fn a_killed_node_starts_with_its_disk_and_the_first_ten_messages() {
-    let ran = Case::of(2)
+    let ran = Case::new(2)
         .latency("100ms")
         .fault("2s..4s", json!({ "kill": ["n1"] }))
-        .asks("1s n1 add; 1s n1 set t1 2s; 2.5s n0>n1 m1..m12; 3.9s n0>n1 m13; 3s n1 count")
+        .requests("1s n1 add; 1s n1 set t1 2s; 2.5s n0>n1 m1..m12; 3.9s n0>n1 m13; 3s n1 count")
         .run()
-        .shows(
+        .assert_log(
             "crash start disk drop timer unheard",
             "2.000s crash n1
              2.600s drop n0>n1 m11 down
@@ -861,7 +869,7 @@ fn a_killed_node_starts_with_its_disk_and_the_first_ten_messages() {
              4.000s disk n1 1",
         );
     assert_eq!(notes(&ran.arrivals("2.5s", "n0>n1")), (1..=10).collect::<Vec<u32>>());
-    assert!(ran.arrivals("2.5s", "n0>n1").iter().all(|it| it.at == read("4s")));
+    assert!(ran.arrivals("2.5s", "n0>n1").iter().all(|it| it.at == parse("4s")));
     assert_eq!(
         notes(&ran.arrivals("3.9s", "n0>n1")),
         [13],
@@ -874,22 +882,23 @@ fn a_killed_node_starts_with_its_disk_and_the_first_ten_messages() {
 fn messages_to_a_killed_node_wait_until_all_its_faults_end() {
     for other in ["crash", "wipe", "kill", "pause", "suspend"] {
         for (one, two) in [("1s..3s", "2s..4s"), ("2s..4s", "1s..3s"), ("1s..4s", "2s..3s")] {
-            let case = Case::of(2).fault(one, json!({ "kill": ["n1"] })).fault(two, json!({ other: ["n1"] }));
-            let ran = case.asks("2.5s n0>n1 m1..m12").run();
+            let case =
+                Case::new(2).fault(one, json!({ "kill": ["n1"] })).fault(two, json!({ other: ["n1"] }));
+            let ran = case.requests("2.5s n0>n1 m1..m12").run();
             let arrivals = ran.arrivals("2.5s", "n0>n1");
             assert_eq!(arrivals.len(), 10, "{other} {one} {two}");
-            assert!(arrivals.iter().all(|it| it.at == read("4s")), "{other} {one} {two}");
+            assert!(arrivals.iter().all(|it| it.at == parse("4s")), "{other} {one} {two}");
         }
     }
 }
 
 #[test]
 fn a_suspended_node_continues_with_the_first_ten_messages() {
-    Case::of(2)
+    Case::new(2)
         .fault("2s..4s", json!({ "suspend": ["n1"] }))
-        .asks("1s n1 set t1 2s; 2.5s n0>n1 m2..m12; 3s n1 count; 4s n0>n1 m13..m24")
+        .requests("1s n1 set t1 2s; 2.5s n0>n1 m2..m12; 3s n1 count; 4s n0>n1 m13..m24")
         .run()
-        .shows(
+        .assert_log(
             "pause resume drop timer serve@n1 unread",
             "1.000s serve c0>n1
              2.000s pause n1
@@ -903,10 +912,10 @@ fn a_suspended_node_continues_with_the_first_ten_messages() {
 #[test]
 fn requests_to_a_killed_or_suspended_node_wait_with_the_messages() {
     for kind in ["kill", "suspend"] {
-        let case = Case::of(2).fault("2s..4s", json!({ kind: ["n1"] }));
+        let case = Case::new(2).fault("2s..4s", json!({ kind: ["n1"] }));
         let requests = ["2.1s n1 add", "2.2s n0>n1 m2..m9", "2.3s n1 count", "2.4s n1 count"];
-        let ran = case.asks(&requests.join("; ")).run();
-        let shown = ran.of("serve@n1 unheard unread answer@n1 answer");
+        let ran = case.requests(&requests.join("; ")).run();
+        let shown = ran.lines_of("serve@n1 unheard unread answer@n1 answer");
         let dropped = if kind == "kill" { "unheard" } else { "unread" };
         let expected = [
             "2.200s answer c1<n0 0".to_owned(),
@@ -925,13 +934,15 @@ fn requests_to_a_killed_or_suspended_node_wait_with_the_messages() {
 
 #[test]
 fn a_resumed_host_gets_messages_and_timers_in_order() {
-    let ran = Case::of(2)
+    let ran = Case::new(2)
         .latency("100ms")
         .fault("2s..4s", json!({ "pause": ["n1"] }))
-        .asks("1s n1 set t1 2s; 1s n1 set t2 3s; 2.4s n1 add; 1.9s n0>n1 m1; 1.8s n0>n1 m2; 2.4s n0>n1 m3")
-        .asks("3.1s n0>n1 m4; 3.9s n0>n1 m5; 4s n0>n1 m6")
+        .requests(
+            "1s n1 set t1 2s; 1s n1 set t2 3s; 2.4s n1 add; 1.9s n0>n1 m1; 1.8s n0>n1 m2; 2.4s n0>n1 m3",
+        )
+        .requests("3.1s n0>n1 m4; 3.9s n0>n1 m5; 4s n0>n1 m6")
         .run()
-        .shows(
+        .assert_log(
             "pause resume deliver timer serve@n1",
             "1.000s serve c0>n1
              1.000s serve c1>n1
@@ -952,33 +963,33 @@ fn a_resumed_host_gets_messages_and_timers_in_order() {
 
 #[test]
 fn overdue_timers_respect_changes_by_waiting_messages() {
-    Case::of(1)
+    Case::new(1)
         .fault("2s..4s", json!({ "pause": ["n0"] }))
-        .asks("1s n0 set t1 2s; 1s n0 set t2 2s; 1s n0 set t3 2s; 2.5s n0 set t1 1s; 2.5s n0 cancel t2")
+        .requests("1s n0 set t1 2s; 1s n0 set t2 2s; 1s n0 set t3 2s; 2.5s n0 set t1 1s; 2.5s n0 cancel t2")
         .run()
-        .shows("timer", "4.000s timer n0 t3\n 5.000s timer n0 t1");
+        .assert_log("timer", "4.000s timer n0 t3\n 5.000s timer n0 t1");
 }
 
 #[test]
 fn a_message_that_waits_at_a_paused_host_is_not_dropped_by_later_partitions() {
-    Case::of(2)
+    Case::new(2)
         .latency("1s")
         .fault("2s..6s", json!({ "pause": ["n1"] }))
         .fault("3s..8s", json!({ "partition": [["n0"], ["n1"]] }))
-        .asks("1.5s n0>n1 m1; 2.5s n0>n1 m2")
+        .requests("1.5s n0>n1 m1; 2.5s n0>n1 m2")
         .run()
-        .shows("deliver drop", "3.500s drop n0>n1 m2 cut 1\n 6.000s deliver n0>n1 m1");
+        .assert_log("deliver drop", "3.500s drop n0>n1 m2 cut 1\n 6.000s deliver n0>n1 m1");
 }
 
 #[test]
 fn a_crash_drops_the_inbox_of_a_paused_host() {
-    let ran = Case::of(2)
+    let ran = Case::new(2)
         .latency("1s")
         .fault("2s..6s", json!({ "pause": ["n1"] }))
         .fault("4s..5s", json!({ "crash": ["n1"] }))
-        .asks("1s n1 set t1 2s; 2.5s n1 count; 2s n0>n1 m1; 3.5s n0>n1 m2; 4.5s n0>n1 m3")
+        .requests("1s n1 set t1 2s; 2.5s n1 count; 2s n0>n1 m1; 3.5s n0>n1 m2; 4.5s n0>n1 m3")
         .run()
-        .shows(
+        .assert_log(
             "pause resume crash start deliver drop timer unheard",
             "2.000s pause n1
              4.000s crash n1
@@ -1008,24 +1019,24 @@ fn pauses_and_crashes_can_overlap() {
         let (pause, crash) =
             (fault(pause, json!({ "pause": ["n0"] })), fault(crash, json!({ "crash": ["n0"] })));
         for faults in [[&pause, &crash], [&crash, &pause]] {
-            let case = Case::of(1).with(|setup| setup.faults = faults.map(Fault::clone).to_vec());
-            let ran = case.asks("4.5s n0 count; 5s n0 count").run();
+            let case = Case::new(1).with(|setup| setup.faults = faults.map(Fault::clone).to_vec());
+            let ran = case.requests("4.5s n0 count; 5s n0 count").run();
             let up: Vec<Time> =
-                ran.of("boot start").into_iter().map(instant).filter(|at| *at > read("0s")).collect();
-            assert_eq!(up, [read::<Time>("5s")], "{faults:?}");
-            assert!(ran.of("answer").contains(&"5.000s answer c1<n0 0"), "{faults:?}");
+                ran.lines_of("boot start").into_iter().map(instant).filter(|at| *at > parse("0s")).collect();
+            assert_eq!(up, [parse::<Time>("5s")], "{faults:?}");
+            assert!(ran.lines_of("answer").contains(&"5.000s answer c1<n0 0"), "{faults:?}");
         }
     }
 }
 
 #[test]
 fn a_node_that_waits_for_its_restart_cannot_crash_again() {
-    let ran = Case::of(1)
+    let ran = Case::new(1)
         .fault("1s..6s", json!({ "pause": ["n0"] }))
         .fault("2s..3s", json!({ "crash": ["n0"] }))
         .fault("4s..5s", json!({ "crash": ["n0"] }))
         .run()
-        .shows("crash start", "2.000s crash n0\n 6.000s start n0 life 1");
+        .assert_log("crash start", "2.000s crash n0\n 6.000s start n0 life 1");
     assert_eq!((ran.counters.crashes, ran.counters.restarts), (1, 1));
 }
 
@@ -1035,12 +1046,16 @@ fn a_host_resumes_once_when_its_last_pause_ends() {
         [("1s..2.5s", "2s..3s"), ("1s..2s", "2s..3s"), ("1s..3s", "2s..2.5s"), ("1s..3s", "2s..3s")]
     {
         let (one, other) = (fault(one, json!({ "pause": ["n0"] })), fault(other, json!({ "pause": ["n0"] })));
-        Case::of(1).with(|setup| setup.faults = vec![one, other]).asks("1.5s n0 count").run().shows(
-            "pause resume serve",
-            "1.000s pause n0
+        Case::new(1)
+            .with(|setup| setup.faults = vec![one, other])
+            .requests("1.5s n0 count")
+            .run()
+            .assert_log(
+                "pause resume serve",
+                "1.000s pause n0
              3.000s resume n0
              3.000s serve c0>n0",
-        );
+            );
     }
 }
 
@@ -1049,17 +1064,17 @@ fn a_host_resumes_once_when_its_last_pause_ends() {
 #[test]
 fn all_faults_end_with_the_storm() {
     for interval in ["2s..", "2s..30s"] {
-        Case::of(3)
-            .with(|setup| setup.storm_end = read("5s"))
+        Case::new(3)
+            .with(|setup| setup.storm_end = parse("5s"))
             .fault(interval, json!({ "crash": ["n1"] }))
             .fault(interval, json!({ "pause": ["n2"] }))
             .fault(interval, json!({ "partition": [["n0"], ["rest"]] }))
             .fault(interval, json!({ "link": { "latency": { "constant": "100ms" } } }))
             .fault("5s..6s", json!({ "crash": ["n0"] }))
             .fault("6s..", json!({ "crash": ["n0"] }))
-            .asks("4.89s n0>n2 m1; 4.9s n0>n2 m2; 5s n0>n1 m3")
+            .requests("4.89s n0>n2 m1; 4.9s n0>n2 m2; 5s n0>n1 m3")
             .run()
-            .shows(
+            .assert_log(
                 "end crash pause start resume deliver drop",
                 "2.000s crash n1
                  2.000s pause n2
@@ -1080,26 +1095,26 @@ fn all_faults_end_with_the_storm() {
 
 #[test]
 fn after_a_timeout_a_read_failed_and_a_write_is_indeterminate() {
-    let ran = Case::of(1)
+    let ran = Case::new(1)
         .fault("2s..3s", json!({ "crash": ["n0"] }))
-        .asks("1s n0 hold; 1s n0 hold?") // received, and lost in the crash
-        .asks("2.5s n0 add; 2.5s n0 count?") // never received
-        .asks("3s n0 add")
+        .requests("1s n0 hold; 1s n0 hold?") // received, and lost in the crash
+        .requests("2.5s n0 add; 2.5s n0 count?") // never received
+        .requests("3s n0 add")
         .run();
     assert_eq!(
         ran.outcomes,
         ["c0 info 6.000s", "c1 fail 6.000s", "c2 info 7.500s", "c3 fail 7.500s", "c4 ok 3.000s"]
     );
-    assert_eq!(ran.of("expire").len(), 4);
+    assert_eq!(ran.lines_of("expire").len(), 4);
 }
 
 #[test]
 fn a_late_answer_is_dropped_and_counted() {
-    let ran = Case::of(1)
+    let ran = Case::new(1)
         .fault("1s..7s", json!({ "pause": ["n0"] }))
-        .asks("1s n0 add; 2s n0 count?; 3s n0 count?")
+        .requests("1s n0 add; 2s n0 count?; 3s n0 count?")
         .run()
-        .shows(
+        .assert_log(
             "serve answer expire late",
             "6.000s expire c0<n0
              7.000s serve c0>n0
@@ -1116,10 +1131,10 @@ fn a_late_answer_is_dropped_and_counted() {
 
 #[test]
 fn a_new_client_replaces_one_that_waits() {
-    let ran = Case::of(1)
+    let ran = Case::new(1)
         .with(|setup| setup.workers = 3)
-        .asks("c0 1s n0 hold; c0 2s n0 hold; c1 2s n0 count; c1 3s n0 count; c2 3s n0 hold?")
-        .asks("c0 9s n0 count; c2 9s n0 count?")
+        .requests("c0 1s n0 hold; c0 2s n0 hold; c1 2s n0 count; c1 3s n0 count; c2 3s n0 hold?")
+        .requests("c0 9s n0 count; c2 9s n0 count?")
         .run();
     let ended = [
         "c0 info 6.000s",
@@ -1136,24 +1151,24 @@ fn a_new_client_replaces_one_that_waits() {
 
 #[test]
 fn client_latency_applies_to_requests_and_answers() {
-    let of = |latency: Value| Case::of(1).network(json!({ "client_latency": latency }));
-    of(json!({ "constant": "2s" })).asks("1s n0 count").run().shows(
+    let of = |latency: Value| Case::new(1).network(json!({ "client_latency": latency }));
+    of(json!({ "constant": "2s" })).requests("1s n0 count").run().assert_log(
         "ask serve answer",
         "1.000s ask c0>n0
          3.000s serve c0>n0
          5.000s answer c0<n0 0",
     );
-    of(json!({ "constant": "3s" })).asks("1s n0 count").run().shows(
+    of(json!({ "constant": "3s" })).requests("1s n0 count").run().assert_log(
         "serve expire late",
         "4.000s serve c0>n0
          6.000s expire c0<n0
          7.000s late c0<n0",
     );
     let case = of(json!({ "uniform": { "min": "100ms", "max": "200ms" } }));
-    let ran = (0..50).fold(case, |case, _| case.asks("1s n0 count")).run();
-    let answered: BTreeSet<Time> = ran.of("answer").into_iter().map(instant).collect();
+    let ran = (0..50).fold(case, |case, _| case.requests("1s n0 count")).run();
+    let answered: BTreeSet<Time> = ran.lines_of("answer").into_iter().map(instant).collect();
     assert!(
-        answered.len() > 45 && answered.iter().all(|it| (read("1.2s")..=read("1.4s")).contains(it)),
+        answered.len() > 45 && answered.iter().all(|it| (parse("1.2s")..=parse("1.4s")).contains(it)),
         "{answered:?}"
     );
 }
@@ -1162,14 +1177,14 @@ fn client_latency_applies_to_requests_and_answers() {
 
 #[test]
 fn messages_to_an_absent_node_are_dropped() {
-    Case::of(3)
-        .with(|setup| setup.members = Members::all(3).without(&read("n1")))
+    Case::new(3)
+        .with(|setup| setup.members = Members::all(3).without(&parse("n1")))
         .latency("1s")
         .fault("2s..3s", json!({ "crash": ["n0..n1"] }))
         .fault("4s..5s", json!({ "pause": ["n1"] }))
-        .asks("1s n0 shout; 1s n2>n1 m7; 1s n1 count")
+        .requests("1s n0 shout; 1s n2>n1 m7; 1s n1 count")
         .run()
-        .shows(
+        .assert_log(
             "boot start crash pause resume deliver drop unheard",
             "0.000s boot n0
              0.000s boot n2
@@ -1186,44 +1201,44 @@ fn messages_to_an_absent_node_are_dropped() {
 #[test]
 fn a_run_ends_after_its_time_and_all_operations() {
     let case =
-        || Case::of(1).with(|setup| setup.end = read("10s")).asks("1s n0 set t1 9s; 1s n0 set t2 9.5s");
-    assert_eq!(case().run().shows("timer", "10.000s timer n0 t1").stop, RunOutcome::Done);
-    let ran = case().asks("7s n0 hold").run();
-    assert_eq!(ran.shows("timer", "10.000s timer n0 t1\n 10.500s timer n0 t2").stop, RunOutcome::Done);
+        || Case::new(1).with(|setup| setup.end = parse("10s")).requests("1s n0 set t1 9s; 1s n0 set t2 9.5s");
+    assert_eq!(case().run().assert_log("timer", "10.000s timer n0 t1").stop, RunOutcome::Done);
+    let ran = case().requests("7s n0 hold").run();
+    assert_eq!(ran.assert_log("timer", "10.000s timer n0 t1\n 10.500s timer n0 t2").stop, RunOutcome::Done);
 }
 
 #[test]
 fn a_livelock_stops_the_run() {
-    let mut sim = Sim::new(Case::of(2).asks("1s n0>n1 m0").0, ());
-    assert_eq!(sim.run(), RunOutcome::Livelock(read("1s")));
+    let mut sim = Sim::new(Case::new(2).requests("1s n0>n1 m0").0, ());
+    assert_eq!(sim.run(), RunOutcome::Livelock(parse("1s")));
     let delivered = sim.counters().delivered;
     assert!((999_990..=1_000_300).contains(&delivered), "{delivered}");
 }
 
 #[test]
 fn many_messages_at_the_same_time_are_no_livelock() {
-    let crowd = || (0..40).fold(Case::of(40), |case, node| case.asks(&format!("1s n{node} shout")));
+    let crowd = || (0..40).fold(Case::new(40), |case, node| case.requests(&format!("1s n{node} shout")));
     let run = |case: Case| {
         let mut sim = Sim::new(case.0, ()).most_at_one_instant(100);
         (sim.run(), sim.counters().delivered)
     };
     assert_eq!(run(crowd()), (RunOutcome::Done, 40 * 39), "all at one instant");
-    let (stop, delivered) = run(crowd().asks("1s n0>n1 m0"));
+    let (stop, delivered) = run(crowd().requests("1s n0>n1 m0"));
     assert!(
-        stop == RunOutcome::Livelock(read("1s")) && delivered < 3_000,
+        stop == RunOutcome::Livelock(parse("1s")) && delivered < 3_000,
         "{stop:?} after {delivered} messages"
     );
     // Each message causes several others, so the limit of messages is reached after few rounds.
-    let (stop, delivered) = run(Case::of(40).asks("1s n0>n1 m4294967295"));
+    let (stop, delivered) = run(Case::new(40).requests("1s n0>n1 m4294967295"));
     assert!(
-        stop == RunOutcome::Livelock(read("1s")) && delivered < 3_000,
+        stop == RunOutcome::Livelock(parse("1s")) && delivered < 3_000,
         "{stop:?} after {delivered} messages"
     );
 }
 
 #[test]
 fn the_limit_of_events_stops_the_run() {
-    let case = || Case::of(2).with(|setup| setup.end = read("2s")).latency("1ms").asks("1s n0>n1 m0");
+    let case = || Case::new(2).with(|setup| setup.end = parse("2s")).latency("1ms").requests("1s n0>n1 m0");
     let free = case().run();
     assert_eq!((&free.stop, free.counters.delivered), (&RunOutcome::Done, 1_000));
     let bound = case().with(|setup| setup.max_events = 100).run();
@@ -1236,7 +1251,7 @@ fn the_limit_of_events_stops_the_run() {
 
 fn with_random_faults() -> Case {
     let latency = json!({ "lognormal": { "median": "50ms", "sigma": 1.0 } });
-    Case::of(4).network(json!({ "latency": latency, "loss": 0.1, "duplicate": 0.1 })).traffic()
+    Case::new(4).network(json!({ "latency": latency, "loss": 0.1, "duplicate": 0.1 })).traffic()
 }
 
 #[test]
@@ -1256,21 +1271,21 @@ fn a_run_is_determined_by_its_seed() {
 #[test]
 fn a_partition_only_affects_messages_that_it_drops() {
     let calm = with_random_faults().run();
-    let delivered: BTreeSet<&str> = calm.of("deliver").into_iter().collect();
+    let delivered: BTreeSet<&str> = calm.lines_of("deliver").into_iter().collect();
     for kind in [
         json!({ "partition": [["n0..n1"], ["n2..n3"]] }),
         json!({ "partition": { "ring": ["n0..n3"] } }),
         json!({ "cut": { "from": ["n0"], "to": ["n1..n3"] } }),
     ] {
         let ran = with_random_faults().fault("2s..4s", kind.clone()).run();
-        let outside = |line: &&str| instant(line) < read("2s") || instant(line) >= read("4s");
+        let outside = |line: &&str| instant(line) < parse("2s") || instant(line) >= parse("4s");
         let with_edges = ran.lines().filter(outside).filter(|line| !line.ends_with("end 0"));
         assert!(
             with_edges.eq(calm.lines().filter(outside)),
             "{kind}: before it and after the heal all is the same"
         );
         assert!(
-            ran.counters.cut > 50 && ran.of("deliver").iter().all(|line| delivered.contains(line)),
+            ran.counters.cut > 50 && ran.lines_of("deliver").iter().all(|line| delivered.contains(line)),
             "{kind}"
         );
         assert_eq!(ran.counters.delivered + ran.counters.cut, calm.counters.delivered, "{kind}");
@@ -1287,7 +1302,7 @@ fn a_link_fault_does_not_change_later_messages() {
         arrivals.sort_by_key(|it| (it.at, it.way.sent, it.way.src, it.way.dst));
         arrivals
     };
-    let outside = |sent| sent < read("2s") || sent >= read("4s");
+    let outside = |sent| sent < parse("2s") || sent >= parse("4s");
     assert!(sent(&calm, outside).len() > 500 && sent(&calm, outside) == sent(&ran, outside));
     assert!(sent(&calm, |_| true) != sent(&ran, |_| true));
 }

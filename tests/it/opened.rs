@@ -99,13 +99,13 @@ fn files_of_every_release_give_the_same_results() {
 }
 
 /// Returns the release with this name.
-fn named(name: &str) -> Release {
+fn release_named(name: &str) -> Release {
     release(&root().join("tests/released").join(name))
 }
 
 #[test]
 fn a_trace_of_format_1_is_shown_with_a_list_of_missing_data() {
-    let release = named("c4fe1c9");
+    let release = release_named("c4fe1c9");
     let events = release.read("cut.jsonl").lines().count() - 1;
     let output = release.run("replay cut.jsonl");
     let told = String::from_utf8(output.stdout).unwrap();
@@ -121,7 +121,7 @@ fn a_trace_of_format_1_is_shown_with_a_list_of_missing_data() {
 
 #[test]
 fn a_sweep_of_an_earlier_engine_continues_with_its_stored_runs() {
-    let release = named("c4fe1c9");
+    let release = release_named("c4fe1c9");
     let before = release.read("half/runs.jsonl.part");
     let output = release.run("sweep lossy.json --seeds 0..6 --shard 2/2 --out half --json");
     let stderr = String::from_utf8(output.stderr).unwrap();
@@ -135,7 +135,7 @@ fn a_sweep_of_an_earlier_engine_continues_with_its_stored_runs() {
 
 #[test]
 fn a_new_engine_does_not_invalidate_built_in_scenarios() {
-    let release = named("c4fe1c9");
+    let release = release_named("c4fe1c9");
     let sweep = "sweep quickstart --seeds 0..1 --out new";
     release.run(sweep);
     let mut manifest: serde_json::Value = serde_json::from_str(&release.read("new/manifest.json")).unwrap();
@@ -148,7 +148,7 @@ fn a_new_engine_does_not_invalidate_built_in_scenarios() {
 
 #[test]
 fn shards_of_format_1_can_be_merged() {
-    let release = named("c4fe1c9");
+    let release = release_named("c4fe1c9");
     let output = release.run("merge part-1 part-2 --out whole --json");
     let told: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&told["runs"], &told["engines"]), (&6.into(), &serde_json::json!([1])), "{told}");
@@ -162,7 +162,7 @@ fn shards_of_format_1_can_be_merged() {
 
 #[test]
 fn a_digest_of_another_engine_is_not_compared() {
-    let release = named("4655519");
+    let release = release_named("4655519");
     let text = release.read("smallest.json");
     let of = |expect: &str| {
         let changed = text.replace("\"digest\": \"bedffc9992fe3b4d\"", expect);

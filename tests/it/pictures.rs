@@ -34,7 +34,7 @@ fn tags(markup: &str) -> Vec<&str> {
 }
 
 /// Checks that all elements are closed in the right order.
-fn is_well_formed(drawing: &str) {
+fn assert_well_formed(drawing: &str) {
     let mut open = Vec::new();
     for part in drawing.split('<').skip(1) {
         let (tag, _) = part.split_once('>').unwrap_or_else(|| panic!("<{part}"));
@@ -121,7 +121,7 @@ fn names_and_values_are_escaped() {
         std::fs::write(folder.join(format!("{name}.json")), text).unwrap();
         rumormill(folder, &["view", &format!("{name}.json"), "-o", &format!("{name}.html")]);
         rumormill(folder, &["view", &format!("{name}.json"), "--svg", &format!("{name}.svg")]);
-        is_well_formed(&read(folder, &format!("{name}.svg")));
+        assert_well_formed(&read(folder, &format!("{name}.svg")));
     }
     let (hostile, harmless) = (read(folder, "hostile.html"), read(folder, "harmless.html"));
     let before_script = |page: &'static str| page.split("<script nonce").next().unwrap();
@@ -174,7 +174,7 @@ fn the_page_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     for part in ["Cost and latency", "(time_to_all_p99)</h2>", "All points", "id=\"cheapest\""] {
         assert!(page.contains(part), "{part}");
     }
-    is_well_formed(&read(folder, "sweep.svg"));
+    assert_well_formed(&read(folder, "sweep.svg"));
     rumormill(folder, &["view", "kept", "-o", "kept.html", "--within", "5s"]);
     let charts = |page: &str| page.matches("<section class=\"chart\">").count();
     assert_eq!(charts(&read(folder, "kept.html")), charts(&page));
@@ -204,7 +204,7 @@ fn a_comparison_reports_regressions_and_exits_with_1() {
     let allowed = rumormill(folder, &["compare", "before", "after", "--worse-than", "100000"]);
     assert_eq!(allowed.status.code(), Some(0));
     assert!(read(folder, "page.html").contains("MIXED</span>") && text.starts_with("MIXED  "));
-    is_well_formed(&read(folder, "drawing.svg"));
+    assert_well_formed(&read(folder, "drawing.svg"));
 }
 
 /// The drawing at the top of the README.
@@ -237,7 +237,7 @@ fn a_page_shows_who_is_believed_to_be_alive_and_a_small_failure_its_events() {
     );
     rumormill(folder, &["view", "two-losses", "--svg", "failure.svg"]);
     let drawing = read(folder, "failure.svg");
-    is_well_formed(&drawing);
+    assert_well_formed(&drawing);
     for text in ["n0 to n1: rumor 1, lost", "n2 is read for the last time, without 1", "5.9 s later"] {
         assert!(drawing.contains(text), "{text}: {drawing}");
     }

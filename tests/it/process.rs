@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::root;
 
 mod kills;
@@ -157,7 +157,7 @@ fn a_node_that_does_not_read_is_reported_and_delays_no_others() {
 
 /// Returns the peak memory of a run of two nodes with this mistake, in MiB.
 #[cfg(target_os = "linux")]
-fn peak(mistake: &str) -> u64 {
+fn peak_memory(mistake: &str) -> u64 {
     let mut runner = Command::new(RUMORMILL)
         .args([
             "test",
@@ -193,7 +193,7 @@ fn peak(mistake: &str) -> u64 {
 #[cfg(target_os = "linux")]
 fn large_output_of_nodes_does_not_fill_the_memory() {
     for mistake in ["long-lines", "endless-log"] {
-        let peak = peak(mistake);
+        let peak = peak_memory(mistake);
         assert!(peak < 150, "{mistake}: {peak} MiB");
     }
 }
@@ -254,7 +254,7 @@ fn stderr_of_nodes_is_saved_to_the_given_folder() {
 #[test]
 #[cfg(target_os = "linux")]
 fn runs_in_virtual_time_respect_the_limit_of_open_files() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let run = |limit: u32| {
@@ -510,7 +510,7 @@ fn time_in_a_pause_does_not_count_as_delay() {
 }
 
 /// Returns how many processes have this word in their command line.
-fn alive(word: &str) -> usize {
+fn count_processes(word: &str) -> usize {
     let lines = std::fs::read_dir("/proc").unwrap().filter_map(|entry| {
         // A process may end while its files are read.
         std::fs::read(entry.ok()?.path().join("cmdline")).ok()
@@ -518,7 +518,7 @@ fn alive(word: &str) -> usize {
     lines.filter(|line| String::from_utf8_lossy(line).contains(word)).count()
 }
 
-fn until(what: impl Fn() -> bool) -> bool {
+fn wait_until(what: impl Fn() -> bool) -> bool {
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(20) {
         if what() {
@@ -543,12 +543,16 @@ fn no_process_outlives_an_interrupted_run() {
         .spawn()
         .unwrap();
     let all = if cfg!(target_os = "linux") { 11 } else { 6 };
-    assert!(until(|| alive(&word) == all), "five nodes, their guards, and who runs them");
+    assert!(wait_until(|| count_processes(&word) == all), "five nodes, their guards, and who runs them");
     std::thread::sleep(Duration::from_millis(500));
     let pid = runner.id().to_string();
     assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
     assert_eq!(runner.wait().unwrap().code(), Some(130));
-    assert!(until(|| alive(&word) == 0), "{} processes outlive the run", alive(&word));
+    assert!(
+        wait_until(|| count_processes(&word) == 0),
+        "{} processes outlive the run",
+        count_processes(&word)
+    );
 }
 
 #[test]
@@ -563,7 +567,7 @@ fn child_processes_end_with_their_node() {
         ["test", "-w", "echo", "--node-count", "2", "--time-limit", "1", "--timeout", "0.2", "--settle", "0"];
     let output = Workspace::new().run(test.into_iter().chain(["--bin", "sh", "--", "-c", &script]));
     assert!(output.code != 0 && output.contains("did not answer init"), "{output:?}");
-    assert_eq!(alive(&word), 0, "processes outlive the run");
+    assert_eq!(count_processes(&word), 0, "processes outlive the run");
 }
 
 /// A shell command that answers `init` as n0.
@@ -585,10 +589,17 @@ fn start_sleeping_node(word: &str, more: &[&str]) -> std::process::Child {
 fn no_process_outlives_a_killed_run() {
     let word = format!("3601.{}", std::process::id());
     let mut runner = start_sleeping_node(&word, &[]);
-    assert!(until(|| alive(&word) == 5), "a node with two children and a guard, and who runs it");
+    assert!(
+        wait_until(|| count_processes(&word) == 5),
+        "a node with two children and a guard, and who runs it"
+    );
     runner.kill().unwrap();
     runner.wait().unwrap();
-    assert!(until(|| alive(&word) == 0), "{} processes outlive the run", alive(&word));
+    assert!(
+        wait_until(|| count_processes(&word) == 0),
+        "{} processes outlive the run",
+        count_processes(&word)
+    );
 }
 
 /// The runner may end before its guard asks for a signal.
@@ -616,12 +627,12 @@ fn a_pause_stops_child_processes_too() {
         processes.collect::<Vec<char>>()
     };
     let count = |wanted| states().into_iter().filter(|state| *state == wanted).count();
-    assert!(until(|| count('T') == 3), "{:?}: a node and its two children stand still", states());
-    assert!(until(|| count('S') == 3), "{:?}: all go on", states());
+    assert!(wait_until(|| count('T') == 3), "{:?}: a node and its two children stand still", states());
+    assert!(wait_until(|| count('S') == 3), "{:?}: all go on", states());
     let pid = runner.id().to_string();
     assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
     assert_eq!(runner.wait().unwrap().code(), Some(130));
-    assert_eq!(alive(&word), 0, "processes outlive the run");
+    assert_eq!(count_processes(&word), 0, "processes outlive the run");
 }
 
 #[test]

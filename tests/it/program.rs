@@ -40,11 +40,11 @@ pub(crate) fn program() -> &'static Path {
     &PATH
 }
 
-/// Stands for the right to trace processes in [`lacks`]. Some sandboxes forbid it.
+/// Stands for the right to trace processes in [`skip_without`]. Some sandboxes forbid it.
 pub(crate) const TRACING: &str = "the right to trace processes";
 
 /// Returns whether this machine lacks one of these programs, and then says on the terminal that the calling test is skipped.
-pub(crate) fn lacks(needs: &[&str]) -> bool {
+pub(crate) fn skip_without(needs: &[&str]) -> bool {
     static CAN_TRACE: LazyLock<bool> = LazyLock::new(|| {
         let test = ["test", "-w", "echo", "--node-count", "1", "--virtual", "--bin", "false"];
         !Workspace::new().run(test).stderr.contains("the right to trace")
@@ -103,19 +103,19 @@ impl Workspace {
     }
 
     pub(crate) fn run<A: AsRef<std::ffi::OsStr>>(&self, args: impl IntoIterator<Item = A>) -> CommandOutput {
-        CommandOutput::of(self.command().args(args).output().expect("the program can be run"))
+        CommandOutput::new(self.command().args(args).output().expect("the program can be run"))
     }
 
     /// Runs a shell command. `$RUMORMILL` is the path of the program.
     pub(crate) fn shell(&self, line: &str) -> CommandOutput {
         let mut shell = Command::new("sh");
         shell.args(["-c", line]).current_dir(self.0.path()).env("RUMORMILL", program()).timeout(TIMEOUT);
-        CommandOutput::of(shell.output().expect("there is a shell"))
+        CommandOutput::new(shell.output().expect("there is a shell"))
     }
 }
 
 impl CommandOutput {
-    pub(crate) fn of(output: Output) -> CommandOutput {
+    pub(crate) fn new(output: Output) -> CommandOutput {
         let text = |bytes| String::from_utf8(bytes).expect("the program writes UTF-8");
         CommandOutput {
             code: output.status.code().unwrap_or_else(|| panic!("the program was killed: {output:?}")),

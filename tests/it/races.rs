@@ -12,7 +12,7 @@ use rumormill::workload::txn::{Request, Response, RwRegister};
 use serde::{Deserialize, Serialize};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-use crate::program::{TRACING, Workspace, lacks};
+use crate::program::{TRACING, Workspace, skip_without};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 use crate::support::root;
 use crate::support::run_text;
@@ -106,7 +106,7 @@ fn reads_can_see_half_a_transaction_if_writes_are_sent_one_by_one() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn external_programs_show_the_race_in_virtual_time() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let node = root().join("tests/fixtures/registers.py").display().to_string();

@@ -31,7 +31,7 @@ Scripts that were written for a release need them.
 #[test]
 fn scripts_written_for_a_release_keep_working() {
     let releases = releases();
-    let output = output::of_scripts(&releases);
+    let output = output::script_outputs(&releases);
     let lists: Vec<PathBuf> =
         releases.iter().map(|release| release.join("surface.txt")).filter(|list| list.exists()).collect();
     assert!(!lists.is_empty());
@@ -42,7 +42,7 @@ fn scripts_written_for_a_release_keep_working() {
         write_once(&Path::new(&folder).join("surface.txt"), entries);
     }
     // Only a release needs all of today's entries, but they must be found at any time.
-    assert!(Scenarios::now().entries().len() > 300);
+    assert!(Scenarios::current().entries().len() > 300);
     let missing = lists.iter().flat_map(|list| {
         let text = std::fs::read_to_string(list).unwrap();
         let release = list.parent().unwrap().file_name().unwrap().display().to_string();
@@ -95,11 +95,11 @@ fn releases() -> Vec<PathBuf> {
 
 /// Lists what today's program accepts and writes.
 fn entries(output: &BTreeSet<String>) -> BTreeSet<String> {
-    let scenarios = Scenarios::now();
+    let scenarios = Scenarios::current();
     let read = scenarios.entries();
     let runs = runs::entries(&scenarios, &read);
     let accepted = [
-        ("option", Options::now().entries()),
+        ("option", Options::current().entries()),
         ("scenario", read),
         ("run", runs),
         ("figure", scenarios.figures()),
@@ -112,7 +112,7 @@ fn entries(output: &BTreeSet<String>) -> BTreeSet<String> {
 
 /// Returns the entries of a list that today's program lacks, with the reasons.
 fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
-    let (mut options, scenarios) = (Options::now(), Scenarios::now());
+    let (mut options, scenarios) = (Options::current(), Scenarios::current());
     let (mut missing, mut runs) = (Vec::new(), Vec::new());
     for entry in list.lines() {
         let (kind, text) = entry.split_once(' ').unwrap();

@@ -8,7 +8,7 @@ use rumormill::sim::{Cause, Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Metric;
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root, run_for};
 
 /// Creates a node in Python with the library in contrib/nodes, from a statement per type of message. A statement can use `node`, `values`
@@ -47,7 +47,7 @@ fn run(workspace: &Workspace, scenario: &str, more: &[&str]) -> CommandOutput {
 }
 
 /// Returns a scenario with one value for n0, and these other settings.
-fn one_value(nodes: u32, more: &str) -> String {
+fn one_value_scenario(nodes: u32, more: &str) -> String {
     format!(
         r#"{{ "name": "small", "nodes": {nodes}, "protocol": {{ "gossip": {{}} }}, "workload": {{ "broadcast": {{ "time_limit": "3s" }} }}, "settle": "1s",
               "network": {{ "latency": {{ "constant": "10ms" }} }},
@@ -57,12 +57,12 @@ fn one_value(nodes: u32, more: &str) -> String {
 
 #[test]
 fn a_discarded_value_is_reported_as_received_but_never_read() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     // n1 also receives a count that equals the value. That proves nothing.
     let workspace = python_node(&[READ, BROADCAST, ("tell", "node.send(src, type='told', count=7)")]);
-    let output = run(&workspace, &one_value(2, "]"), &[]);
+    let output = run(&workspace, &one_value_scenario(2, "]"), &[]);
     assert!(output.code == 1 && output.contains("no read there ever showed it"), "{output:?}");
     assert!(output.contains("n1 received it at 0.010s, but never returned it in a read"), "{output:?}");
     assert!(!output.contains("had it"), "{output:?}");
@@ -73,33 +73,33 @@ fn a_discarded_value_is_reported_as_received_but_never_read() {
         ("every 2000", "values.clear()"),
     ]);
     let read = r#", { "at": "1s", "node": "n1", "request": { "type": "read" } }]"#;
-    let output = run(&workspace, &one_value(2, read), &[]);
+    let output = run(&workspace, &one_value_scenario(2, read), &[]);
     assert!(output.contains("n1 had it, but its final read lacks it"), "a read showed it: {output:?}");
 }
 
 /// Adds a bound on the time until all nodes have a value.
-fn expecting(scenario: &str, bound: &str) -> String {
+fn with_bound(scenario: &str, bound: &str) -> String {
     scenario.replacen("{ ", &format!(r#"{{ "expect": {{ {bound} }}, "#), 1)
 }
 
 #[test]
 fn time_to_all_is_measured_from_messages_and_reads() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let keeps = ("tell", "values.append(body['value'])");
     let workspace = python_node(&[READ, BROADCAST, keeps]);
     let bounds = r#""time_to_all_within_10ms": 1, "time_to_all_max": "=10ms", "reached_all": 1"#;
-    let output = run(&workspace, &expecting(&one_value(3, "]"), bounds), &[]);
+    let output = run(&workspace, &with_bound(&one_value_scenario(3, "]"), bounds), &[]);
     assert!(output.code == 0 && output.contains("over 1 value, as messages show it"), "{output:?}");
-    let output = run(&workspace, &expecting(&one_value(3, "]"), r#""last_hop": 1"#), &[]);
+    let output = run(&workspace, &with_bound(&one_value_scenario(3, "]"), r#""last_hop": 1"#), &[]);
     assert!(
         output.code == 65 && output.stderr.contains("expect.last_hop"),
         "it would fail every program: {output:?}"
     );
     let sweep =
         ["sweep", "scenario.json", "--seeds", "0..2", "--virtual", "--bin", "python3", "--", "node.py"];
-    workspace.write("scenario.json", one_value(3, "]"));
+    workspace.write("scenario.json", one_value_scenario(3, "]"));
     let output = workspace.run(sweep);
     assert!(output.code == 0 && output.contains("time_to_all_max (ms)"), "{output:?}");
     // Values that a node receives but does not keep do not count, as a read at 1 s shows.
@@ -109,13 +109,15 @@ fn time_to_all_is_measured_from_messages_and_reads() {
         ("tell", "if node.now() > 1500 and body['value'] not in values: values.append(body['value'])");
     let workspace = python_node(&[READ, BROADCAST, keeps_late, ("every 2000", again)]);
     let read = r#", { "at": "1s", "node": "n1", "request": { "type": "read" } }]"#;
-    let output = run(&workspace, &expecting(&one_value(2, read), r#""time_to_all_max": "=2010ms""#), &[]);
+    let output =
+        run(&workspace, &with_bound(&one_value_scenario(2, read), r#""time_to_all_max": "=2010ms""#), &[]);
     assert_eq!(output.code, 0, "{output:?}");
 }
 
 #[test]
 fn only_one_figure_excludes_the_time_in_pauses() {
-    let text = one_value(2, r#"], "faults": [{ "at": "0s", "for": "2s", "fault": { "pause": ["n1"] } }]"#);
+    let text =
+        one_value_scenario(2, r#"], "faults": [{ "at": "0s", "for": "2s", "fault": { "pause": ["n1"] } }]"#);
     let summary = run_for(of::<Gossip>(), &text);
     let ms = |name: &str| summary.metric(name).and_then(Metric::as_f64).map(|ns| (ns / 1e6).round());
     assert_eq!([ms("time_to_all_max"), ms("elapsed_to_all_max")], [Some(0.0), Some(2000.0)]);
@@ -266,11 +268,11 @@ fn built_in_protocols_stop_sending_values() {
 
 #[test]
 fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = python_node(&[READ, BROADCAST, ("tell", "node.send(src, type='got_it', number=3)")]);
-    workspace.write("scenario.json", one_value(2, "]"));
+    workspace.write("scenario.json", one_value_scenario(2, "]"));
     let program = ["--virtual", "--bin", "python3", "--", "node.py"];
     let output = workspace.run(["shrink", "scenario.json"].into_iter().chain(program));
     assert!(output.stdout.contains("got_it 3") && !output.contains("not shown"), "{output:?}");
@@ -278,17 +280,17 @@ fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
 
 #[test]
 fn bytes_are_those_of_the_lines_that_a_program_prints() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = python_node(&[READ, BROADCAST, ("tell", "values.append(body['value'])")]);
     let line = r#"{"src":"n0","dest":"n1","body":{"type":"tell","value":7}}"#;
-    let output = run(&workspace, &one_value(3, "]"), &["--bytes", "--json"]);
+    let output = run(&workspace, &one_value_scenario(3, "]"), &["--bytes", "--json"]);
     assert_eq!(output.json()["figures"]["bytes_per_value"], 2.0 * line.len() as f64, "{output:?}");
     // At 8 bits per millisecond, the second line waits for the first one.
-    let slow =
-        one_value(3, "]").replace(r#""network": {"#, r#""network": { "bandwidth": { "node": "8kbit/s" },"#);
-    let output = run(&workspace, &expecting(&slow, r#""time_to_all_max": "> 0s""#), &["--json"]);
+    let slow = one_value_scenario(3, "]")
+        .replace(r#""network": {"#, r#""network": { "bandwidth": { "node": "8kbit/s" },"#);
+    let output = run(&workspace, &with_bound(&slow, r#""time_to_all_max": "> 0s""#), &["--json"]);
     let millis = 10 + 2 * line.len() as u64;
     assert_eq!(output.json()["figures"]["time_to_all_max_ns"], millis * 1_000_000, "{output:?}");
     let real = "test -w broadcast --node-count 2 --rate 5 --time-limit 1 --bytes --bin python3 -- node.py";
@@ -297,8 +299,8 @@ fn bytes_are_those_of_the_lines_that_a_program_prints() {
 }
 
 #[test]
-fn a_report_tells_one_story_of_a_node_that_lost_a_value() {
-    if lacks(&["python3", TRACING]) {
+fn a_report_explains_a_lost_value_consistently() {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = python_node(&[READ, BROADCAST, ("tell", "values.append(body['value'])")]);
@@ -307,7 +309,7 @@ fn a_report_tells_one_story_of_a_node_that_lost_a_value() {
         let fault = format!(
             r#"{read}, "faults": [{{ "at": "1500ms", "for": "100ms", "fault": {{ "{fault}": "n1" }} }}]"#
         );
-        run(&workspace, &one_value(2, &fault), &[])
+        run(&workspace, &one_value_scenario(2, &fault), &[])
     };
     let wiped = with_fault(read, "wipe");
     assert!(wiped.contains("earlier reads there had shown it"), "{wiped:?}");
@@ -336,7 +338,7 @@ for line in sys.stdin:
 
 #[test]
 fn the_error_of_a_handler_is_shown() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", SURVIVES);
@@ -353,7 +355,7 @@ fn the_error_of_a_handler_is_shown() {
 
 #[test]
 fn the_clocks_of_a_language_are_virtual_with_a_library() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::new();
@@ -373,7 +375,7 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
          node.every(300, () => node.send('n1', { type: 'hello', time: +new Date(), chance: Math.random() }));\n});\n",
     );
     for (program, second) in [("python3", 2_114_380_800.3), ("node", 2_114_380_800_300.0)] {
-        if lacks(&[program]) {
+        if skip_without(&[program]) {
             continue;
         }
         let file = if program == "node" { "node.js" } else { "node.py" };

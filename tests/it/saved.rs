@@ -12,7 +12,7 @@ const SCENARIO: &str = r#"{
 "#;
 
 /// Returns a text in all encodings and line endings that keep its meaning.
-fn saved(text: &str) -> Vec<(&'static str, Vec<u8>)> {
+fn encodings(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let windows = text.replace('\n', "\r\n");
     let utf16 = |text: &str, unit: fn(u16) -> [u8; 2]| -> Vec<u8> {
         "\u{feff}".encode_utf16().chain(text.encode_utf16()).flat_map(unit).collect()
@@ -39,7 +39,7 @@ fn a_scenario_does_not_depend_on_its_encoding() {
         .replace("\"settle\": \"1s\"\n", "\"settle\": \"1s\", // long enough\n  /* that is all */\n")
         .replace("{ \"gossip\": {} }", "{ “gossip”:\u{a0}{}, }");
     assert_ne!(edited, SCENARIO);
-    for (how, bytes) in saved(SCENARIO).into_iter().chain(saved(&edited)) {
+    for (how, bytes) in encodings(SCENARIO).into_iter().chain(encodings(&edited)) {
         let workspace = Workspace::with("s.json", bytes);
         let output = run(&workspace, "run s.json");
         assert_eq!((output.code, &output.stdout), (0, &plain.stdout), "{how}: {output:?}");
@@ -71,7 +71,7 @@ fn a_trace_does_not_depend_on_its_encoding() {
     let workspace = Workspace::with("s.json", SCENARIO);
     run(&workspace, "run s.json --trace t.jsonl");
     let (told, trace) = (run(&workspace, "replay t.jsonl"), workspace.read("t.jsonl"));
-    for (how, bytes) in saved(&trace) {
+    for (how, bytes) in encodings(&trace) {
         workspace.write("saved.jsonl", bytes);
         let output = run(&workspace, "replay saved.jsonl");
         assert_eq!((output.code, &output.stdout), (0, &told.stdout), "{how}: {output:?}");
@@ -96,7 +96,7 @@ fn a_stored_sweep_does_not_depend_on_its_encoding() {
     let workspace = Workspace::with("s.json", SCENARIO);
     let whole = run(&workspace, "sweep s.json --seeds 0..4 --out kept");
     let files = ["manifest.json", "runs.jsonl"].map(|name| workspace.read(&format!("kept/{name}")));
-    for (manifest, runs) in saved(&files[0]).into_iter().zip(saved(&files[1])) {
+    for (manifest, runs) in encodings(&files[0]).into_iter().zip(encodings(&files[1])) {
         workspace.write("kept/manifest.json", manifest.1);
         workspace.write("kept/runs.jsonl", runs.1);
         let output = run(&workspace, "sweep s.json --seeds 0..4 --out kept");
@@ -105,7 +105,7 @@ fn a_stored_sweep_does_not_depend_on_its_encoding() {
     }
     // An interrupted sweep continues after its stored runs.
     let half: String = files[1].split_inclusive('\n').take(2).collect();
-    for (how, runs) in saved(&half).into_iter().filter(|(how, _)| !how.starts_with("without an end")) {
+    for (how, runs) in encodings(&half).into_iter().filter(|(how, _)| !how.starts_with("without an end")) {
         _ = std::fs::remove_file(workspace.path("kept/runs.jsonl"));
         workspace.write("kept/runs.jsonl.part", runs);
         let output = run(&workspace, "sweep s.json --seeds 0..4 --out kept");

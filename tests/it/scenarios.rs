@@ -33,7 +33,7 @@ fn every_scenario_gives_the_expected_result() {
         let summary = run_named(&scenario, &document);
         let digest = summary.digest.to_string();
         if std::env::var("UPDATE_EXPECT").is_ok_and(|update| update == "1") {
-            std::fs::write(&path, pinned(&text, &scenario.expect, &digest)).unwrap();
+            std::fs::write(&path, pin_digest(&text, &scenario.expect, &digest)).unwrap();
             continue;
         }
         assert_eq!(path.file_stem().unwrap(), scenario.name.as_str());
@@ -49,7 +49,7 @@ fn every_scenario_gives_the_expected_result() {
 }
 
 /// Returns the scenario with this digest, either in place of the old one or first in `expect`.
-fn pinned(text: &str, expect: &Expect, digest: &str) -> String {
+fn pin_digest(text: &str, expect: &Expect, digest: &str) -> String {
     let new = format!("\"digest\": \"{digest}\", \"engine\": {ENGINE}");
     match (&expect.digest, expect.engine) {
         (Some(old), Some(engine)) => {

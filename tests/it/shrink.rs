@@ -34,7 +34,7 @@ fn has_wipe_of_n3(scenario: &Scenario) -> bool {
     scenario.faults.iter().any(|fault| wipes(&fault.fault))
 }
 
-fn asks_for(scenario: &Scenario, value: u64) -> bool {
+fn has_broadcast(scenario: &Scenario, value: u64) -> bool {
     let request = format!(r#"{{"type": "broadcast", "message": {value}}}"#);
     scenario.operations.iter().flatten().any(|operation| operation.request.0 == request)
 }
@@ -45,7 +45,7 @@ fn the_result_is_minimal_with_any_number_of_threads() {
     let failing = failing.take(100).find(has_wipe_of_n3).unwrap();
     let with = |jobs| {
         let mut shrinker = Shrinker::new(failing.clone());
-        let matters = |it: &Scenario| has_wipe_of_n3(it) && asks_for(it, 17) && asks_for(it, 130);
+        let matters = |it: &Scenario| has_wipe_of_n3(it) && has_broadcast(it, 17) && has_broadcast(it, 130);
         assert_eq!(shrink(&mut shrinker, jobs, matters, |_| true), End::FixedPoint);
         shrinker.smallest().clone()
     };
@@ -90,7 +90,7 @@ fn some_nodes(stream: &mut Stream, nodes: u64) -> String {
 }
 
 /// Returns a scenario that names nodes, including absent ones, wherever possible.
-fn full_of_names(seed: u64) -> String {
+fn scenario_with_node_references(seed: u64) -> String {
     let stream = &mut Key::new(seed, "names").stream();
     let nodes = 2 + stream.below(7);
     let absent = stream.below(nodes);
@@ -131,7 +131,8 @@ fn full_of_names(seed: u64) -> String {
 fn all_candidates_are_valid_scenarios() {
     let gossip = of::<Gossip>();
     for seed in 0..few_or_many(15, 100) {
-        let begun = explicit(gossip, &read(gossip, "full of names", &full_of_names(seed)).unwrap());
+        let begun =
+            explicit(gossip, &read(gossip, "full of names", &scenario_with_node_references(seed)).unwrap());
         let (mut shrinker, mut answers) = (Shrinker::new(begun), Key::new(seed, "answers").stream());
         while let Some(candidate) = shrinker.candidate() {
             let text = candidate.concise();

@@ -27,7 +27,7 @@ fn gossip_without_repair() -> Stdio {
 }
 
 /// Creates the same node, initialised as `n1` of three.
-fn started() -> Stdio {
+fn started_host() -> Stdio {
     let mut host = gossip_without_repair();
     assert_eq!(send_line(&mut host, INIT, Time::ZERO).len(), 1);
     host

@@ -1,6 +1,6 @@
 //! Programs in virtual time. Failures of suitable programs can be repeated and shrunk. Others are reported with the reason.
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// An echo node in shell that reports when it is idle. `$1` is its mistake, which it makes with the request number 3. Some of the
 /// unexpected output arrives while the node has new input, so it prints that output after each line.
@@ -127,7 +127,7 @@ fn a_program_without_support_for_virtual_time_is_traced() {
 /// Runs a node in bash without support for virtual time that answers each request with these fields. Returns `None` where ptrace is
 /// forbidden.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-fn answers(workload: &str, fields: &str) -> Option<CommandOutput> {
+fn run_replying_with(workload: &str, fields: &str) -> Option<CommandOutput> {
     let node = format!(
         r#"while read -r line; do
             src=${{line#*\"src\":\"}}; src=${{src%%\"*}}
@@ -148,7 +148,7 @@ fn answers(workload: &str, fields: &str) -> Option<CommandOutput> {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn random_numbers_of_programs_depend_only_on_seed_and_node() {
-    let runs = [(); 2].map(|()| answers("unique-ids", r#""\"id\": $SRANDOM""#));
+    let runs = [(); 2].map(|()| run_replying_with("unique-ids", r#""\"id\": $SRANDOM""#));
     let [Some(one), Some(other)] = runs else { return };
     // Ids that two nodes have in common would fail the test.
     assert_eq!(one.code, 0, "{one:?}");
@@ -158,7 +158,7 @@ fn random_numbers_of_programs_depend_only_on_seed_and_node() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn nondeterministic_failures_are_reported_with_a_likely_cause() {
-    let Some(output) = answers("echo", r#""\"echo\": $PPID""#) else { return };
+    let Some(output) = run_replying_with("echo", r#""\"echo\": $PPID""#) else { return };
     assert!(
         output.code == 1 && output.contains("repeatable      no: two more runs differ from event "),
         "{output:?}"
@@ -169,7 +169,10 @@ fn nondeterministic_failures_are_reported_with_a_likely_cause() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn child_processes_are_reported() {
-    let Some(output) = answers("echo", r#""\"echo\": 1"; [ "$type" = echo ] && sleep 100 &"#) else { return };
+    let Some(output) = run_replying_with("echo", r#""\"echo\": 1"; [ "$type" = echo ] && sleep 100 &"#)
+    else {
+        return;
+    };
     assert!(output.code == 1 && output.contains("starts child processes"), "{output:?}");
 }
 
@@ -223,7 +226,7 @@ for line in sys.stdin:
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn a_program_can_send_requests_before_it_answers_init() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", STRICT);
@@ -291,7 +294,7 @@ for line in sys.stdin:
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn unusual_messages_of_nodes_are_reported() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     for (way, code, named) in [
@@ -344,7 +347,7 @@ fn runs_wait_until_enough_files_can_be_opened() {
 /// Acts like a guard on a system without free processes, from the fifth process on.
 #[test]
 fn a_failed_fork_is_no_failure_of_the_node() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     const LIBRARY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/contrib/nodes/python/broadcast.py");
@@ -378,7 +381,7 @@ fn stderr_of_nodes_is_shown_and_saved_in_virtual_time() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn long_lines_are_read_completely() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let operation = |number: u32| {
@@ -448,7 +451,7 @@ for line in sys.stdin:
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn a_forked_process_behaves_like_a_new_one() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", DESCRIBES_ITSELF);
@@ -481,7 +484,7 @@ fn a_forked_process_behaves_like_a_new_one() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn forked_processes_survive_the_replacement_of_their_parent() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let opens = format!("import select\nselect.epoll().close()\n{UNUSUAL}");
@@ -502,7 +505,7 @@ fn forked_processes_survive_the_replacement_of_their_parent() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn a_program_may_poll_stdin_from_its_start_on() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::new();
@@ -530,7 +533,7 @@ while True:
     // Each start of such a program takes 30 s, so a busy machine needs more than the usual limit.
     let mut command = workspace.command();
     let output = command.args(test.split(' ')).timeout(std::time::Duration::from_secs(300)).output().unwrap();
-    let output = CommandOutput::of(output);
+    let output = CommandOutput::new(output);
     assert!(output.stderr.contains("the right to trace") || output.code == 0, "{output:?}");
 }
 

@@ -74,7 +74,7 @@ impl Observer for Effects {
 }
 
 impl Effects {
-    fn acted(&self, case: &Case<'_>, summary: &Summary) -> bool {
+    fn had_effect(&self, case: &Case<'_>, summary: &Summary) -> bool {
         let counters = &summary.counters;
         match case.class {
             FaultClass::Partition => counters.cut > 0,
@@ -112,7 +112,7 @@ impl Case<'_> {
         let one = |seed| {
             let mut watch = Effects::default();
             let summary = protocol.run(&Scenario { seed, ..base.clone() }, None, Some(&mut watch));
-            effective.fetch_add(u64::from(watch.acted(self, &summary)), Ordering::Relaxed);
+            effective.fetch_add(u64::from(watch.had_effect(self, &summary)), Ordering::Relaxed);
             sent.fetch_add(summary.counters.sent - summary.counters.services, Ordering::Relaxed);
             Ok::<_, Infallible>(SeedOutcome::new(seed, &summary, &[], &[]))
         };

@@ -1,7 +1,7 @@
 //! Scenarios of external programs: each form of a command runs the program that it is given, saved failures ask for it, and smaller scenarios can
 //! be passed by a correct program.
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// A node that forwards each new value to all neighbours, or with the argument `lazy` only to the first one.
 const NODE: &str = r#"
@@ -47,7 +47,7 @@ fn run(workspace: &Workspace, words: &str) -> CommandOutput {
 
 #[test]
 fn each_form_of_a_command_runs_the_given_program() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = workspace();
@@ -73,7 +73,7 @@ fn each_form_of_a_command_runs_the_given_program() {
 
 #[test]
 fn a_saved_failure_asks_for_its_program() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = workspace();
@@ -99,7 +99,7 @@ fn a_saved_failure_asks_for_its_program() {
 
 #[test]
 fn a_correct_program_passes_the_smaller_scenario() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = workspace();

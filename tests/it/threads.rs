@@ -1,13 +1,13 @@
 //! The program on systems that refuse threads, and programs with many threads in virtual time.
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// Runs the program on a system that refuses all threads, because their stacks are too large.
 fn run_without_threads(args: &[&str]) -> CommandOutput {
     let workspace = Workspace::new();
     let mut command = workspace.command();
     command.env("RUST_MIN_STACK", (1_u64 << 47).to_string()).args(args);
-    CommandOutput::of(command.output().expect("the program can be run"))
+    CommandOutput::new(command.output().expect("the program can be run"))
 }
 
 #[test]
@@ -49,7 +49,7 @@ const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 /// Tests a program in tests/fixtures in virtual time. Returns `None` if ptrace is forbidden.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn run_traced(limit_of_files: u32, options: &str, program: &str) -> Option<CommandOutput> {
-    if lacks(&["python3"]) {
+    if skip_without(&["python3"]) {
         return None;
     }
     let output = Workspace::new().shell(&format!(
@@ -60,7 +60,7 @@ fn run_traced(limit_of_files: u32, options: &str, program: &str) -> Option<Comma
 
 /// Asserts that two runs pass with the same digest, also with these limits of open files.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-fn passes_twice(limits_of_files: [u32; 2], options: &str, program: &str) {
+fn assert_passes_twice(limits_of_files: [u32; 2], options: &str, program: &str) {
     let [Some(one), Some(other)] = limits_of_files.map(|limit| run_traced(limit, options, program)) else {
         return;
     };
@@ -73,7 +73,7 @@ fn passes_twice(limits_of_files: [u32; 2], options: &str, program: &str) {
 fn a_thread_per_message_works() {
     let options = "-w broadcast --node-count 4 --topology total --rate 25 --time-limit 4 --latency 10 \
                    --nemesis partition --nemesis-interval 1";
-    passes_twice([1024, 120], options, "timer_per_message.py");
+    assert_passes_twice([1024, 120], options, "timer_per_message.py");
 }
 
 /// The program ends if a call does not behave like Linux.
@@ -83,7 +83,7 @@ fn system_calls_of_threads_and_timers_behave_like_linux() {
     let options = "-w unique-ids --node-count 1 --concurrency 1 --rate 1 --time-limit 16";
     // With few threads the kernel schedules them, with many it does not.
     for idle in [0, 30] {
-        passes_twice([1024; 2], options, &format!("thread_calls.py {idle}"));
+        assert_passes_twice([1024; 2], options, &format!("thread_calls.py {idle}"));
     }
 }
 
@@ -103,7 +103,7 @@ for line in sys.stdin:
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn forbidden_system_calls_are_reported() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", ANSWERS_ADDRESS);

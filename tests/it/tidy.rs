@@ -103,7 +103,7 @@ fn imports(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn files_import_only_from_lower_floors_and_their_own_part() {
+fn files_import_only_from_lower_layers_and_their_own_part() {
     let parts = parts();
     assert!(parts.len() > 10 && parts.is_sorted_by(|a, b| a.floor >= b.floor), "{parts:?}");
     for (file, text) in library() {

@@ -9,7 +9,7 @@ fn run(scenario: &str, set: &[&str]) -> CommandOutput {
 }
 
 /// Creates a scenario with five nodes, no storm, and these other keys.
-fn five(more: &str) -> Workspace {
+fn five_nodes(more: &str) -> Workspace {
     let file = format!(
         r#"{{ "name": "five", "nodes": 5, "protocol": {{ "gossip": {{}} }}, "network": {{ "latency": "10ms" }},
               "workload": {{ "broadcast": {{ "rate": 20, "time_limit": "5s" }} }}{more} }}"#
@@ -19,7 +19,7 @@ fn five(more: &str) -> Workspace {
 
 /// Returns the warnings of a run.
 fn warnings(more: &str) -> Vec<String> {
-    let output = five(more).run(["run", "five.json"]);
+    let output = five_nodes(more).run(["run", "five.json"]);
     output.items("  WARN ").iter().map(|line| line["  WARN ".len()..].to_owned()).collect()
 }
 
@@ -91,13 +91,13 @@ fn a_storm_without_effect_is_a_warning() {
 #[test]
 fn a_scenario_can_forbid_warnings() {
     let rare = r#", "nemesis": { "kinds": ["crash"], "interval": "1h" }, "expect": { "warnings": 0 }"#;
-    let output = five(rare).run(["run", "five.json"]);
+    let output = five_nodes(rare).run(["run", "five.json"]);
     assert!(output.code == 1 && output.contains("expected warnings = 0, but it is 1"), "{output:?}");
 }
 
 #[test]
 fn bounds_on_the_storm_are_not_failures_of_the_protocol() {
-    let workspace = five(
+    let workspace = five_nodes(
         r#", "network": { "loss": 0.1 }, "expect": { "lost": 0, "storm": { "dropped_by_loss": ">0" } }"#,
     );
     let file = workspace.read("five.json").replacen(r#""network": { "latency": "10ms" },"#, "", 1);
@@ -121,14 +121,15 @@ fn a_bound_without_its_unit_is_refused() {
         (r#""storm": { "held": "<4ms" }"#, "expect.storm.held: held is a number"),
         (r#""time_to_all_within_400": ">=0.99""#, "unknown key `time_to_all_within_400`; did you mean"),
     ] {
-        let output = five(&format!(r#", "expect": {{ {bound} }}"#)).run(["check", "five.json"]);
+        let output = five_nodes(&format!(r#", "expect": {{ {bound} }}"#)).run(["check", "five.json"]);
         assert!(output.code == 65 && output.stderr.contains(part), "{bound}: {output:?}");
     }
 }
 
 #[test]
 fn the_transcript_of_a_trace_equals_that_of_its_run() {
-    let workspace = five(r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]"#);
+    let workspace =
+        five_nodes(r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]"#);
     workspace.run(["run", "five.json", "--trace", "t.jsonl"]);
     for window in [&[][..], &["--from", "1s", "--until", "1.1s"], &["--node", "n3"]] {
         let told = |file: &str| workspace.run(["replay", file].iter().chain(window)).stdout;
@@ -149,7 +150,7 @@ fn the_transcript_of_a_trace_equals_that_of_its_run() {
 
 #[test]
 fn a_trace_can_be_written_to_stdout() {
-    let workspace = five("");
+    let workspace = five_nodes("");
     workspace.run(["run", "five.json", "--trace", "t.jsonl"]);
     let output = workspace.run(["run", "five.json", "--trace", "-"]);
     assert!(
@@ -214,7 +215,7 @@ fn numbers_beyond_floating_point_are_judged_and_printed() {
 
 #[test]
 fn tables_show_the_selected_figures() {
-    let workspace = five("");
+    let workspace = five_nodes("");
     let sweep = |more: &[&str]| workspace.run(["sweep", "five.json", "--seeds", "0..9"].iter().chain(more));
     let usual = sweep(&[]).stdout;
     assert!(usual.contains("over 9 runs") && usual.contains("time_to_all_max (ms)"), "{usual}");
@@ -263,7 +264,7 @@ fn the_report_of_one_seed_shows_the_selected_figures() {
 
 #[test]
 fn warnings_of_many_runs_are_counted() {
-    let workspace = five(r#", "nemesis": { "kinds": ["partition"], "interval": "1h" }"#);
+    let workspace = five_nodes(r#", "nemesis": { "kinds": ["partition"], "interval": "1h" }"#);
     let sweep = workspace.run(["sweep", "five.json", "--seeds", "0..3"]).stdout;
     assert!(sweep.contains("WARN  3 of 3 runs have warnings"), "{sweep}");
     let test =
@@ -275,7 +276,7 @@ fn warnings_of_many_runs_are_counted() {
 #[cfg(unix)]
 #[test]
 fn a_file_size_limit_is_reported_after_the_verdict() {
-    let workspace = five("");
+    let workspace = five_nodes("");
     let output = workspace.shell("ulimit -f 10; $RUMORMILL run five.json --trace t.jsonl");
     assert!(
         output.code == 74
@@ -322,8 +323,9 @@ fn one_shard_of_an_exploration_has_no_overall_result() {
 #[test]
 fn newer_kinds_of_warnings_break_no_old_expectation() {
     // The first release did not know regions, so it had no warning about a node in none of them.
-    let workspace =
-        five(r#", "regions": { "nodes": { "a": "n0..n1", "b": "n2..n3" } }, "expect": { "warnings": 0 }"#);
+    let workspace = five_nodes(
+        r#", "regions": { "nodes": { "a": "n0..n1", "b": "n2..n3" } }, "expect": { "warnings": 0 }"#,
+    );
     let run = ["run", "five.json", "--set", "network.latency=0s"];
     let output = workspace.run(run.into_iter().chain(["--json"]));
     let figures = &output.json()["figures"];

@@ -1,6 +1,6 @@
 //! What programs see in virtual time: the clock, random numbers, and their child processes.
 
-use crate::program::{CommandOutput, TRACING, Workspace, lacks};
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 
@@ -14,8 +14,8 @@ fn broadcast(options: &str, program: &str) -> CommandOutput {
 
 /// The clock stands still while a node computes, and moves by the number of reads while a node waits for it. Neither depends on the machine.
 #[test]
-fn the_clock_does_not_measure_the_processor() {
-    if lacks(&["python3", TRACING]) {
+fn virtual_time_ignores_cpu_time() {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let sent = |case: &str| {

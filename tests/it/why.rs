@@ -25,13 +25,13 @@ const CHANCE: &str = r#"{
 "#;
 
 /// Returns the same line without loss, but with a permanent partition.
-fn partitioned() -> String {
+fn partition_scenario() -> String {
     let fault = r#""faults": [{ "at": "4s", "fault": { "partition": [["n0"], ["rest"]] } }], "settle""#;
     CHANCE.replace("0.5", "0.0").replace(r#""settle""#, fault)
 }
 
 /// Creates a workspace with this scenario, and finds the first seed that fails.
-fn failing(text: &str) -> (Workspace, String) {
+fn failing_run(text: &str) -> (Workspace, String) {
     let workspace = Workspace::with("s.json", text);
     let fails = |seed: &u32| workspace.run(["run", "s.json", "--seed", &seed.to_string()]).code == 1;
     let seed = (0..20).find(fails).expect("one of twenty seeds fails");
@@ -40,7 +40,7 @@ fn failing(text: &str) -> (Workspace, String) {
 
 #[test]
 fn the_decisive_time_is_found() {
-    let (workspace, seed) = failing(CHANCE);
+    let (workspace, seed) = failing_run(CHANCE);
     let output = workspace.run(["why", "s.json", "--seed", &seed, "--samples", "40", "--grid", "7"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     let lines: Vec<&str> = output.stdout.lines().filter(|line| !line.starts_with("replay ")).collect();
@@ -90,7 +90,7 @@ fn the_decisive_time_is_found() {
 
 #[test]
 fn failures_caused_by_faults_are_decided_from_the_start() {
-    let (workspace, seed) = failing(&partitioned());
+    let (workspace, seed) = failing_run(&partition_scenario());
     let output = workspace.run(["why", "s.json", "--seed", &seed, "--samples", "10", "--grid", "5"]);
     assert_eq!(output.code, 0, "{output:?}");
     assert!(output.contains("\ndecided from the start: "), "{output:?}");
@@ -101,7 +101,7 @@ fn failures_caused_by_faults_are_decided_from_the_start() {
 
 #[test]
 fn the_output_does_not_depend_on_the_number_of_threads() {
-    let (workspace, seed) = failing(CHANCE);
+    let (workspace, seed) = failing_run(CHANCE);
     for more in [&["--json"][..], &[]] {
         let output =
             |jobs: &str| workspace.run(["why", "s.json", "--seed", &seed, "--jobs", jobs].iter().chain(more));
@@ -132,7 +132,7 @@ fn a_passing_run_is_refused() {
 #[test]
 fn a_scenario_can_expect_the_failure() {
     let (workspace, seed) =
-        failing(&CHANCE.replace(r#""settle""#, r#""expect": { "lost": "<1" }, "settle""#));
+        failing_run(&CHANCE.replace(r#""settle""#, r#""expect": { "lost": "<1" }, "settle""#));
     let args =
         ["why", "s.json", "--seed", &seed, "--set", "expect.verdict=fail", "--samples", "2", "--grid", "2"];
     assert_eq!(workspace.run(args).code, 0);

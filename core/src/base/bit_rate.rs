@@ -94,14 +94,14 @@ mod tests {
 
     #[test]
     fn texts_are_read_and_written() {
-        for (text, bits, written) in [
+        for (text, bits, canonical) in [
             ("100Mbit/s", 100_000_000, "100Mbit/s"),
             ("1.5 Mbit/s", 1_500_000, "1500kbit/s"),
             ("2MB/s", 16_000_000, "16Mbit/s"),
             ("1B/s", 8, "8bit/s"),
         ] {
             let rate: BitRate = text.parse().unwrap();
-            assert_eq!((rate.0, rate.to_string().as_str()), (bits, written));
+            assert_eq!((rate.0, rate.to_string().as_str()), (bits, canonical));
         }
         for text in ["", "100", "Mbit/s", "0Mbit/s", "1e9bit/s", "100mbit/s"] {
             assert!(text.parse::<BitRate>().is_err(), "{text}");

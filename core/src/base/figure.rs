@@ -5,6 +5,7 @@
 use std::fmt;
 
 use crate::base::time::Span;
+pub use crate::former_names::figure::*;
 
 /// The name, unit and description of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,12 +17,12 @@ pub struct Figure {
     /// What the figure measures, and over which items. This text completes the sentence "it is ...".
     pub about: &'static str,
     /// Whether tables over many runs show the figure by default.
-    pub place: Place,
+    pub place: Prominence,
 }
 
 /// Where a figure is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum Prominence {
     /// The figure is in every table over many runs.
     Headline,
     /// The figure is shown only if the user names it.
@@ -48,44 +49,44 @@ pub enum Unit {
 impl Figure {
     /// Returns a figure whose value is a count; lower is better.
     pub const fn count(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Count, about, place: Place::Asked }
+        Figure { name, unit: Unit::Count, about, place: Prominence::Asked }
     }
 
     /// Returns a figure whose value is a count; higher is better.
     pub const fn gain(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Gain, about, place: Place::Asked }
+        Figure { name, unit: Unit::Gain, about, place: Prominence::Asked }
     }
 
     /// Returns a figure whose value is a ratio or a mean.
     pub const fn number(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Number, about, place: Place::Asked }
+        Figure { name, unit: Unit::Number, about, place: Prominence::Asked }
     }
 
     /// Returns a figure whose value is a fraction from 0 to 1.
     pub const fn share(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Share, about, place: Place::Asked }
+        Figure { name, unit: Unit::Share, about, place: Prominence::Asked }
     }
 
     /// Returns a figure whose value is a duration.
     pub const fn span(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Span, about, place: Place::Asked }
+        Figure { name, unit: Unit::Span, about, place: Prominence::Asked }
     }
 
     /// Returns a figure whose value is the fraction of durations within a limit. `name` is the part of the figure's name before the limit.
     pub const fn within(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Within, about, place: Place::Asked }
+        Figure { name, unit: Unit::Within, about, place: Prominence::Asked }
     }
 
     /// Returns a copy of this figure that every table over many runs shows.
     #[must_use]
     pub const fn headline(self) -> Figure {
-        Figure { place: Place::Headline, ..self }
+        Figure { place: Prominence::Headline, ..self }
     }
 
     /// Returns the figure with this name. The name of a [`Unit::Within`] figure includes its limit.
     pub fn find<'a>(figures: impl IntoIterator<Item = &'a Figure>, name: &str) -> Option<&'a Figure> {
         figures.into_iter().find(|figure| match figure.unit {
-            Unit::Within => limit(figure.name, name).is_some(),
+            Unit::Within => parse_limit(figure.name, name).is_some(),
             Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Span => figure.name == name,
         })
     }
@@ -100,15 +101,15 @@ impl Figure {
 ///
 /// # Panics
 /// If `N` is not the sum of the lengths of the two lists.
-pub const fn joined<const N: usize>(one: &[Figure], other: &[Figure]) -> [Figure; N] {
-    assert!(one.len() + other.len() == N);
-    let mut all = [one[0]; N];
-    let mut at = 0;
-    while at < N {
-        all[at] = if at < one.len() { one[at] } else { other[at - one.len()] };
-        at += 1;
+pub const fn joined<const N: usize>(a: &[Figure], b: &[Figure]) -> [Figure; N] {
+    assert!(a.len() + b.len() == N);
+    let mut figures = [a[0]; N];
+    let mut i = 0;
+    while i < N {
+        figures[i] = if i < a.len() { a[i] } else { b[i - a.len()] };
+        i += 1;
     }
-    all
+    figures
 }
 
 impl Unit {
@@ -119,7 +120,7 @@ impl Unit {
 }
 
 /// Returns the limit at the end of `name`, if `name` begins with `figure`, the name of a [`Unit::Within`] figure.
-fn limit(figure: &str, name: &str) -> Option<Span> {
+fn parse_limit(figure: &str, name: &str) -> Option<Span> {
     name.strip_prefix(figure)?.parse().ok()
 }
 
@@ -180,20 +181,20 @@ pub struct Times {
     /// Prefix of the figures' names: `time_to_all` in `time_to_all_p99`.
     pub name: &'static str,
     /// Durations of the finished items, in ascending order.
-    ended: Vec<Span>,
-    never: usize,
+    finished: Vec<Span>,
+    unfinished: usize,
 }
 
 impl Times {
     /// Collects the durations of some items. `None` stands for an item that never finished.
     pub fn new(name: &'static str, times: impl IntoIterator<Item = Option<Span>>) -> Times {
-        let (mut ended, mut never) = (Vec::new(), 0);
+        let (mut finished, mut unfinished) = (Vec::new(), 0);
         for time in times {
-            never += usize::from(time.is_none());
-            ended.extend(time);
+            unfinished += usize::from(time.is_none());
+            finished.extend(time);
         }
-        ended.sort_unstable();
-        Times { name, ended, never }
+        finished.sort_unstable();
+        Times { name, finished, unfinished }
     }
 
     /// Returns the name of the figures.
@@ -203,18 +204,18 @@ impl Times {
 
     /// Adds items that did not finish.
     pub fn add_unfinished(&mut self, count: usize) {
-        self.never += count;
+        self.unfinished += count;
     }
 
     /// Returns the number of items, finished or not.
     pub fn count(&self) -> usize {
-        self.ended.len() + self.never
+        self.finished.len() + self.unfinished
     }
 
     /// Returns a quantile: the shortest duration within which at least `thousandths` / 1000 of the items ended.
     pub fn quantile(&self, thousandths: usize) -> Metric {
-        let place = (self.count() * thousandths).div_ceil(1_000).max(1) - 1;
-        match self.ended.get(place) {
+        let index = (self.count() * thousandths).div_ceil(1_000).max(1) - 1;
+        match self.finished.get(index) {
             Some(span) => Metric::Span(*span),
             None if self.count() == 0 => Metric::None,
             None => Metric::Never,
@@ -225,7 +226,9 @@ impl Times {
     pub fn within(&self, limit: Span) -> Metric {
         match self.count() {
             0 => Metric::None,
-            count => Metric::Number(self.ended.partition_point(|span| *span <= limit) as f64 / count as f64),
+            count => {
+                Metric::Number(self.finished.partition_point(|span| *span <= limit) as f64 / count as f64)
+            }
         }
     }
 
@@ -236,7 +239,7 @@ impl Times {
 
     /// Returns the limit at the end of a figure's name, such as 400ms in `time_to_all_within_400ms`.
     pub fn limit(&self, name: &str) -> Option<Span> {
-        limit("_within_", name.strip_prefix(self.name)?)
+        parse_limit("_within_", name.strip_prefix(self.name)?)
     }
 }
 
@@ -262,27 +265,27 @@ mod tests {
     }
 
     #[test]
-    fn what_never_ended_is_in_every_quantile_and_share() {
+    fn unfinished_items_count_in_quantiles_and_shares() {
         let times = (1..=998).map(Span::from_millis).map(Some).chain([None, None]);
         let times = Times::new("x", times);
-        assert_eq!([500, 950, 990, 998].map(|at| times.quantile(at)), [500, 950, 990, 998].map(millis));
-        assert_eq!([999, 1_000].map(|at| times.quantile(at)), [Metric::Never; 2]);
+        assert_eq!([500, 950, 990, 998].map(|q| times.quantile(q)), [500, 950, 990, 998].map(millis));
+        assert_eq!([999, 1_000].map(|q| times.quantile(q)), [Metric::Never; 2]);
         assert_eq!(times.within(Span::from_millis(400)), Metric::Number(0.4));
         assert_eq!(times.within(Span::from_secs(1_000)), Metric::Number(0.998));
         assert_eq!(times.named("x_within_400ms"), Some(Metric::Number(0.4)));
         assert_eq!((times.named("x_within_"), times.named("y_within_1s")), (None, None));
-        let none = Times::new("x", []);
-        assert_eq!((none.quantile(500), none.within(Span::ZERO)), (Metric::None, Metric::None));
-        let one = Times::new("x", [Some(Span::from_millis(7))]);
-        assert_eq!([0, 500, 1_000].map(|at| one.quantile(at)), [millis(7); 3]);
+        let empty = Times::new("x", []);
+        assert_eq!((empty.quantile(500), empty.within(Span::ZERO)), (Metric::None, Metric::None));
+        let single = Times::new("x", [Some(Span::from_millis(7))]);
+        assert_eq!([0, 500, 1_000].map(|q| single.quantile(q)), [millis(7); 3]);
     }
 
     #[test]
     fn a_name_may_end_with_a_limit() {
         let figures = [Figure::span("x_max", ""), Figure::within("x_within_", "")];
-        let found = |name| Figure::find(&figures, name).map(|figure| figure.unit);
-        assert_eq!(found("x_max"), Some(Unit::Span));
-        assert_eq!(found("x_within_1.5s"), Some(Unit::Within));
-        assert_eq!((found("x_within_"), found("x_within_5"), found("x")), (None, None, None));
+        let unit_of = |name| Figure::find(&figures, name).map(|figure| figure.unit);
+        assert_eq!(unit_of("x_max"), Some(Unit::Span));
+        assert_eq!(unit_of("x_within_1.5s"), Some(Unit::Within));
+        assert_eq!((unit_of("x_within_"), unit_of("x_within_5"), unit_of("x")), (None, None, None));
     }
 }

@@ -56,20 +56,20 @@ impl Default for WordHasher {
 
 impl DualHasher {
     /// Returns a hasher that continues the two given hashers from their current states.
-    pub fn new(one: &WordHasher, other: &WordHasher) -> DualHasher {
-        Words((one.0, other.0))
+    pub fn new(a: &WordHasher, b: &WordHasher) -> DualHasher {
+        Words((a.0, b.0))
     }
 
     /// Returns the two hashes.
     pub fn finish_both(&self) -> (u64, u64) {
-        (self.0.0.made(), self.0.1.made())
+        (self.0.0.finalize(), self.0.1.finalize())
     }
 }
 
 /// The state of an unfinished hash.
 pub trait Chain {
     fn absorb(&mut self, word: u64);
-    fn made(&self) -> u64;
+    fn finalize(&self) -> u64;
 }
 
 impl Chain for u64 {
@@ -78,7 +78,7 @@ impl Chain for u64 {
         *self = fold(self.rotate_left(23) ^ word);
     }
     #[inline]
-    fn made(&self) -> u64 {
+    fn finalize(&self) -> u64 {
         mix(*self)
     }
 }
@@ -90,15 +90,15 @@ impl Chain for (u64, u64) {
         self.1.absorb(word);
     }
     #[inline]
-    fn made(&self) -> u64 {
-        self.0.made()
+    fn finalize(&self) -> u64 {
+        self.0.finalize()
     }
 }
 
 impl<C: Chain> Hasher for Words<C> {
     #[inline]
     fn finish(&self) -> u64 {
-        self.0.made()
+        self.0.finalize()
     }
 
     #[inline]
@@ -195,7 +195,7 @@ mod tests {
         let tell = Message::Tell { to: Some(3), values: vec![1, 2, 3], text: "rumour".into() };
         let pair = Message::Pair(Box::new((-1, true)), [(1, 'a'), (2, 'b')].into());
         expect_test::expect!["[ce08772110085e0c, 79e3d29849a90de7, 19637ac375c6ad4b]"]
-            .assert_eq(&format!("{:016x?}", [Message::Ack, tell, pair].map(|it| hash_of(&it))));
+            .assert_eq(&format!("{:016x?}", [Message::Ack, tell, pair].map(|message| hash_of(&message))));
     }
 
     #[test]
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn close_inputs_lie_far_apart() {
+    fn flipping_one_input_bit_changes_many_hash_bits() {
         for bit in 0..64 {
             let distance = (hash_of(&12_345_u64) ^ hash_of(&(12_345_u64 ^ (1 << bit)))).count_ones();
             assert!((12..=52).contains(&distance), "flipping bit {bit} changed {distance} bits");

@@ -3,6 +3,7 @@
 //! Names exist only in input and output: scenario files write node 3 as "n3", and the stdio host translates the names that Maelstrom
 //! assigns.
 
+pub use crate::former_names::id::*;
 use std::borrow::Cow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -13,7 +14,7 @@ use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// Maximum number of nodes in a cluster.
-pub const MOST_NODES: u32 = 1_000_000;
+pub const MAX_NODES: u32 = 1_000_000;
 
 /// A node of the cluster, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -32,12 +33,12 @@ impl NodeId {
     }
 
     /// Calls a function with the name of the node, "n3". The name is on the stack, because digests hash millions of names.
-    fn with_name<T>(self, read: impl FnOnce(&str) -> T) -> T {
+    fn with_name<T>(self, f: impl FnOnce(&str) -> T) -> T {
         let mut digits = itoa::Buffer::new();
         let digits = digits.format(self.0).as_bytes();
         let mut name = [b'n'; 1 + u32::MAX.ilog10() as usize + 1];
         name[1..=digits.len()].copy_from_slice(digits);
-        read(std::str::from_utf8(&name[..=digits.len()]).expect("the name of a node is ASCII"))
+        f(std::str::from_utf8(&name[..=digits.len()]).expect("the name of a node is ASCII"))
     }
 }
 
@@ -50,10 +51,10 @@ impl Hash for NodeId {
 
 const NODE_MARK: u128 = 0x6E6F_6465 << 64;
 
-/// Returns the greatest node id in `carrier`, for example in a message. It inspects everything that the carrier's `Hash` feeds to a hasher.
-pub fn max_node_id<T: Hash + ?Sized>(carrier: &T) -> Option<NodeId> {
-    struct Finder(Option<NodeId>);
-    impl Hasher for Finder {
+/// Returns the greatest node id in a payload, such as a message. It inspects everything that the payload's `Hash` feeds to a hasher.
+pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
+    struct MaxNodeIdFinder(Option<NodeId>);
+    impl Hasher for MaxNodeIdFinder {
         fn write(&mut self, _: &[u8]) {}
         fn write_u128(&mut self, word: u128) {
             if word & !u128::from(u32::MAX) == NODE_MARK {
@@ -64,8 +65,8 @@ pub fn max_node_id<T: Hash + ?Sized>(carrier: &T) -> Option<NodeId> {
             0
         }
     }
-    let mut finder = Finder(None);
-    carrier.hash(&mut finder);
+    let mut finder = MaxNodeIdFinder(None);
+    payload.hash(&mut finder);
     finder.0
 }
 
@@ -137,7 +138,7 @@ impl NodeSet {
 
     /// Returns every node in the order of the scenario file. A node that is listed twice appears twice.
     pub fn iter(&self) -> impl Iterator<Item = NodeId> {
-        NodesOfRanges { left: &self.ranges, next: None }
+        NodeRangeIter { ranges: &self.ranges, next: None }
     }
 
     /// Whether the node is in the set.
@@ -173,24 +174,24 @@ impl NodeSet {
     }
 }
 
-/// Iterates over the nodes of ranges. A type of its own, because nested standard iterators are much code to compile for each use.
-struct NodesOfRanges<'a> {
+/// An iterator over the nodes of ranges. Written by hand, because nested standard iterators are slow to compile for each use.
+struct NodeRangeIter<'a> {
     /// The ranges that are not finished yet.
-    left: &'a [(NodeId, NodeId)],
+    ranges: &'a [(NodeId, NodeId)],
     /// The next node of the first of these ranges, if the range has begun.
     next: Option<NodeId>,
 }
 
-impl Iterator for NodesOfRanges<'_> {
+impl Iterator for NodeRangeIter<'_> {
     type Item = NodeId;
 
     fn next(&mut self) -> Option<NodeId> {
-        let ((first, last), others) = self.left.split_first()?;
+        let ((first, last), rest) = self.ranges.split_first()?;
         let node = self.next.unwrap_or(*first);
         if node < *last {
             self.next = Some(NodeId(node.0 + 1));
         } else {
-            (self.left, self.next) = (others, None);
+            (self.ranges, self.next) = (rest, None);
         }
         Some(node)
     }
@@ -198,8 +199,8 @@ impl Iterator for NodesOfRanges<'_> {
 
 fn parse_node(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix('n')?;
-    let canonical = digits == "0" || !digits.starts_with('0');
-    let number = digits.parse().ok().filter(|_| canonical && digits.bytes().all(|b| b.is_ascii_digit()));
+    let is_canonical = digits == "0" || !digits.starts_with('0');
+    let number = digits.parse().ok().filter(|_| is_canonical && digits.bytes().all(|b| b.is_ascii_digit()));
     number.filter(|number| *number < u32::MAX).map(NodeId)
 }
 
@@ -258,8 +259,8 @@ impl Serialize for NodeSet {
 
 impl<'de> Deserialize<'de> for NodeSet {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<NodeSet, D::Error> {
-        struct Names;
-        impl<'de> Visitor<'de> for Names {
+        struct NodeSetVisitor;
+        impl<'de> Visitor<'de> for NodeSetVisitor {
             type Value = NodeSet;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("a list of nodes, such as [\"n3\", \"n5..n7\"]")
@@ -277,7 +278,7 @@ impl<'de> Deserialize<'de> for NodeSet {
                 Ok(set)
             }
         }
-        deserializer.deserialize_any(Names)
+        deserializer.deserialize_any(NodeSetVisitor)
     }
 }
 
@@ -301,7 +302,7 @@ impl JsonSchema for NodeSet {
 }
 
 /// Formats up to four of the nodes, followed by the total if there are more.
-pub fn few(nodes: &[NodeId]) -> String {
+pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
     let names: Vec<String> = nodes.iter().take(4).map(NodeId::to_string).collect();
     match nodes.len() {
         0..=4 => names.join(", "),
@@ -390,7 +391,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sets_of_nodes_read_and_print_ranges_with_both_ends_in() {
+    fn node_sets_parse_and_print_inclusive_ranges() {
         let set: NodeSet = serde_json::from_str(r#"["n3", "n5..n7"]"#).unwrap();
         assert_eq!(set.iter().collect::<Vec<_>>(), [NodeId(3), NodeId(5), NodeId(6), NodeId(7)]);
         assert_eq!(serde_json::to_string(&set).unwrap(), r#"["n3","n5..n7"]"#);

@@ -33,12 +33,12 @@ impl Chance {
     /// Whether an event with this probability happens, given a uniformly random 64-bit word. Scaling by a power of two is exact, so every
     /// machine decides alike.
     pub fn happens(self, word: u64) -> bool {
-        self.odds().happen(word)
+        self.threshold().happens(word)
     }
 
     /// Precomputes the threshold with which random words are compared, for a probability that is tested often.
-    pub fn odds(self) -> Odds {
-        Odds((self.as_f64() * (1_u64 << 53) as f64) as u64)
+    pub fn threshold(self) -> ChanceThreshold {
+        ChanceThreshold((self.as_f64() * (1_u64 << 53) as f64) as u64)
     }
 
     /// Returns the probability as a float.
@@ -49,13 +49,13 @@ impl Chance {
 
 /// The threshold of a probability: how many of the 2^53 equally likely outcomes mean that the event happens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Odds(u64);
+pub struct ChanceThreshold(u64);
 
-impl Odds {
-    pub const NONE: Odds = Odds(0);
+impl ChanceThreshold {
+    pub const NONE: ChanceThreshold = ChanceThreshold(0);
 
     /// Whether the event happens, given a uniformly random 64-bit word. The result equals that of [`Chance::happens`].
-    pub const fn happen(self, word: u64) -> bool {
+    pub const fn happens(self, word: u64) -> bool {
         word >> 11 < self.0
     }
 }
@@ -116,8 +116,9 @@ impl Rate {
         Self::scaled(span, BILLION, self.0, self.0 - 1)
     }
 
-    fn scaled(span: Span, times: u64, over: u64, more: u64) -> Span {
-        let nanos = (u128::from(span.as_nanos()) * u128::from(times) + u128::from(more)) / u128::from(over);
+    fn scaled(span: Span, factor: u64, divisor: u64, bias: u64) -> Span {
+        let nanos =
+            (u128::from(span.as_nanos()) * u128::from(factor) + u128::from(bias)) / u128::from(divisor);
         Span::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
     }
 
@@ -220,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_edges_of_a_chance_are_exact() {
+    fn probabilities_zero_and_one_are_exact() {
         assert!(!Chance::NEVER.happens(0));
         assert!(Chance::ALWAYS.happens(u64::MAX));
         assert_eq!(Chance::new(1.0), Some(Chance::ALWAYS));
@@ -231,13 +232,13 @@ mod tests {
     }
 
     #[test]
-    fn a_quotient_of_nothing_is_zero() {
+    fn a_zero_denominator_gives_zero() {
         assert_eq!(Quotient::of(7, 0).as_f64(), 0.0);
         assert_eq!(Quotient::of(7, 2).as_f64(), 3.5);
     }
 
     #[test]
-    fn a_rate_counts_down_and_takes_up_so_that_nothing_comes_early() {
+    fn rates_round_so_that_no_timer_fires_early() {
         let (twice, tenth) = (Rate::new(2.0).unwrap(), Rate::new(0.1).unwrap());
         assert_eq!(twice.counted(Span::from_nanos(7)), Span::from_nanos(14));
         assert_eq!(twice.takes(Span::from_nanos(7)), Span::from_nanos(4));

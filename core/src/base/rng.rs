@@ -12,10 +12,7 @@ use rand_pcg::Pcg64Mcg;
 use crate::base::hash::{fold, mix};
 use crate::base::ratio::{Chance, Rate};
 use crate::base::time::{Span, Time};
-
-/// Alias: the name of this type in earlier versions.
-#[doc(hidden)]
-pub use self::OccurrenceCounter as Tally;
+pub use crate::former_names::rng::*;
 
 /// The key of one random decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,10 +27,10 @@ impl Key {
         let bytes = domain.as_bytes();
         assert!(bytes.len() <= 8, "the name of a domain has at most eight bytes");
         let mut word = 0_u64;
-        let mut at = 0;
-        while at < bytes.len() {
-            word |= (bytes[at] as u64) << (8 * at);
-            at += 1;
+        let mut i = 0;
+        while i < bytes.len() {
+            word |= (bytes[i] as u64) << (8 * i);
+            i += 1;
         }
         Key(mix(seed ^ 0x9E37_79B9_7F4A_7C15)).with(word)
     }
@@ -64,26 +61,26 @@ pub struct Reseed {
 
 /// The keys of a domain before and after a [`Reseed`].
 #[derive(Clone, Copy, Debug)]
-pub struct Keys {
-    first: Key,
+pub struct DomainKeys {
+    before: Key,
     from: Time,
-    then: Key,
+    after: Key,
 }
 
-impl Keys {
-    pub fn new(seed: u64, reseed: Option<Reseed>, domain: &str) -> Keys {
-        let Reseed { from, seed: other } = reseed.unwrap_or(Reseed { from: Time::MAX, seed });
-        Keys { first: Key::new(seed, domain), from, then: Key::new(other, domain) }
+impl DomainKeys {
+    pub fn new(seed: u64, reseed: Option<Reseed>, domain: &str) -> DomainKeys {
+        let Reseed { from, seed: new_seed } = reseed.unwrap_or(Reseed { from: Time::MAX, seed });
+        DomainKeys { before: Key::new(seed, domain), from, after: Key::new(new_seed, domain) }
     }
 
     /// Changes the seed from a given time on.
     pub fn reseed(&mut self, Reseed { from, seed }: Reseed, domain: &str) {
-        (self.from, self.then) = (from, Key::new(seed, domain));
+        (self.from, self.after) = (from, Key::new(seed, domain));
     }
 
     #[inline]
     pub fn at(self, now: Time) -> Key {
-        if now < self.from { self.first } else { self.then }
+        if now < self.from { self.before } else { self.after }
     }
 }
 
@@ -120,27 +117,27 @@ impl Stream {
         chance.happens(self.word())
     }
 
-    /// Returns a uniformly random duration from `least` to `most`, both included. Returns `least` if `most` is shorter.
+    /// Returns a uniformly random duration from `min` to `max`, both included. Returns `min` if `max` is shorter.
     #[inline]
-    pub fn span(&mut self, least: Span, most: Span) -> Span {
-        let width = most.as_nanos().saturating_sub(least.as_nanos());
-        Span::from_nanos(least.as_nanos() + self.below(width.saturating_add(1)))
+    pub fn span(&mut self, min: Span, max: Span) -> Span {
+        let width = max.as_nanos().saturating_sub(min.as_nanos());
+        Span::from_nanos(min.as_nanos() + self.below(width.saturating_add(1)))
     }
 
     /// Returns a uniformly random float from the 2^53 values in (0, 1].
-    fn unit(&mut self) -> f64 {
+    fn unit_float(&mut self) -> f64 {
         ((self.word() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
     /// Returns an exponentially distributed duration with this mean, by inversion. It is at most 37 times the mean.
     pub fn exponential(&mut self, mean: Span) -> Span {
-        Span::from_nanos((-libm::log(self.unit()) * mean.as_nanos() as f64) as u64)
+        Span::from_nanos((-libm::log(self.unit_float()) * mean.as_nanos() as f64) as u64)
     }
 
     /// Returns a log-normally distributed duration. `sigma` is the standard deviation of its logarithm (Box-Muller transform).
     pub fn lognormal(&mut self, median: Span, sigma: f64) -> Span {
-        let radius = libm::sqrt(-2.0 * libm::log(self.unit()));
-        let normal = radius * libm::cos(std::f64::consts::TAU * self.unit());
+        let radius = libm::sqrt(-2.0 * libm::log(self.unit_float()));
+        let normal = radius * libm::cos(std::f64::consts::TAU * self.unit_float());
         let nanos = median.as_nanos() as f64 * libm::exp(sigma * normal);
         Span::from_nanos((nanos as u64).min(Span::LONGEST.as_nanos()))
     }
@@ -152,7 +149,7 @@ impl Stream {
         }
         let shape = shape.as_f64();
         let scale = mean.as_nanos() as f64 / libm::tgamma(1.0 + 1.0 / shape);
-        let nanos = scale * libm::pow(-libm::log(self.unit()), 1.0 / shape);
+        let nanos = scale * libm::pow(-libm::log(self.unit_float()), 1.0 / shape);
         Span::from_nanos((nanos as u64).min(Span::LONGEST.as_nanos()))
     }
 
@@ -187,18 +184,18 @@ pub struct OccurrenceCounter {
     /// All pairs that occurred at the current instant, in order.
     pairs: Vec<(u64, u64)>,
     /// Index in `pairs`: the pairs before this index are known to differ from all later pairs and need not be compared.
-    from: usize,
-    /// Number of lookups at the current instant that had to search more than `FEW` pairs.
-    looks: usize,
-    table: Table,
+    scan_start: usize,
+    /// Number of lookups at the current instant that had to search more than `MAX_LINEAR_SCAN` pairs.
+    slow_lookups: usize,
+    table: PairCounts,
 }
 
-/// Maximum number of pairs that are always searched one by one. With more pairs, only the first `FEW` lookups of an instant search one by
+/// Maximum number of pairs that are always searched one by one. With more pairs, only the first `MAX_LINEAR_SCAN` lookups of an instant search one by
 /// one; later lookups use the hash table.
-const FEW: usize = 8;
+const MAX_LINEAR_SCAN: usize = 8;
 
-fn count(pairs: &[(u64, u64)], wanted: (u64, u64)) -> u64 {
-    pairs.iter().map(|pair| u64::from(*pair == wanted)).sum()
+fn count_equal(pairs: &[(u64, u64)], target: (u64, u64)) -> u64 {
+    pairs.iter().map(|pair| u64::from(*pair == target)).sum()
 }
 
 /// Whether the next pairs may equal earlier pairs of the same instant.
@@ -213,9 +210,9 @@ impl OccurrenceCounter {
     /// allocate once the buffers have grown.
     #[inline(always)]
     pub fn next(&mut self, now: Time, pair: (u64, u64)) -> u64 {
-        self.move_to(now);
+        self.advance_to(now);
         self.note(pair);
-        self.earlier()
+        self.count_earlier()
     }
 
     /// Counts one occurrence of the pair at the instant of the last [`compare`](OccurrenceCounter::compare).
@@ -227,16 +224,16 @@ impl OccurrenceCounter {
     /// Whether the next pair may equal an earlier pair of the current instant.
     #[inline(always)]
     pub fn before(&self) -> MayRepeat {
-        if self.from == self.pairs.len() { MayRepeat::No } else { MayRepeat::Possibly }
+        if self.scan_start == self.pairs.len() { MayRepeat::No } else { MayRepeat::Possibly }
     }
 
     /// Returns how often the last pair passed to [`note`](OccurrenceCounter::note) occurred earlier at the current instant.
     #[inline(always)]
-    pub fn earlier(&mut self) -> u64 {
-        let (pair, before) = self.pairs.split_last().expect("`note` is called before this function");
-        let rivals = &before[self.from..];
+    pub fn count_earlier(&mut self) -> u64 {
+        let (pair, previous) = self.pairs.split_last().expect("`note` is called before this function");
+        let candidates = &previous[self.scan_start..];
         // Fast path: a handler usually sends few messages, all to different nodes. Checking that no pair is equal is cheaper than counting.
-        if rivals.len() <= FEW && !rivals.iter().any(|rival| rival == pair) {
+        if candidates.len() <= MAX_LINEAR_SCAN && !candidates.iter().any(|other| other == pair) {
             0
         } else {
             self.count_last_slow_path()
@@ -245,34 +242,38 @@ impl OccurrenceCounter {
 
     #[inline(never)]
     fn count_last_slow_path(&mut self) -> u64 {
-        let (pair, before) = self.pairs.split_last().expect("`note` is called before this function");
-        let (pair, rivals) = (*pair, &before[self.from..]);
-        if rivals.len() <= FEW {
-            return count(rivals, pair);
+        let (pair, previous) = self.pairs.split_last().expect("`note` is called before this function");
+        let (pair, candidates) = (*pair, &previous[self.scan_start..]);
+        if candidates.len() <= MAX_LINEAR_SCAN {
+            return count_equal(candidates, pair);
         }
-        self.looks += 1;
-        if self.looks <= FEW { count(rivals, pair) } else { self.table.count(before, pair) }
+        self.slow_lookups += 1;
+        if self.slow_lookups <= MAX_LINEAR_SCAN {
+            count_equal(candidates, pair)
+        } else {
+            self.table.count(previous, pair)
+        }
     }
 
     /// Declares whether the pairs from here on, until the next call of this function, may equal earlier pairs of the instant `now`.
     #[inline(always)]
-    pub fn compare(&mut self, now: Time, before: MayRepeat) {
-        self.move_to(now);
-        self.from = match before {
+    pub fn compare(&mut self, now: Time, may_repeat: MayRepeat) {
+        self.advance_to(now);
+        self.scan_start = match may_repeat {
             MayRepeat::No => self.pairs.len(),
             MayRepeat::Possibly => 0,
         };
     }
 
     #[inline(always)]
-    fn move_to(&mut self, now: Time) {
+    fn advance_to(&mut self, now: Time) {
         if now != self.now {
             self.now = now;
-            self.from = 0;
+            self.scan_start = 0;
             self.pairs.clear();
             // Most instants never use the hash table.
-            if self.looks > 0 {
-                self.looks = 0;
+            if self.slow_lookups > 0 {
+                self.slow_lookups = 0;
                 self.table.clear();
             }
         }
@@ -281,42 +282,42 @@ impl OccurrenceCounter {
 
 /// A hash table that counts pairs, for instants with many pairs. It is filled at the first lookup that needs it.
 #[derive(Clone, Debug, Default)]
-struct Table {
+struct PairCounts {
     /// Number of pairs of the current instant that have been inserted into the table.
-    counted: usize,
-    round: u32,
+    inserted: usize,
+    epoch: u32,
     used: usize,
-    slots: Vec<Slot>,
+    slots: Vec<PairSlot>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Slot {
+struct PairSlot {
     pair: (u64, u64),
-    round: u32,
+    epoch: u32,
     count: u32,
 }
 
-impl Table {
-    /// Returns how often `pair` occurs in `all`. The list `all` must begin with the pairs of the previous call at this instant.
+impl PairCounts {
+    /// Returns how often `pair` occurs in `pairs`. The list `pairs` must begin with the pairs of the previous call at this instant.
     #[inline(never)]
-    fn count(&mut self, all: &[(u64, u64)], pair: (u64, u64)) -> u64 {
-        if self.counted == 0 {
-            self.begin();
+    fn count(&mut self, pairs: &[(u64, u64)], pair: (u64, u64)) -> u64 {
+        if self.inserted == 0 {
+            self.next_epoch();
         }
-        all[self.counted..].iter().for_each(|pair| self.add(*pair));
-        self.counted = all.len();
+        pairs[self.inserted..].iter().for_each(|pair| self.add(*pair));
+        self.inserted = pairs.len();
         let slot = self.slots[self.find(pair)];
-        if slot.round == self.round { slot.count.into() } else { 0 }
+        if slot.epoch == self.epoch { slot.count.into() } else { 0 }
     }
 
     fn clear(&mut self) {
-        self.counted = 0;
+        self.inserted = 0;
     }
 
-    fn begin(&mut self) {
+    fn next_epoch(&mut self) {
         self.used = 0;
-        self.round = self.round.checked_add(1).unwrap_or_else(|| {
-            self.slots.fill(Slot::default());
+        self.epoch = self.epoch.checked_add(1).unwrap_or_else(|| {
+            self.slots.fill(PairSlot::default());
             1
         });
     }
@@ -325,12 +326,12 @@ impl Table {
         if self.used * 2 >= self.slots.len() {
             self.grow();
         }
-        let at = self.find(pair);
-        let slot = &mut self.slots[at];
-        if slot.round == self.round {
+        let i = self.find(pair);
+        let slot = &mut self.slots[i];
+        if slot.epoch == self.epoch {
             slot.count += 1;
         } else {
-            *slot = Slot { pair, round: self.round, count: 1 };
+            *slot = PairSlot { pair, epoch: self.epoch, count: 1 };
             self.used += 1;
         }
     }
@@ -338,19 +339,19 @@ impl Table {
     /// Returns the slot that holds the pair, or the free slot where it belongs.
     fn find(&self, pair: (u64, u64)) -> usize {
         let mask = self.slots.len() - 1;
-        let mut at = fold(fold(pair.0 ^ 0x8EBC_6AF0_9C88_C6E3) ^ pair.1) as usize & mask;
-        while self.slots[at].round == self.round && self.slots[at].pair != pair {
-            at = (at + 1) & mask;
+        let mut i = fold(fold(pair.0 ^ 0x8EBC_6AF0_9C88_C6E3) ^ pair.1) as usize & mask;
+        while self.slots[i].epoch == self.epoch && self.slots[i].pair != pair {
+            i = (i + 1) & mask;
         }
-        at
+        i
     }
 
     fn grow(&mut self) {
-        let wider = vec![Slot::default(); (self.slots.len() * 2).max(16)];
-        let held = std::mem::replace(&mut self.slots, wider);
-        for slot in held.into_iter().filter(|slot| slot.round == self.round) {
-            let at = self.find(slot.pair);
-            self.slots[at] = slot;
+        let new_slots = vec![PairSlot::default(); (self.slots.len() * 2).max(16)];
+        let old_slots = std::mem::replace(&mut self.slots, new_slots);
+        for slot in old_slots.into_iter().filter(|slot| slot.epoch == self.epoch) {
+            let i = self.find(slot.pair);
+            self.slots[i] = slot;
         }
     }
 }

@@ -25,7 +25,7 @@ pub fn printable(text: &str) -> String {
 
 /// Replaces invisible characters that reorder text by escapes that are valid in JSON, too. Keeps line breaks and colours.
 #[cfg(feature = "cli")]
-pub fn undeceptive(text: &str) -> Cow<'_, str> {
+pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_deceptive) {
         return Cow::Borrowed(text);
     }
@@ -48,17 +48,15 @@ pub fn csv_field(field: &str) -> String {
 /// Returns the text with a capital letter at its beginning.
 #[cfg(feature = "cli")]
 pub fn capitalized(text: &str) -> String {
-    let mut letters = text.chars();
-    letters
-        .next()
-        .map_or_else(String::new, |first| first.to_uppercase().collect::<String>() + letters.as_str())
+    let mut chars = text.chars();
+    chars.next().map_or_else(String::new, |first| first.to_uppercase().collect::<String>() + chars.as_str())
 }
 
-/// Truncates a text to at most `most` characters. A truncated text ends with "..".
-pub fn cut_short(text: &str, most: usize) -> Cow<'_, str> {
-    match text.char_indices().nth(most) {
+/// Truncates a text to at most `max_chars` characters. A truncated text ends with "..".
+pub fn cut_short(text: &str, max_chars: usize) -> Cow<'_, str> {
+    match text.char_indices().nth(max_chars) {
         None => Cow::Borrowed(text),
-        Some(_) => Cow::Owned(text.chars().take(most.saturating_sub(2)).chain("..".chars()).collect()),
+        Some(_) => Cow::Owned(text.chars().take(max_chars.saturating_sub(2)).chain("..".chars()).collect()),
     }
 }
 
@@ -68,26 +66,26 @@ pub const WIDTH: usize = 80;
 /// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. Breaks after a comma, colon or
 /// semicolon if that fills more than two thirds of the line.
 pub fn wrapped(text: &str, indent: usize) -> String {
-    let (mut lines, mut rest, mut room) = (String::new(), text.trim_end(), WIDTH);
-    while rest.chars().count() > room {
+    let (mut lines, mut rest, mut width) = (String::new(), text.trim_end(), WIDTH);
+    while rest.chars().count() > width {
         // Do not break inside leading spaces.
-        let first = rest.len() - rest.trim_start().len();
-        let spaces = || rest.char_indices().filter(|(at, c)| *c == ' ' && *at > first);
-        let fitting = || spaces().take_while(|(at, _)| rest[..*at].chars().count() <= room).map(|(at, _)| at);
-        let after_phrase = fitting().filter(|at| rest[..*at].ends_with([',', ';', ':'])).last();
-        let after_phrase = after_phrase.filter(|at| 3 * rest[..*at].chars().count() > 2 * room);
-        let Some(at) = after_phrase.or(fitting().last()).or(spaces().next().map(|(at, _)| at)) else { break };
-        lines += rest[..at].trim_end();
+        let start = rest.len() - rest.trim_start().len();
+        let spaces = || rest.char_indices().filter(|(i, c)| *c == ' ' && *i > start);
+        let breaks = || spaces().take_while(|(i, _)| rest[..*i].chars().count() <= width).map(|(i, _)| i);
+        let after_phrase = breaks().filter(|i| rest[..*i].ends_with([',', ';', ':'])).last();
+        let after_phrase = after_phrase.filter(|i| 3 * rest[..*i].chars().count() > 2 * width);
+        let Some(i) = after_phrase.or(breaks().last()).or(spaces().next().map(|(i, _)| i)) else { break };
+        lines += rest[..i].trim_end();
         lines += "\n";
         lines += &" ".repeat(indent);
-        (rest, room) = (rest[at..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
+        (rest, width) = (rest[i..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
     }
     lines + rest
 }
 
 /// Formats a count with its noun: "1 node", "3 nodes".
-pub fn counted(number: u64, thing: &str) -> String {
-    if number == 1 { format!("1 {thing}") } else { format!("{number} {thing}s") }
+pub fn counted(count: u64, noun: &str) -> String {
+    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
 /// Formats a number with commas between groups of three digits: "1,830".
@@ -99,8 +97,8 @@ pub fn grouped(number: u64) -> String {
 
 /// Quotes text as one word of a shell command, if necessary.
 pub fn shell_word(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
+    if !text.is_empty() && text.chars().all(is_safe) {
         text.to_owned()
     } else if text.chars().any(|c| file_names::raw_byte(c).is_some()) {
         // Every shell has `printf`, but not every one has $'...'.

@@ -5,7 +5,7 @@
 
 use std::thread::Builder;
 
-/// Runs `work` once for each item of `hands`, each on its own thread, and returns the results. The calling thread takes the first item.
+/// Runs `work` once for each item of `items`, each on its own thread, and returns the results. The calling thread takes the first item.
 ///
 /// If the system refuses to create a thread, the remaining items are skipped and their results are missing. So `work` should take tasks
 /// from a shared queue until the queue is empty, instead of relying on its item.
@@ -13,18 +13,18 @@ use std::thread::Builder;
 /// # Panics
 /// Panics if `work` panics.
 pub fn run_scoped<H: Send, T: Send>(
-    hands: impl IntoIterator<Item = H>,
+    items: impl IntoIterator<Item = H>,
     work: impl Fn(H) -> T + Sync,
 ) -> Vec<T> {
-    let mut hands = hands.into_iter();
-    let Some(mine) = hands.next() else { return Vec::new() };
+    let mut items = items.into_iter();
+    let Some(first_item) = items.next() else { return Vec::new() };
     let work = &work;
     std::thread::scope(|scope| {
-        let thread = |hand| Builder::new().spawn_scoped(scope, move || work(hand)).ok();
-        let others: Vec<_> = hands.map_while(thread).collect();
-        let mine = work(mine);
-        let others = others.into_iter().map(|other| other.join().expect("a worker thread does not panic"));
-        std::iter::once(mine).chain(others).collect()
+        let spawn = |item| Builder::new().spawn_scoped(scope, move || work(item)).ok();
+        let handles: Vec<_> = items.map_while(spawn).collect();
+        let first = work(first_item);
+        let rest = handles.into_iter().map(|handle| handle.join().expect("a worker thread does not panic"));
+        std::iter::once(first).chain(rest).collect()
     })
 }
 

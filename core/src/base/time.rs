@@ -185,12 +185,12 @@ impl fmt::Debug for Offset {
 
 /// Returns `value / unit` as an exact decimal without trailing zeros. `unit` is a power of ten.
 fn decimal(value: u64, unit: u64) -> String {
-    let (whole, rest) = (value / unit, value % unit);
-    if rest == 0 {
-        return whole.to_string();
+    let (integer, fraction) = (value / unit, value % unit);
+    if fraction == 0 {
+        return integer.to_string();
     }
     let digits = unit.ilog10() as usize;
-    format!("{whole}.{rest:0digits$}").trim_end_matches('0').to_owned()
+    format!("{integer}.{fraction:0digits$}").trim_end_matches('0').to_owned()
 }
 
 /// The error for a text that is not a valid duration.
@@ -217,7 +217,7 @@ const UNITS: [(&str, u64); 7] = [
     ("h", 3_600_000_000_000),
 ];
 
-/// Durations of more than [`Span::LONGEST`] become this long.
+/// Saturates at [`Span::LONGEST`].
 impl From<std::time::Duration> for Span {
     fn from(duration: std::time::Duration) -> Span {
         let nanos = u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
@@ -247,16 +247,16 @@ fn parse_nanos(text: &str) -> Option<u64> {
     let split = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
     let (number, unit) = text.split_at(split);
     let unit = UNITS.iter().find(|(name, _)| *name == unit.trim_start())?.1;
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
-    if whole.is_empty() || fraction.is_empty() || fraction.len() > 12 || fraction.contains('.') {
+    let (integer, fraction) = number.split_once('.').unwrap_or((number, "0"));
+    if integer.is_empty() || fraction.is_empty() || fraction.len() > 12 || fraction.contains('.') {
         return None;
     }
     let scale = 10_u128.pow(fraction.len() as u32);
-    let part = u128::from(fraction.parse::<u64>().ok()?) * u128::from(unit);
-    if part % scale != 0 {
+    let scaled = u128::from(fraction.parse::<u64>().ok()?) * u128::from(unit);
+    if scaled % scale != 0 {
         return None; // finer than a nanosecond
     }
-    let nanos = u128::from(whole.parse::<u64>().unwrap_or(u64::MAX)) * u128::from(unit) + part / scale;
+    let nanos = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * u128::from(unit) + scaled / scale;
     Some(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 
@@ -273,8 +273,8 @@ impl FromStr for Offset {
     type Err = ParseSpanError;
 
     fn from_str(text: &str) -> Result<Offset, ParseSpanError> {
-        let (sign, length) = text.strip_prefix('-').map_or((1, text), |length| (-1, length));
-        let span: Span = length.parse()?;
+        let (sign, magnitude) = text.strip_prefix('-').map_or((1, text), |magnitude| (-1, magnitude));
+        let span: Span = magnitude.parse()?;
         Ok(Offset(sign * i64::try_from(span.0).expect("the longest span is far below 2^63 ns")))
     }
 }
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_length_of_time_is_refused_with_an_example() {
+    fn invalid_durations_are_rejected_with_an_example() {
         for text in [
             "",
             "5",
@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn offsets_are_signed_and_never_leave_time() {
+    fn offsets_are_signed_and_saturate_at_time_zero() {
         let behind: Offset = "-1.5s".parse().unwrap();
         assert_eq!(behind.to_string(), "-1.5s");
         assert_eq!("20ms".parse::<Offset>().unwrap().to_string(), "20ms");

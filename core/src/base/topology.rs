@@ -9,12 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::id::{Members, NodeId};
 use crate::base::ratio::Chance;
+pub use crate::former_names::topology::*;
 
 mod drawn;
-
-/// Alias: the name of this type in earlier versions.
-#[doc(hidden)]
-pub use self::Adjacency as Layout;
 
 /// The shape of the network of neighbours (Maelstrom's `--topology`; src/maelstrom/workload/broadcast.clj).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
@@ -61,7 +58,7 @@ impl Topology {
     /// Returns the neighbours of a node in a cluster of `count` nodes. The list may contain nodes that were removed from the cluster.
     pub fn neighbours(self, node: NodeId, count: u32) -> Vec<NodeId> {
         let me = u64::from(node.0);
-        let near: Vec<u64> = match self {
+        let peers: Vec<u64> = match self {
             Topology::Line => me.checked_sub(1).into_iter().chain([me + 1]).collect(),
             Topology::Grid => {
                 let side = u64::from(count - 1).isqrt() + 1;
@@ -76,15 +73,19 @@ impl Topology {
             Topology::Total => (0..u64::from(count)).filter(|other| *other != me).collect(),
             Topology::Ring => {
                 let nodes = u64::from(count);
-                let mut near = vec![(me + nodes - 1) % nodes, (me + 1) % nodes];
-                near.dedup();
-                near.into_iter().filter(|other| *other != me).collect()
+                let mut peers = vec![(me + nodes - 1) % nodes, (me + 1) % nodes];
+                peers.dedup();
+                peers.into_iter().filter(|other| *other != me).collect()
             }
             Topology::RandomRegular(_) | Topology::Random { .. } | Topology::SmallWorld { .. } => {
                 return drawn::links(self, count).swap_remove(node.index());
             }
         };
-        near.into_iter().filter(|other| *other < u64::from(count)).map(|other| NodeId(other as u32)).collect()
+        peers
+            .into_iter()
+            .filter(|other| *other < u64::from(count))
+            .map(|other| NodeId(other as u32))
+            .collect()
     }
 }
 
@@ -101,22 +102,22 @@ impl Topology {
 
     /// Returns why a cluster of this size cannot have the topology.
     pub fn problem(self, nodes: u32) -> Option<String> {
-        let few = || Some(format!("{nodes} nodes are too few for random links"));
+        let too_few = || Some(format!("{nodes} nodes are too few for random links"));
         match self {
-            Topology::RandomRegular(_) if nodes < 2 => few(),
+            Topology::RandomRegular(_) if nodes < 2 => too_few(),
             Topology::RandomRegular(degree) => {
                 let is_possible =
                     (1..nodes).contains(&degree) && (nodes.is_multiple_of(2) || degree.is_multiple_of(2));
-                let possible = match nodes {
+                let hint = match nodes {
                     2 => "1".to_owned(),
                     _ if nodes.is_multiple_of(2) => format!("a number from 1 to {}", nodes - 1),
                     3 => "2".to_owned(),
                     _ => format!("an even number from 2 to {}", nodes - 1),
                 };
                 (!is_possible)
-                    .then(|| format!("{nodes} nodes cannot have {degree} neighbours each; write {possible}"))
+                    .then(|| format!("{nodes} nodes cannot have {degree} neighbours each; write {hint}"))
             }
-            Topology::SmallWorld { .. } if nodes < 3 => few(),
+            Topology::SmallWorld { .. } if nodes < 3 => too_few(),
             Topology::SmallWorld { k, .. } => {
                 let max = (nodes - 1) / 2 * 2;
                 let is_possible = (2..=max).contains(&k) && k.is_multiple_of(2);
@@ -128,7 +129,7 @@ impl Topology {
                 let max = nodes.saturating_sub(1) / 2;
                 match (outbound, inbound) {
                     (0, _) => Some("`outbound` is 0; a node needs a neighbour".to_owned()),
-                    _ if max == 0 => few(),
+                    _ if max == 0 => too_few(),
                     _ if outbound > max => Some(format!(
                         "{outbound} neighbours are too many; write at most {max} for `outbound`"
                     )),
@@ -154,7 +155,7 @@ impl Topology {
 /// number of children of each node, at least one.
 pub fn tree(node: NodeId, count: u32, branches: u32) -> Vec<NodeId> {
     let (me, branches) = (u64::from(node.0), u64::from(branches));
-    let parent = me.checked_sub(1).map(|below| below / branches);
+    let parent = me.checked_sub(1).map(|previous| previous / branches);
     let first = me * branches + 1;
     let children = first..(first + branches).min(u64::from(count)).max(first);
     parent.into_iter().chain(children).map(|other| NodeId(other as u32)).collect()
@@ -170,37 +171,38 @@ pub struct Adjacency {
 impl Adjacency {
     /// Computes the neighbours of all members. Removed nodes keep their positions in the topology, but are left out of the lists.
     pub fn new(topology: Topology, members: &Members) -> Adjacency {
-        let mut layout = Adjacency::default();
+        let mut adjacency = Adjacency::default();
         if topology == Topology::Total {
-            return layout;
+            return adjacency;
         }
-        for near in topology.all_neighbours(members.count()) {
-            layout.add(near.into_iter().filter(|other| members.contains(*other)));
+        for peers in topology.all_neighbours(members.count()) {
+            adjacency.add(peers.into_iter().filter(|other| members.contains(*other)));
         }
-        layout
+        adjacency
     }
 
     /// Returns the adjacency with these links, in both directions, between members.
-    pub fn of_links(links: &[[NodeId; 2]], members: &Members) -> Adjacency {
-        let mut near = vec![BTreeSet::new(); members.count() as usize];
-        for [one, other] in links {
-            near[one.index()].insert(*other);
-            near[other.index()].insert(*one);
+    pub fn from_links(links: &[[NodeId; 2]], members: &Members) -> Adjacency {
+        let mut peers = vec![BTreeSet::new(); members.count() as usize];
+        for [a, b] in links {
+            peers[a.index()].insert(*b);
+            peers[b.index()].insert(*a);
         }
-        let mut layout = Adjacency::default();
-        near.into_iter()
-            .for_each(|near| layout.add(near.into_iter().filter(|other| members.contains(*other))));
-        layout
+        let mut adjacency = Adjacency::default();
+        peers
+            .into_iter()
+            .for_each(|peers| adjacency.add(peers.into_iter().filter(|other| members.contains(*other))));
+        adjacency
     }
 
     /// Adds the neighbours of the next node.
-    fn add(&mut self, near: impl Iterator<Item = NodeId>) {
-        self.nodes.extend(near);
+    fn add(&mut self, peers: impl Iterator<Item = NodeId>) {
+        self.nodes.extend(peers);
         self.ends.push(self.nodes.len() as u32);
     }
 
     /// Returns an adjacency that contains the neighbours of a single node.
-    pub fn of_one(node: NodeId, neighbours: Vec<NodeId>) -> Adjacency {
+    pub fn for_node(node: NodeId, neighbours: Vec<NodeId>) -> Adjacency {
         let mut ends = vec![0; node.index()];
         ends.push(neighbours.len() as u32);
         Adjacency { ends, nodes: neighbours }
@@ -209,8 +211,8 @@ impl Adjacency {
     /// Returns the neighbours of a node, or `None` if all other nodes are its neighbours.
     pub fn of(&self, node: NodeId) -> Option<&[NodeId]> {
         let end = *self.ends.get(node.index())? as usize;
-        let begin = node.index().checked_sub(1).map_or(0, |before| self.ends[before] as usize);
-        Some(&self.nodes[begin..end])
+        let start = node.index().checked_sub(1).map_or(0, |previous| self.ends[previous] as usize);
+        Some(&self.nodes[start..end])
     }
 }
 
@@ -218,16 +220,16 @@ impl Adjacency {
 mod tests {
     use super::*;
 
-    fn links(topology: Topology, count: u32) -> usize {
+    fn link_count(topology: Topology, count: u32) -> usize {
         (0..count).map(|node| topology.neighbours(NodeId(node), count).len()).sum()
     }
 
     #[test]
     fn every_topology_has_maelstroms_links_both_ways() {
-        assert_eq!(links(Topology::Line, 25), 48);
-        assert_eq!(links(Topology::Grid, 25), 80);
-        assert_eq!(links(Topology::Tree4, 25), 48);
-        assert_eq!(links(Topology::Total, 25), 600);
+        assert_eq!(link_count(Topology::Line, 25), 48);
+        assert_eq!(link_count(Topology::Grid, 25), 80);
+        assert_eq!(link_count(Topology::Tree4, 25), 48);
+        assert_eq!(link_count(Topology::Total, 25), 600);
         assert_eq!(
             Topology::Grid.neighbours(NodeId(4), 10),
             [NodeId(0), NodeId(5), NodeId(8)],
@@ -250,10 +252,10 @@ mod tests {
     }
 
     #[test]
-    fn a_layout_leaves_out_the_absent_and_never_lists_total() {
+    fn adjacency_omits_absent_nodes_and_stores_nothing_for_total() {
         let members = Members::all(9).without(&"n4".parse().unwrap());
-        let layout = Adjacency::new(Topology::Grid, &members);
-        assert_eq!(layout.of(NodeId(1)), Some(&[NodeId(0), NodeId(2)][..]));
+        let adjacency = Adjacency::new(Topology::Grid, &members);
+        assert_eq!(adjacency.of(NodeId(1)), Some(&[NodeId(0), NodeId(2)][..]));
         assert_eq!(Adjacency::new(Topology::Total, &members).of(NodeId(1)), None);
     }
 }

@@ -35,26 +35,26 @@ pub const LONGEST: usize = 1 << 20;
 
 /// Any JSON value, in 16 bytes: an integer is stored inline, everything else as shared text.
 #[derive(Clone)]
-pub struct Value(Form);
+pub struct Value(ValueRepr);
 
 #[derive(Clone)]
-enum Form {
+enum ValueRepr {
     /// An integer that was written exactly as Rust prints it, such as `7`, but not `-0`.
     Int(i64),
     /// Any other value.
-    Text(Arc<Text>),
+    Text(Arc<ValueText>),
 }
 
-struct Text {
+struct ValueText {
     /// The JSON text as written, but with one space after each comma and colon and no other white space outside strings.
-    written: Box<str>,
-    /// The canonical spelling that comparisons use, if it differs from `written`.
+    original: Box<str>,
+    /// The canonical spelling that comparisons use, if it differs from `original`.
     canonical: Option<Box<str>>,
 }
 
 /// The part of a value that comparisons use.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Key<'a> {
+enum CompareKey<'a> {
     Int(i64),
     Text(&'a str),
 }
@@ -99,45 +99,45 @@ impl Value {
     }
 
     fn from_valid(json: &str) -> Result<Value, ValueError> {
-        let integer = json.parse::<i64>().ok().filter(|integer| itoa_equals(*integer, json));
+        let integer = json.parse::<i64>().ok().filter(|integer| is_canonical_integer(*integer, json));
         Ok(Value(match integer {
-            Some(integer) => Form::Int(integer),
+            Some(integer) => ValueRepr::Int(integer),
             None => {
-                let written = normalised(json)?.into_boxed_str();
-                let canonical = canonical(&written).map(String::into_boxed_str);
-                Form::Text(Arc::new(Text { written, canonical }))
+                let original = normalise_spacing(json)?.into_boxed_str();
+                let canonical = canonical(&original).map(String::into_boxed_str);
+                ValueRepr::Text(Arc::new(ValueText { original, canonical }))
             }
         }))
     }
 
-    fn key(&self) -> Key<'_> {
+    fn key(&self) -> CompareKey<'_> {
         match &self.0 {
-            Form::Int(integer) => Key::Int(*integer),
-            Form::Text(text) => match text.canonical.as_deref() {
+            ValueRepr::Int(integer) => CompareKey::Int(*integer),
+            ValueRepr::Text(text) => match text.canonical.as_deref() {
                 // "-0" is the only other spelling of an integer that fits into 64 bits.
-                Some("0") => Key::Int(0),
-                canonical => Key::Text(canonical.unwrap_or(&text.written)),
+                Some("0") => CompareKey::Int(0),
+                canonical => CompareKey::Text(canonical.unwrap_or(&text.original)),
             },
         }
     }
 
     /// Whether people may confuse two values that are not equal, such as 0 and 0.0, or 7 and "7".
     pub fn looks_like(&self, other: &Value) -> bool {
-        self != other && self.number().is_some_and(|ours| other.number() == Some(ours))
+        self != other && self.number().is_some_and(|bits| other.number() == Some(bits))
     }
 
     /// Returns the value as an index, if it is a whole number that is not negative. Equal values have the same index.
     #[inline]
-    pub fn small_number(&self) -> Option<usize> {
+    pub fn as_index(&self) -> Option<usize> {
         match &self.0 {
-            Form::Int(integer) => usize::try_from(*integer).ok(),
-            Form::Text(_) => self.small_number_of_text(),
+            ValueRepr::Int(integer) => usize::try_from(*integer).ok(),
+            ValueRepr::Text(_) => self.text_as_index(),
         }
     }
 
     #[inline(never)]
-    fn small_number_of_text(&self) -> Option<usize> {
-        if let Key::Int(integer) = self.key() { usize::try_from(integer).ok() } else { None }
+    fn text_as_index(&self) -> Option<usize> {
+        if let CompareKey::Int(integer) = self.key() { usize::try_from(integer).ok() } else { None }
     }
 
     /// Returns the bits of the number that the value looks like, with or without quotes. Values that look alike have the same bits.
@@ -150,19 +150,19 @@ impl Value {
     /// Returns the value as JSON text.
     pub fn text(&self) -> Cow<'_, str> {
         match &self.0 {
-            Form::Int(integer) => integer.to_string().into(),
-            Form::Text(text) => Cow::Borrowed(&text.written),
+            ValueRepr::Int(integer) => integer.to_string().into(),
+            ValueRepr::Text(text) => Cow::Borrowed(&text.original),
         }
     }
 
     /// Returns the length of the value's JSON text in bytes.
     pub fn size(&self) -> usize {
         match &self.0 {
-            Form::Int(integer) => {
-                let digits = integer.unsigned_abs().checked_ilog10().map_or(1, |tens| tens as usize + 1);
+            ValueRepr::Int(integer) => {
+                let digits = integer.unsigned_abs().checked_ilog10().map_or(1, |log| log as usize + 1);
                 digits + usize::from(*integer < 0)
             }
-            Form::Text(text) => text.written.len(),
+            ValueRepr::Text(text) => text.original.len(),
         }
     }
 
@@ -170,8 +170,8 @@ impl Value {
     #[inline]
     fn identity(&self) -> i128 {
         match self.0 {
-            Form::Int(integer) => i128::from(integer),
-            Form::Text(_) => self.identity_of_text(),
+            ValueRepr::Int(integer) => i128::from(integer),
+            ValueRepr::Text(_) => self.identity_of_text(),
         }
     }
 
@@ -179,8 +179,8 @@ impl Value {
     #[inline(never)]
     fn identity_of_text(&self) -> i128 {
         match self.key() {
-            Key::Int(integer) => i128::from(integer),
-            Key::Text(text) => (1 << 64) | i128::from(stable_hash(text)),
+            CompareKey::Int(integer) => i128::from(integer),
+            CompareKey::Text(text) => (1 << 64) | i128::from(stable_hash(text)),
         }
     }
 
@@ -194,7 +194,7 @@ impl PartialEq for Value {
     #[inline]
     fn eq(&self, other: &Value) -> bool {
         match (&self.0, &other.0) {
-            (Form::Int(ours), Form::Int(theirs)) => ours == theirs,
+            (ValueRepr::Int(a), ValueRepr::Int(b)) => a == b,
             _ => self.has_same_key(other),
         }
     }
@@ -215,13 +215,13 @@ impl Ord for Value {
 }
 
 /// Whether `json` is exactly how Rust prints the integer. "-0" and "+1" are not.
-fn itoa_equals(integer: i64, json: &str) -> bool {
+fn is_canonical_integer(integer: i64, json: &str) -> bool {
     let digits = json.strip_prefix('-').unwrap_or(json);
     json == "0" || (!digits.starts_with(['0', '+']) && (integer < 0) == json.starts_with('-'))
 }
 
 /// Normalises white space in JSON text: one space after each comma and colon, and no other white space outside strings.
-fn normalised(json: &str) -> Result<String, ValueError> {
+fn normalise_spacing(json: &str) -> Result<String, ValueError> {
     if json.len() > LONGEST {
         return Err(ValueError::TooLong);
     }
@@ -254,12 +254,12 @@ fn normalised(json: &str) -> Result<String, ValueError> {
 
 impl From<i64> for Value {
     fn from(integer: i64) -> Value {
-        Value(Form::Int(integer))
+        Value(ValueRepr::Int(integer))
     }
 }
 
 impl Value {
-    /// Returns the value for a sentence, without most of a long text.
+    /// Returns the value's text, truncated for use in a sentence.
     pub fn brief(&self) -> String {
         cut_short(&self.text(), 80).into_owned()
     }
@@ -290,12 +290,12 @@ impl Serialize for Value {
     #[inline]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match &self.0 {
-            Form::Int(integer) => serializer.serialize_i64(*integer),
-            Form::Text(_) if !serializer.is_human_readable() => match self.key() {
-                Key::Int(integer) => serializer.serialize_i64(integer),
-                Key::Text(_) => serializer.serialize_i128(self.identity()),
+            ValueRepr::Int(integer) => serializer.serialize_i64(*integer),
+            ValueRepr::Text(_) if !serializer.is_human_readable() => match self.key() {
+                CompareKey::Int(integer) => serializer.serialize_i64(integer),
+                CompareKey::Text(_) => serializer.serialize_i128(self.identity()),
             },
-            Form::Text(text) => serde_json::from_str::<&RawValue>(&text.written)
+            ValueRepr::Text(text) => serde_json::from_str::<&RawValue>(&text.original)
                 .map_err(ser::Error::custom)?
                 .serialize(serializer),
         }
@@ -318,42 +318,41 @@ impl JsonSchema for Value {
     }
 }
 
-/// Whether `carrier`, for example a message, contains this value anywhere. It inspects everything that the carrier's `Hash` feeds to a
-/// hasher.
-pub fn mentions<T: Hash + ?Sized>(carrier: &T, value: &Value) -> bool {
-    let mut finder = Finder { wanted: value.identity(), found: false };
-    carrier.hash(&mut finder);
-    finder.found
+/// Whether a payload, such as a message, contains this value anywhere. It inspects everything that the payload's `Hash` feeds to a hasher.
+pub fn mentions<T: Hash + ?Sized>(payload: &T, value: &Value) -> bool {
+    let mut finder = ValueFinder { target: value.identity(), is_found: false };
+    payload.hash(&mut finder);
+    finder.is_found
 }
 
-struct Finder {
-    wanted: i128,
-    found: bool,
+struct ValueFinder {
+    target: i128,
+    is_found: bool,
 }
 
-impl Hasher for Finder {
+impl Hasher for ValueFinder {
     fn write(&mut self, _: &[u8]) {}
     fn write_i128(&mut self, identity: i128) {
-        self.found |= identity == self.wanted;
+        self.is_found |= identity == self.target;
     }
     fn finish(&self) -> u64 {
-        self.found.into()
+        self.is_found.into()
     }
 }
 
-/// Stands for values that a carrier contains, but that cannot be recognized. No value has this identity.
+/// Marks values in a payload that cannot be recognized. No value has this identity.
 const UNREADABLE: i128 = 2 << 64;
 
-/// Called by the `Hash` of a carrier that may contain values which rumormill cannot read.
+/// Called by the `Hash` of a payload that may contain values which rumormill cannot read.
 pub fn feed_unreadable<H: Hasher>(state: &mut H) {
     state.write_i128(UNREADABLE);
 }
 
-/// Whether `carrier` has parts that may contain any value. For such a carrier, [`mentions`] proves nothing if it returns `false`.
-pub fn has_unreadable_parts<T: Hash + ?Sized>(carrier: &T) -> bool {
-    let mut finder = Finder { wanted: UNREADABLE, found: false };
-    carrier.hash(&mut finder);
-    finder.found
+/// Whether a payload has parts that may contain any value. If so, a `false` from [`mentions`] proves nothing.
+pub fn has_unreadable_parts<T: Hash + ?Sized>(payload: &T) -> bool {
+    let mut finder = ValueFinder { target: UNREADABLE, is_found: false };
+    payload.hash(&mut finder);
+    finder.is_found
 }
 
 #[cfg(test)]

@@ -10,14 +10,14 @@ mod law;
 mod mixture;
 mod spreading;
 
-use self::law::Law;
+use self::law::PushModel;
 use self::spreading::EpidemicState;
 use super::exact::course::rounds_to_all;
-use super::exact::{Wanted, Work};
+use super::exact::{AnswerDetail, Work};
 use super::{Answer, Method, Mode, NoAnswer, Round, Setting};
 
 /// Minimum number of nodes. In smaller clusters the normal distributions are not accurate.
-const FEWEST_NODES: u64 = 2_000;
+const MIN_APPROXIMATE_NODES: u64 = 2_000;
 
 /// Bound on the relative error of `per_node_miss` and `p_not_all`. In comparisons with exact answers the error is less than a tenth of
 /// this.
@@ -39,28 +39,32 @@ pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
 /// # Errors
 /// The same errors as for [`answer`].
 pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnswer> {
-    answer_out_of(setting, Wanted::All, &mut work)
+    answer_with_budget(setting, AnswerDetail::All, &mut work)
 }
 
 /// Computes an approximate answer and subtracts its cost from `work`.
-pub(super) fn answer_out_of(setting: &Setting, wanted: Wanted, work: &mut Work) -> Result<Answer, NoAnswer> {
-    if setting.mode != Mode::Push || setting.nodes < FEWEST_NODES {
+pub(super) fn answer_with_budget(
+    setting: &Setting,
+    detail: AnswerDetail,
+    work: &mut Work,
+) -> Result<Answer, NoAnswer> {
+    if setting.mode != Mode::Push || setting.nodes < MIN_APPROXIMATE_NODES {
         return Err(NoAnswer::TooLarge);
     }
     let rounds = setting.rounds.ok_or(NoAnswer::Endless)?;
-    let mut now = EpidemicState::new(setting)?;
-    let mut states = vec![now.state()];
-    let frozen = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
-    while !frozen && states.len() <= rounds as usize && now.state().p_not_all > 0.0 {
-        now.step(work)?;
-        states.push(now.state());
+    let mut epidemic = EpidemicState::new(setting)?;
+    let mut states = vec![epidemic.state()];
+    let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
+    while !cannot_spread && states.len() <= rounds as usize && epidemic.state().p_not_all > 0.0 {
+        epidemic.step(work)?;
+        states.push(epidemic.state());
     }
-    let end = now.state();
+    let end = epidemic.state();
     let Round { per_node_miss, p_not_all, .. } = end.to_round(setting.nodes);
-    let var_informed = now.spread_about(end.informed);
-    let listed = states.len().min(rounds as usize);
-    let senders = states[..listed].iter().map(|state| state.informed).sum::<f64>()
-        + f64::from(rounds - listed as u32) * end.informed;
+    let var_informed = epidemic.second_moment(end.informed);
+    let computed_rounds = states.len().min(rounds as usize);
+    let senders = states[..computed_rounds].iter().map(|state| state.informed).sum::<f64>()
+        + f64::from(rounds - computed_rounds as u32) * end.informed;
     Ok(Answer {
         per_node_miss,
         p_not_all,
@@ -69,9 +73,9 @@ pub(super) fn answer_out_of(setting: &Setting, wanted: Wanted, work: &mut Work) 
         expected_messages: setting.contacts() as f64 * senders,
         expected_answers: 0.0,
         rounds: states.iter().map(|state| state.to_round(setting.nodes)).collect(),
-        rounds_to_all: match wanted {
-            Wanted::All if !frozen => now.run_to_completion(states.clone(), work),
-            Wanted::All | Wanted::End => None,
+        rounds_to_all: match detail {
+            AnswerDetail::All if !cannot_spread => epidemic.run_to_completion(states.clone(), work),
+            AnswerDetail::All | AnswerDetail::End => None,
         },
         rounds_to_all_if_reached: rounds_to_all(&states),
         informed: None,
@@ -89,18 +93,18 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     if setting.nodes <= 1 {
         return Some(0.0);
     }
-    let law = Law::new(setting);
+    let model = PushModel::new(setting);
     let nodes = setting.nodes as f64;
     // The informed and the uninformed nodes are counted separately, because a difference would lose digits: an `f64` cannot distinguish
     // 2^60 from 2^60 - 1.
     let (mut informed, mut missed) = (1.0, nodes - 1.0);
-    let followed = rounds.min(1_000_000);
-    for _ in 0..followed {
-        let after = law.after(informed, missed);
+    let iterations = rounds.min(1_000_000);
+    for _ in 0..iterations {
+        let after = model.after_round(informed, missed);
         (informed, missed) = (informed + after.informed, after.missed);
     }
-    let all_push = law.missed_by(nodes * f64::from(rounds - followed));
-    missed *= if rounds > followed { all_push } else { 1.0 };
+    let p_missed_later = model.p_missed_by(nodes * f64::from(rounds - iterations));
+    missed *= if rounds > iterations { p_missed_later } else { 1.0 };
     Some(missed / (nodes - 1.0))
 }
 
@@ -115,22 +119,22 @@ mod tests {
     }
 
     /// Compares an approximation with the exact answer. Returns the relative errors of `per_node_miss` and `p_not_all`.
-    fn apart(setting: &Setting) -> (f64, f64) {
+    fn relative_errors(setting: &Setting) -> (f64, f64) {
         let (exact, approximate) = (exact::answer(setting).unwrap(), answer(setting).unwrap());
         let Method::Approximate { error_bound } = approximate.method else { panic!("{approximate:?}") };
         assert!((approximate.p_not_all - exact.p_not_all).abs() <= error_bound, "{setting:?}");
         assert!((approximate.per_node_miss - exact.per_node_miss).abs() <= error_bound, "{setting:?}");
-        let close = |one: f64, other: f64, most: f64| {
-            assert!((one / other - 1.0).abs() < most, "{setting:?}: {one} {other}");
+        let assert_close = |a: f64, b: f64, tolerance: f64| {
+            assert!((a / b - 1.0).abs() < tolerance, "{setting:?}: {a} {b}");
         };
-        close(approximate.expected_messages, exact.expected_messages, 1e-6);
-        close(approximate.var_informed, exact.var_informed, 1e-3);
-        let (one, other) = (approximate.rounds_to_all.unwrap(), exact.rounds_to_all.unwrap());
-        close(one.mean, other.mean, 1e-4);
-        close(one.variance, other.variance, 1e-3);
-        assert_eq!((one.p50, one.p90, one.p99), (other.p50, other.p90, other.p99), "{setting:?}");
+        assert_close(approximate.expected_messages, exact.expected_messages, 1e-6);
+        assert_close(approximate.var_informed, exact.var_informed, 1e-3);
+        let (a, b) = (approximate.rounds_to_all.unwrap(), exact.rounds_to_all.unwrap());
+        assert_close(a.mean, b.mean, 1e-4);
+        assert_close(a.variance, b.variance, 1e-3);
+        assert_eq!((a.p50, a.p90, a.p99), (b.p50, b.p90, b.p99), "{setting:?}");
         assert_eq!(approximate.rounds.len() > rounds_of(setting), exact.rounds.len() > rounds_of(setting));
-        let relative = |one: f64, other: f64| (one / other - 1.0).abs();
+        let relative = |a: f64, b: f64| (a / b - 1.0).abs();
         (
             relative(approximate.per_node_miss, exact.per_node_miss),
             relative(approximate.p_not_all, exact.p_not_all),
@@ -144,8 +148,8 @@ mod tests {
     #[test]
     fn the_error_is_within_the_stated_bound() {
         for setting in [push(10_000, 3, 10, 0.0), push(10_000, 3, 14, 0.0), push(3_000, 2, 14, 0.1)] {
-            let (per_node, all) = apart(&setting);
-            assert!(per_node < 1e-6 && all < 1e-4, "{setting:?}: {per_node} {all}");
+            let (per_node, atomic) = relative_errors(&setting);
+            assert!(per_node < 1e-6 && atomic < 1e-4, "{setting:?}: {per_node} {atomic}");
         }
     }
 
@@ -163,8 +167,8 @@ mod tests {
         for nodes in [1_000_000_u64, 1_000_000_000_000, u64::MAX] {
             let answer = answer(&push(nodes, 3, 100, 0.0)).unwrap();
             let ln = libm::log(nodes as f64);
-            let beyond = answer.rounds_to_all.unwrap().mean - ln / libm::log(4.0) - ln / 3.0;
-            assert!((0.6..1.2).contains(&beyond), "{nodes}: {beyond}");
+            let residual = answer.rounds_to_all.unwrap().mean - ln / libm::log(4.0) - ln / 3.0;
+            assert!((0.6..1.2).contains(&residual), "{nodes}: {residual}");
         }
     }
 
@@ -181,28 +185,28 @@ mod tests {
 
     #[test]
     fn unsupported_settings_are_errors() {
-        let refused = |setting: &Setting| {
+        let assert_too_large = |setting: &Setting| {
             assert_eq!(answer(setting).err(), Some(NoAnswer::TooLarge), "{setting:?}");
         };
-        refused(&push(1_999, 3, 10, 0.0));
-        refused(&push(1_000_000, 100_000, 3, 0.999));
+        assert_too_large(&push(1_999, 3, 10, 0.0));
+        assert_too_large(&push(1_000_000, 100_000, 3, 0.999));
         let slow = answer_within(&push(1_000_000, 1, u32::MAX, 1.0 - 1e-9), Work::new(50_000_000));
         assert_eq!(slow.err(), Some(NoAnswer::TooLarge));
         for mode in [Mode::PushOnce(Sender::Drawn), Mode::Limited { copies: 9 }, Mode::Pull, Mode::PushPull] {
-            refused(&Setting { mode, ..push(1_000_000, 3, 10, 0.0) });
+            assert_too_large(&Setting { mode, ..push(1_000_000, 3, 10, 0.0) });
         }
         let endless = Setting { rounds: None, ..push(1_000_000, 3, 10, 0.0) };
         assert_eq!(answer(&endless).err(), Some(NoAnswer::Endless));
     }
 
     #[test]
-    fn the_edges() {
+    fn extreme_settings_inform_none_or_all() {
         for (fanout, rounds, loss) in [(0, 7, 0.0), (3, 0, 0.0), (3, u32::MAX, 1.0), (u64::MAX, 9, 1.0)] {
             let answer = answer(&push(1_000_000, fanout, rounds, loss)).unwrap();
             assert_eq!((answer.per_node_miss, answer.p_not_all, answer.mean_informed), (1.0, 1.0, 1.0));
         }
-        let all = answer(&push(u64::MAX, u64::MAX, 3, 0.0)).unwrap();
-        assert_eq!((all.per_node_miss, all.p_not_all), (0.0, 0.0));
+        let complete = answer(&push(u64::MAX, u64::MAX, 3, 0.0)).unwrap();
+        assert_eq!((complete.per_node_miss, complete.p_not_all), (0.0, 0.0));
     }
 
     #[test]
@@ -211,7 +215,7 @@ mod tests {
         assert_eq!(mean_field(&Setting { rounds: None, ..push(9, 3, 5, 0.0) }), None);
         assert_eq!(mean_field(&push(9, 0, u32::MAX, 0.0)), Some(1.0));
         // The first round leaves 24 (1 - 3/24) nodes uninformed. In the second round 4 nodes push.
-        let two = mean_field(&push(25, 3, 2, 0.0)).unwrap();
-        assert!((two - 0.875 * libm::pow(0.875, 4.0)).abs() < 1e-15, "{two}");
+        let miss = mean_field(&push(25, 3, 2, 0.0)).unwrap();
+        assert!((miss - 0.875 * libm::pow(0.875, 4.0)).abs() < 1e-15, "{miss}");
     }
 }

@@ -22,12 +22,12 @@ impl Estimate {
         self.standard_error.filter(|error| *error > 0.0).map(|error| (self.mean - truth) / error)
     }
 
-    /// Returns the estimate of `(x + shift) / whole`, where `self` is the estimate of x.
-    pub fn part(self, shift: f64, whole: f64) -> Estimate {
+    /// Returns the estimate of `(x + shift) / divisor`, where `self` is the estimate of x.
+    pub fn part(self, shift: f64, divisor: f64) -> Estimate {
         Estimate {
-            // A single division, so that `whole / whole` is exactly 1.
-            mean: (self.mean + shift) / whole,
-            standard_error: self.standard_error.map(|error| error / whole),
+            // A single division, so that `divisor / divisor` is exactly 1.
+            mean: (self.mean + shift) / divisor,
+            standard_error: self.standard_error.map(|error| error / divisor),
         }
     }
 }
@@ -46,13 +46,13 @@ impl Moments {
     }
 
     pub fn add_times(&mut self, value: u64, times: u64) {
-        let (value, many) = (u128::from(value), u128::from(times));
+        let (value, weight) = (u128::from(value), u128::from(times));
         self.count += times;
-        self.sum += value * many;
-        self.squares += value * value * many;
+        self.sum += value * weight;
+        self.squares += value * value * weight;
     }
 
-    pub fn absorb(&mut self, other: Moments) {
+    pub fn merge(&mut self, other: Moments) {
         self.count += other.count;
         self.sum += other.sum;
         self.squares += other.squares;
@@ -72,10 +72,11 @@ impl Moments {
     /// r^2 / n.
     fn standard_error(self) -> f64 {
         let count = u128::from(self.count);
-        let (whole, rest) = (self.sum / count, self.sum % count);
-        let about_whole = self.squares - whole * self.sum - whole * rest;
-        let about_mean = about_whole as f64 - rest as f64 * rest as f64 / count as f64;
-        (about_mean / (count as f64 * (count - 1) as f64)).sqrt()
+        let (floor, remainder) = (self.sum / count, self.sum % count);
+        let squares_about_floor = self.squares - floor * self.sum - floor * remainder;
+        let squares_about_mean =
+            squares_about_floor as f64 - remainder as f64 * remainder as f64 / count as f64;
+        (squares_about_mean / (count as f64 * (count - 1) as f64)).sqrt()
     }
 }
 

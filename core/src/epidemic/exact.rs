@@ -14,11 +14,11 @@ mod work;
 
 pub use work::Work;
 
-use self::course::{Course, State};
+use self::course::{SpreadState, Trajectory};
 use super::{Answer, Mode, NoAnswer, Sender, Setting};
 
 /// Maximum number of nodes.
-const MOST_NODES: u64 = 4_000_000;
+const MAX_EXACT_NODES: u64 = 4_000_000;
 
 /// Maximum work, in multiply-adds, for the states after each round if the state at the end is already known without them.
 const MAX_WORK_FOR_ROUNDS: u64 = 300_000_000;
@@ -39,12 +39,12 @@ pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
 /// # Errors
 /// The same errors as for [`answer`].
 pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnswer> {
-    answer_with_budget(setting, Wanted::All, &mut work)
+    answer_with_budget(setting, AnswerDetail::All, &mut work)
 }
 
 /// Which parts of an answer to compute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum AnswerDetail {
     /// All parts.
     All,
     /// Everything except [`Answer::rounds_to_all`]. The states after each round are also omitted if the final state can be computed
@@ -55,7 +55,7 @@ pub(super) enum Wanted {
 /// Computes the exact answer and subtracts its cost from `work`.
 pub(super) fn answer_with_budget(
     setting: &Setting,
-    wanted: Wanted,
+    detail: AnswerDetail,
     work: &mut Work,
 ) -> Result<Answer, NoAnswer> {
     let rounds = match (setting.mode, setting.rounds) {
@@ -65,19 +65,19 @@ pub(super) fn answer_with_budget(
     if setting.nodes <= 1 {
         return Ok(course::answer_without_others(setting.nodes));
     }
-    if setting.nodes > MOST_NODES {
+    if setting.nodes > MAX_EXACT_NODES {
         return Err(NoAnswer::TooLarge);
     }
     let setting = &simplify(setting);
-    let course = match (setting.mode, rounds) {
+    let trajectory = match (setting.mode, rounds) {
         (Mode::Push | Mode::Pull | Mode::PushPull, _) => {
-            chain::run(setting, rounds.unwrap_or(0), wanted, work)?
+            chain::run(setting, rounds.unwrap_or(0), detail, work)?
         }
-        (Mode::PushOnce(_) | Mode::Limited { .. }, None) => until_silence(setting, wanted, work)?,
+        (Mode::PushOnce(_) | Mode::Limited { .. }, None) => run_to_quiescence(setting, detail, work)?,
         (Mode::PushOnce(_), rounds) => once::run(setting, rounds, work)?,
         (Mode::Limited { .. }, rounds) => ages::run(setting, rounds, work)?,
     };
-    Ok(course.answer(setting))
+    Ok(trajectory.into_answer(setting))
 }
 
 /// Returns an equivalent setting with a simpler mode, if there is one.
@@ -100,35 +100,40 @@ fn simplify(setting: &Setting) -> Setting {
 
 /// Computes the final state by letting one node after the other send all its messages. Also computes the states after each round if they
 /// are wanted and do not take too much work.
-fn until_silence(setting: &Setting, wanted: Wanted, work: &mut Work) -> Result<Course, NoAnswer> {
-    let (end, relative_error) = silence::end(setting, work)?;
-    let run = work.lend(MAX_WORK_FOR_ROUNDS, |lent| match (wanted, setting.mode) {
-        (Wanted::End, _) => Err(NoAnswer::TooLarge),
-        (Wanted::All, Mode::Limited { .. }) => ages::run(setting, None, lent),
-        (Wanted::All, Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull) => {
-            once::run(setting, None, lent)
+fn run_to_quiescence(
+    setting: &Setting,
+    detail: AnswerDetail,
+    work: &mut Work,
+) -> Result<Trajectory, NoAnswer> {
+    let (end, relative_error) = silence::final_distribution(setting, work)?;
+    let run = work.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
+        (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
+        (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
+        (AnswerDetail::All, Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull) => {
+            once::run(setting, None, budget)
         }
     });
     let states = run.map_or(Vec::new(), |run| run.states);
     let informed_later = (setting.nodes - 1) as f64 - end.mean();
     let messages = copies(setting, None, true) + copies(setting, None, false) * informed_later;
-    Ok(Course { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
+    Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
 }
 
 /// Returns the mean number of messages in modes with a limited number of messages per node.
-fn messages_of_lives(setting: &Setting, rounds: Option<u32>, states: &[State]) -> f64 {
-    let left =
+fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadState]) -> f64 {
+    let rounds_left =
         |informed_after: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(informed_after as u64));
-    let later = states.windows(2).zip(1..);
-    let later = later.map(|(pair, t)| (pair[0].missed - pair[1].missed) * copies(setting, left(t), false));
-    copies(setting, left(0), true) + later.sum::<f64>()
+    let steps = states.windows(2).zip(1..);
+    let forwarded =
+        steps.map(|(pair, t)| (pair[0].missed - pair[1].missed) * copies(setting, rounds_left(t), false));
+    copies(setting, rounds_left(0), true) + forwarded.sum::<f64>()
 }
 
 /// Returns the number of messages that a node sends in the rounds that are left after it was informed.
-fn copies(setting: &Setting, rounds_left: Option<u64>, source: bool) -> f64 {
+fn copies(setting: &Setting, rounds_left: Option<u64>, is_source: bool) -> f64 {
     let contacts = setting.contacts();
     let sent = match setting.mode {
-        Mode::PushOnce(Sender::LeftOut) if !source => contacts.min(setting.nodes - 2),
+        Mode::PushOnce(Sender::LeftOut) if !is_source => contacts.min(setting.nodes - 2),
         Mode::Limited { copies } if contacts > 0 => {
             u64::from(copies).min(contacts.saturating_mul(rounds_left.unwrap_or(u64::MAX)))
         }

@@ -22,13 +22,13 @@ pub struct MinFanout {
 /// A fanout above `nodes - 1` has the same effect as `nodes - 1`. The result is 1 for 0 rounds, and 0 if there is no node but the source.
 pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
     let others = nodes.saturating_sub(1);
-    let left = others.saturating_sub(fanout);
-    match (others, rounds, left) {
+    let skipped = others.saturating_sub(fanout);
+    match (others, rounds, skipped) {
         (0, _, _) => 0.0,
         (_, 0, _) => 1.0,
         (_, _, 0) => 0.0,
         // With many rounds the rounding error of the quotient would grow with the exponent, so the logarithm is used.
-        (_, 1..1_000, _) => libm::pow(left as f64 / others as f64, f64::from(rounds)),
+        (_, 1..1_000, _) => libm::pow(skipped as f64 / others as f64, f64::from(rounds)),
         _ => libm::exp(f64::from(rounds) * libm::log1p(-(fanout as f64) / others as f64)),
     }
 }
@@ -41,37 +41,37 @@ pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
 /// [`NoAnswer::NoRounds`] if there are 0 rounds, at least two nodes, and a target above 0.
 pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, NoAnswer> {
     let others = nodes.saturating_sub(1);
-    let found = |fanout: u64| MinFanout {
+    let result = |fanout: u64| MinFanout {
         fanout,
         miss: miss(nodes, fanout, rounds),
         miss_below: fanout.checked_sub(1).map(|below| miss(nodes, below, rounds)),
     };
     if others == 0 || target == Chance::NEVER {
-        return Ok(found(0));
+        return Ok(result(0));
     }
     if rounds == 0 {
         return Err(NoAnswer::NoRounds);
     }
     // A miss probability that underflows to 0 is still positive. Only a fanout of `nodes - 1` is certain to reach all nodes.
     if target == Chance::ALWAYS {
-        return Ok(found(others));
+        return Ok(result(others));
     }
-    let most = at_most(target);
-    let (mut misses, mut meets) = (0, others);
-    while meets - misses > 1 {
-        let middle = misses + (meets - misses) / 2;
-        match miss(nodes, middle, rounds) <= most {
-            true => meets = middle,
-            false => misses = middle,
+    let max_miss = max_failure(target);
+    let (mut low, mut high) = (0, others);
+    while high - low > 1 {
+        let middle = low + (high - low) / 2;
+        match miss(nodes, middle, rounds) <= max_miss {
+            true => high = middle,
+            false => low = middle,
         }
     }
-    Ok(found(if miss(nodes, 0, rounds) <= most { 0 } else { meets }))
+    Ok(result(if miss(nodes, 0, rounds) <= max_miss { 0 } else { high }))
 }
 
 /// Returns the highest probability of failure that a target allows.
 ///
 /// It includes a tolerance for rounding, because the target can be reached exactly (N = 101, target 0.99, one round: K = 99).
-pub(super) fn at_most(target: Chance) -> f64 {
+pub(super) fn max_failure(target: Chance) -> f64 {
     (1.0 - target.as_f64()) * (1.0 + 1e-12)
 }
 
@@ -80,11 +80,11 @@ mod tests {
     use super::*;
 
     fn smallest(nodes: u64, rounds: u32, target: f64) -> Result<u64, NoAnswer> {
-        min_fanout(nodes, rounds, Chance::new(target).unwrap()).map(|found| found.fanout)
+        min_fanout(nodes, rounds, Chance::new(target).unwrap()).map(|result| result.fanout)
     }
 
     #[test]
-    fn the_published_values() {
+    fn results_match_the_published_values() {
         assert_eq!(smallest(25, 5, 0.99), Ok(15));
         assert_eq!(format!("{:.7}", miss(25, 15, 5)), "0.0074158");
         assert_eq!(smallest(5, 5, 0.99), Ok(3));
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn the_edges() {
+    fn extreme_inputs_have_the_documented_results() {
         for nodes in [0, 1] {
             assert_eq!((miss(nodes, 0, 0), smallest(nodes, 0, 1.0)), (0.0, Ok(0)));
         }
@@ -123,8 +123,8 @@ mod tests {
         // 1 - 0.01^(1/5) = 0.60189282944...
         assert_eq!(smallest(1_000_000_000_001, 5, 0.99), Ok(601_892_829_447));
         assert_eq!(smallest(u64::MAX, u32::MAX, 0.5), Ok(2_977_044_473));
-        let found = min_fanout(1_000_000_000_001, 5, Chance::new(0.99).unwrap()).unwrap();
-        assert!(found.miss <= 0.01 && found.miss_below.unwrap() > 0.01);
+        let result = min_fanout(1_000_000_000_001, 5, Chance::new(0.99).unwrap()).unwrap();
+        assert!(result.miss <= 0.01 && result.miss_below.unwrap() > 0.01);
     }
 
     #[test]
@@ -133,7 +133,7 @@ mod tests {
         let expected = libm::exp(-2_147_483_648.0e-12 * (1.0 + 0.5e-12));
         assert!((miss(1_000_000_000_001, 1, 1 << 31) / expected - 1.0).abs() < 1e-15);
         // Both ways to compute the power agree at the threshold of 1,000 rounds.
-        let (few, many) = (miss(100_001, 3, 999), miss(100_001, 3, 1_000));
-        assert!((many / few / (1.0 - 3e-5) - 1.0).abs() < 1e-12);
+        let (below, above) = (miss(100_001, 3, 999), miss(100_001, 3, 1_000));
+        assert!((above / below / (1.0 - 3e-5) - 1.0).abs() < 1e-12);
     }
 }

@@ -5,9 +5,9 @@
 
 use super::answer::NoAnswer;
 use super::approximate::mean_field;
-use super::exact::{Wanted, Work};
-use super::formula::at_most;
-use super::{Answer, Mode, Sender, Setting, answer_out_of};
+use super::exact::{AnswerDetail, Work};
+use super::formula::max_failure;
+use super::{Answer, Mode, Sender, Setting, answer_with_budget};
 use crate::base::ratio::Chance;
 
 /// The event whose probability the target refers to.
@@ -41,7 +41,7 @@ pub struct MinFanout {
 }
 
 /// Maximum cost of all answers of a search. This takes about two seconds.
-const SEARCH: Work = Work::new(4_000_000_000);
+const MAX_SEARCH_WORK: Work = Work::new(4_000_000_000);
 
 /// Returns the smallest fanout whose probability of failure is at most `1 - target`, compared with 12 digits.
 ///
@@ -52,7 +52,7 @@ const SEARCH: Work = Work::new(4_000_000_000);
 /// [`NoAnswer::NoRounds`], [`NoAnswer::AllLost`] or [`NoAnswer::AllNotEnough`] if no fanout reaches the target. Otherwise the errors of
 /// [`answer`](super::answer()).
 pub fn min_fanout(setting: &Setting, target: Chance, criterion: Criterion) -> Result<MinFanout, NoAnswer> {
-    min_fanout_within(setting, target, criterion, SEARCH)
+    min_fanout_within(setting, target, criterion, MAX_SEARCH_WORK)
 }
 
 /// Searches like [`min_fanout`], with a limit on the work. A single answer takes at most twice [`Work::DEFAULT`].
@@ -65,46 +65,46 @@ pub fn min_fanout_within(
     criterion: Criterion,
     work: Work,
 ) -> Result<MinFanout, NoAnswer> {
-    let mut search = Search { setting: *setting, target, criterion, work, seen: Vec::new() };
-    let most = search.most();
-    if search.reaches(0)? {
-        return search.found(0);
+    let mut search = FanoutSearch { setting: *setting, target, criterion, work, cache: Vec::new() };
+    let max_fanout = search.max_fanout();
+    if search.reaches_target(0)? {
+        return search.finish(0);
     }
-    if let Some(reason) = search.known_failure(most) {
+    if let Some(reason) = search.known_failure(max_fanout) {
         return Err(reason);
     }
-    let (mut misses, mut step) = (0, 1);
-    let mut meets = loop {
-        let next = most.min(misses + step);
-        if search.reaches(next)? {
+    let (mut low, mut step) = (0, 1);
+    let mut high = loop {
+        let next = max_fanout.min(low + step);
+        if search.reaches_target(next)? {
             break next;
         }
-        if next == most {
+        if next == max_fanout {
             return Err(NoAnswer::AllNotEnough);
         }
-        (misses, step) = (next, 2 * step);
+        (low, step) = (next, 2 * step);
     };
-    while meets - misses > 1 {
-        let middle = misses + (meets - misses) / 2;
-        match search.reaches(middle)? {
-            true => meets = middle,
-            false => misses = middle,
+    while high - low > 1 {
+        let middle = low + (high - low) / 2;
+        match search.reaches_target(middle)? {
+            true => high = middle,
+            false => low = middle,
         }
     }
-    search.found(meets)
+    search.finish(high)
 }
 
-struct Search {
+struct FanoutSearch {
     setting: Setting,
     target: Chance,
     criterion: Criterion,
     work: Work,
-    seen: Vec<(u64, Answer)>,
+    cache: Vec<(u64, Answer)>,
 }
 
-impl Search {
+impl FanoutSearch {
     /// Returns the largest useful fanout. A larger one has the same effect.
-    fn most(&self) -> u64 {
+    fn max_fanout(&self) -> u64 {
         let others = self.setting.nodes.saturating_sub(1);
         match self.setting.mode {
             Mode::Limited { copies } => others.min(u64::from(copies)),
@@ -113,22 +113,22 @@ impl Search {
     }
 
     /// Returns why no fanout reaches the target, if that is known without computing an answer.
-    fn known_failure(&self, most: u64) -> Option<NoAnswer> {
+    fn known_failure(&self, max_fanout: u64) -> Option<NoAnswer> {
         match self.target == Chance::ALWAYS {
             _ if self.setting.rounds == Some(0) => Some(NoAnswer::NoRounds),
             _ if self.setting.loss == Chance::ALWAYS => Some(NoAnswer::AllLost),
-            true if !self.is_sure(most) => Some(NoAnswer::AllNotEnough),
+            true if !self.is_certain(max_fanout) => Some(NoAnswer::AllNotEnough),
             _ => None,
         }
     }
 
-    fn reaches(&mut self, fanout: u64) -> Result<bool, NoAnswer> {
+    fn reaches_target(&mut self, fanout: u64) -> Result<bool, NoAnswer> {
         match self.target {
             Chance::NEVER => Ok(true),
             // A computed failure probability of nearly 0 does not prove that it is 0.
-            Chance::ALWAYS => Ok(self.is_sure(fanout)),
+            Chance::ALWAYS => Ok(self.is_certain(fanout)),
             target if self.is_below_cheap_bound(fanout, target) => Ok(false),
-            target => Ok(self.criterion.failure(self.answer(fanout)?) <= at_most(target)),
+            target => Ok(self.criterion.failure(self.answer(fanout)?) <= max_failure(target)),
         }
     }
 
@@ -138,12 +138,11 @@ impl Search {
         let setting = Setting { fanout, ..self.setting };
         // The bound holds for both criteria, because the probability to miss any node is at least the probability to miss a given node.
         setting.mode == Mode::Push
-            && mean_field(&setting).is_some_and(|missed| missed > 1.000_001 * at_most(target))
+            && mean_field(&setting).is_some_and(|missed| missed > 1.000_001 * max_failure(target))
     }
 
-    /// Returns whether all nodes are certain to be informed. They are not certain to be informed if every random choice of peers can miss a
-    /// given node, because then all choices together can miss it.
-    fn is_sure(&self, fanout: u64) -> bool {
+    /// Returns whether all nodes are informed with probability 1. That is not so if each random choice of peers can miss the same node.
+    fn is_certain(&self, fanout: u64) -> bool {
         let Setting { nodes, rounds, mode, .. } = self.setting;
         let (others, two_rounds) = (nodes.saturating_sub(1), rounds.is_none_or(|rounds| rounds >= 2));
         if others == 0 {
@@ -164,17 +163,18 @@ impl Search {
     }
 
     fn answer(&mut self, fanout: u64) -> Result<&Answer, NoAnswer> {
-        if let Some(at) = self.seen.iter().position(|&(seen, _)| seen == fanout) {
-            return Ok(&self.seen[at].1);
+        if let Some(index) = self.cache.iter().position(|&(key, _)| key == fanout) {
+            return Ok(&self.cache[index].1);
         }
-        let mut answer = answer_out_of(&Setting { fanout, ..self.setting }, Wanted::End, &mut self.work)?;
+        let mut answer =
+            answer_with_budget(&Setting { fanout, ..self.setting }, AnswerDetail::End, &mut self.work)?;
         // The distributions are large, and the search does not need them.
         answer.informed = None;
-        self.seen.push((fanout, answer));
-        Ok(&self.seen[self.seen.len() - 1].1)
+        self.cache.push((fanout, answer));
+        Ok(&self.cache[self.cache.len() - 1].1)
     }
 
-    fn found(mut self, fanout: u64) -> Result<MinFanout, NoAnswer> {
+    fn finish(mut self, fanout: u64) -> Result<MinFanout, NoAnswer> {
         let at = self.answer(fanout)?.clone();
         let below = fanout.checked_sub(1).and_then(|below| self.answer(below).cloned().ok());
         Ok(MinFanout { fanout, at, below })
@@ -203,7 +203,7 @@ mod tests {
     }
 
     /// Returns the smallest fanout for each criterion.
-    fn both(
+    fn fanouts(
         mode: Mode,
         nodes: u64,
         rounds: impl Into<Option<u32>>,
@@ -212,24 +212,27 @@ mod tests {
     ) -> [Result<u64, NoAnswer>; 2] {
         let rounds = rounds.into();
         [Criterion::PerNode, Criterion::Atomic]
-            .map(|criterion| search(mode, nodes, rounds, loss, target, criterion).map(|found| found.fanout))
+            .map(|criterion| search(mode, nodes, rounds, loss, target, criterion).map(|result| result.fanout))
     }
 
     #[test]
-    fn the_published_values() {
-        assert_eq!(both(Mode::Push, 25, 5, 0.0, 0.99), [Ok(3), Ok(3)]);
-        assert_eq!(both(Mode::Push, 100, 5, 0.0, 0.99), [Ok(3), Ok(5)]);
-        assert_eq!(both(Mode::Push, 1_000, 5, 0.0, 0.99), [Ok(5), Ok(8)]);
-        assert_eq!(both(ONCE, 25, None, 0.0, 0.99), [Ok(5), Ok(7)]);
+    fn results_match_the_published_values() {
+        assert_eq!(fanouts(Mode::Push, 25, 5, 0.0, 0.99), [Ok(3), Ok(3)]);
+        assert_eq!(fanouts(Mode::Push, 100, 5, 0.0, 0.99), [Ok(3), Ok(5)]);
+        assert_eq!(fanouts(Mode::Push, 1_000, 5, 0.0, 0.99), [Ok(5), Ok(8)]);
+        assert_eq!(fanouts(ONCE, 25, None, 0.0, 0.99), [Ok(5), Ok(7)]);
     }
 
     #[test]
     fn the_result_reaches_the_target_and_one_less_does_not() {
         for mode in [Mode::Push, ONCE, LEFT_OUT, Mode::Pull, Mode::PushPull, Mode::Limited { copies: 20 }] {
             for criterion in [Criterion::PerNode, Criterion::Atomic] {
-                let found = search(mode, 12, 4, 0.1, 0.95, criterion).unwrap();
-                let below = found.below.unwrap();
-                assert!(criterion.failure(&found.at) <= 0.05 && criterion.failure(&below) > 0.05, "{mode:?}");
+                let result = search(mode, 12, 4, 0.1, 0.95, criterion).unwrap();
+                let below = result.below.unwrap();
+                assert!(
+                    criterion.failure(&result.at) <= 0.05 && criterion.failure(&below) > 0.05,
+                    "{mode:?}"
+                );
             }
         }
     }
@@ -238,34 +241,34 @@ mod tests {
     fn in_one_round_push_is_the_formula_ties_included() {
         for (nodes, target) in [(101, 0.99), (11, 0.9), (25, 0.5), (9_999, 0.123)] {
             let formula = formula::min_fanout(nodes, 1, Chance::new(target).unwrap()).unwrap();
-            assert_eq!(both(Mode::Push, nodes, 1, 0.0, target)[0], Ok(formula.fanout));
+            assert_eq!(fanouts(Mode::Push, nodes, 1, 0.0, target)[0], Ok(formula.fanout));
         }
         // The source contacts all nodes, so a node is missed only if its message is lost.
-        assert_eq!(both(Mode::Push, 11, 1, 0.05, 0.95)[0], Ok(10));
-        assert_eq!(both(Mode::Push, 11, 1, 0.05, 0.951)[0], Err(NoAnswer::AllNotEnough));
+        assert_eq!(fanouts(Mode::Push, 11, 1, 0.05, 0.95)[0], Ok(10));
+        assert_eq!(fanouts(Mode::Push, 11, 1, 0.05, 0.951)[0], Err(NoAnswer::AllNotEnough));
     }
 
     #[test]
-    fn the_edges() {
+    fn extreme_inputs_have_the_documented_results() {
         for mode in [Mode::Push, ONCE, LEFT_OUT, Mode::Pull, Mode::PushPull, Mode::Limited { copies: 40 }] {
             for nodes in [0, 1] {
-                assert_eq!(both(mode, nodes, 0, 1.0, 1.0), [Ok(0); 2]);
+                assert_eq!(fanouts(mode, nodes, 0, 1.0, 1.0), [Ok(0); 2]);
             }
-            assert_eq!(both(mode, 25, 0, 1.0, 0.0), [Ok(0); 2]);
-            assert_eq!(both(mode, 25, 0, 0.0, 0.5), [Err(NoAnswer::NoRounds); 2]);
-            assert_eq!(both(mode, 25, 5, 1.0, 0.5), [Err(NoAnswer::AllLost); 2]);
+            assert_eq!(fanouts(mode, 25, 0, 1.0, 0.0), [Ok(0); 2]);
+            assert_eq!(fanouts(mode, 25, 0, 0.0, 0.5), [Err(NoAnswer::NoRounds); 2]);
+            assert_eq!(fanouts(mode, 25, 5, 1.0, 0.5), [Err(NoAnswer::AllLost); 2]);
             assert_eq!(
-                both(mode, 25, 1, 0.5, 0.99),
+                fanouts(mode, 25, 1, 0.5, 0.99),
                 match mode {
                     // Even push and pull together miss a node too often.
                     Mode::PushPull => [Err(NoAnswer::AllNotEnough); 2],
                     _ => [Err(NoAnswer::AllNotEnough); 2],
                 }
             );
-            assert_eq!(both(mode, 25, 5, 0.1, 1.0), [Err(NoAnswer::AllNotEnough); 2]);
-            assert_eq!(both(mode, 2, 1, 0.0, 0.5), [Ok(1); 2]);
+            assert_eq!(fanouts(mode, 25, 5, 0.1, 1.0), [Err(NoAnswer::AllNotEnough); 2]);
+            assert_eq!(fanouts(mode, 2, 1, 0.0, 0.5), [Ok(1); 2]);
         }
-        assert_eq!(both(Mode::Push, 25, None, 0.0, 0.5), [Err(NoAnswer::Endless); 2]);
+        assert_eq!(fanouts(Mode::Push, 25, None, 0.0, 0.5), [Err(NoAnswer::Endless); 2]);
     }
 
     #[test]
@@ -273,16 +276,16 @@ mod tests {
         for mode in [Mode::Push, ONCE, LEFT_OUT, Mode::Pull, Mode::PushPull, Mode::Limited { copies: 3 }] {
             for nodes in 2..=6 {
                 for rounds in 1..=3 {
-                    let [sure, atomic] = both(mode, nodes, rounds, 0.0, 1.0);
-                    assert_eq!(sure, atomic);
-                    let at = |fanout| {
+                    let [per_node, atomic] = fanouts(mode, nodes, rounds, 0.0, 1.0);
+                    assert_eq!(per_node, atomic);
+                    let p_not_all = |fanout| {
                         let setting =
                             Setting { nodes, fanout, rounds: Some(rounds), loss: Chance::NEVER, mode };
                         super::super::answer(&setting).unwrap().p_not_all
                     };
                     // With so few nodes, every possible outcome has a probability above 10^-12.
-                    let expected = (0..nodes).find(|&fanout| at(fanout) < 1e-12);
-                    assert_eq!(sure.ok(), expected, "{mode:?} {nodes} {rounds}");
+                    let expected = (0..nodes).find(|&fanout| p_not_all(fanout) < 1e-12);
+                    assert_eq!(per_node.ok(), expected, "{mode:?} {nodes} {rounds}");
                 }
             }
         }
@@ -290,18 +293,18 @@ mod tests {
 
     #[test]
     fn large_clusters_are_searched_by_approximation() {
-        let found = search(Mode::Push, 1_000_000, 5, 0.0, 0.99, Criterion::Atomic).unwrap();
-        assert_eq!((found.fanout, matches!(found.at.method, Method::Approximate { .. })), (30, true));
+        let result = search(Mode::Push, 1_000_000, 5, 0.0, 0.99, Criterion::Atomic).unwrap();
+        assert_eq!((result.fanout, matches!(result.at.method, Method::Approximate { .. })), (30, true));
         let huge = search(Mode::Push, 1_000_000_000_000, 20, 0.1, 0.99, Criterion::PerNode).unwrap();
         assert_eq!(huge.fanout, 4);
-        let little = min_fanout_within(
+        let over_budget = min_fanout_within(
             &huge_push(),
             Chance::new(0.99).unwrap(),
             Criterion::PerNode,
             Work::new(1_000_000),
         );
-        assert_eq!(little.err(), Some(NoAnswer::TooLarge));
-        assert_eq!(both(Mode::Pull, 1_000_000_000_000, 20, 0.1, 0.99), [Err(NoAnswer::TooLarge); 2]);
+        assert_eq!(over_budget.err(), Some(NoAnswer::TooLarge));
+        assert_eq!(fanouts(Mode::Pull, 1_000_000_000_000, 20, 0.1, 0.99), [Err(NoAnswer::TooLarge); 2]);
     }
 
     fn huge_push() -> Setting {

@@ -19,7 +19,7 @@ pub mod rumor;
 pub use answer::{Answer, Method, NoAnswer, Round, RoundsToAll};
 
 use crate::base::ratio::Chance;
-use exact::{Wanted, Work};
+use exact::{AnswerDetail, Work};
 
 /// How a rumour spreads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -99,7 +99,7 @@ impl Setting {
 /// assert_eq!(format!("{:.6}", answer.p_not_all), "0.005274");
 /// ```
 pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
-    answer_out_of(setting, Wanted::All, &mut Work::new(2 * Work::DEFAULT.multiply_adds()))
+    answer_with_budget(setting, AnswerDetail::All, &mut Work::new(2 * Work::DEFAULT.multiply_adds()))
 }
 
 /// Computes how many nodes a rumour reaches, like [`answer()`], but without [`Answer::rounds_to_all`] and with a limit on the work.
@@ -107,29 +107,31 @@ pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
 /// # Errors
 /// The same errors as for [`answer()`].
 pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnswer> {
-    answer_out_of(setting, Wanted::End, &mut work)
+    answer_with_budget(setting, AnswerDetail::End, &mut work)
 }
 
 /// Computes an answer and subtracts its cost from `work`.
-fn answer_out_of(setting: &Setting, wanted: Wanted, work: &mut Work) -> Result<Answer, NoAnswer> {
-    let most = Work::DEFAULT.multiply_adds();
+fn answer_with_budget(setting: &Setting, detail: AnswerDetail, work: &mut Work) -> Result<Answer, NoAnswer> {
+    let limit = Work::DEFAULT.multiply_adds();
     // The approximate cost of a round in which the distribution is wide.
-    let wide = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
-    let hopeless = wide > 2.0 * most.min(work.multiply_adds()) as f64;
+    let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
+    let is_too_costly = round_cost > 2.0 * limit.min(work.multiply_adds()) as f64;
     if setting.mode != Mode::Push {
-        return work.lend(most, |lent| exact::answer_with_budget(setting, wanted, lent));
+        return work.with_limit(limit, |budget| exact::answer_with_budget(setting, detail, budget));
     }
     // The first round is cheap, because only the source sends.
-    let exact = match hopeless && setting.rounds != Some(1) {
+    let exact = match is_too_costly && setting.rounds != Some(1) {
         true => Err(NoAnswer::TooLarge),
         // A failed attempt must leave enough work for the approximation and for the next answer.
         false => {
             let half = work.multiply_adds() / 2;
-            work.lend(most.min(half), |lent| exact::answer_with_budget(setting, wanted, lent))
+            work.with_limit(limit.min(half), |budget| exact::answer_with_budget(setting, detail, budget))
         }
     };
     match exact {
-        Err(NoAnswer::TooLarge) => work.lend(most, |lent| approximate::answer_out_of(setting, wanted, lent)),
+        Err(NoAnswer::TooLarge) => {
+            work.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))
+        }
         other => other,
     }
 }

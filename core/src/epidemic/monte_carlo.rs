@@ -7,8 +7,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use self::tally::Tally;
-use self::trial::Player;
+use self::tally::TrialSums;
+use self::trial::TrialRunner;
 use crate::base::rng::Key;
 use crate::base::thread_pool::{cores, run_scoped};
 use crate::base::topology::Topology;
@@ -51,10 +51,10 @@ pub enum Refusal {
 }
 
 /// Approximate total number of messages below which a single thread is used.
-const ALONE: u64 = 1 << 18;
+const MIN_PARALLEL_MESSAGES: u64 = 1 << 18;
 
 /// Approximate number of messages that a thread simulates between two progress reports. This takes about 50 ms.
-const BATCH: u64 = 1 << 24;
+const MESSAGES_PER_BATCH: u64 = 1 << 24;
 
 /// Runs `count` trials of a setting.
 ///
@@ -110,57 +110,57 @@ pub fn watched_on(
     if count == 0 {
         return Err(Refusal::NoTrials);
     }
-    let messages = most_messages(setting, count)?;
-    let threads = if messages.saturating_mul(count) < ALONE { 1 } else { jobs.max(1) as u64 };
-    let mut players =
-        (0..threads.min(count)).map(|_| Player::new(setting)).collect::<Result<Vec<_>, Refusal>>()?;
+    let messages = max_messages(setting, count)?;
+    let threads = if messages.saturating_mul(count) < MIN_PARALLEL_MESSAGES { 1 } else { jobs.max(1) as u64 };
+    let mut runners =
+        (0..threads.min(count)).map(|_| TrialRunner::new(setting)).collect::<Result<Vec<_>, Refusal>>()?;
     if topology != Topology::Total {
         let links = Arc::new(topology.all_neighbours(setting.nodes as u32));
-        players.iter_mut().for_each(|player| player.links = Some(Arc::clone(&links)));
+        runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
     }
-    let threads = players.len() as u64;
-    let share = (BATCH / messages.max(1)).clamp(1, 1 << 16);
+    let threads = runners.len() as u64;
+    let per_thread = (MESSAGES_PER_BATCH / messages.max(1)).clamp(1, 1 << 16);
     let key = Key::new(seed, "epidemic");
-    let mut total = Tally::default();
+    let mut total = TrialSums::default();
     let mut done = 0;
     while done < count {
-        let batch = done..count.min(done.saturating_add(share * threads));
+        let batch = done..count.min(done.saturating_add(per_thread * threads));
         done = batch.end;
-        play(&mut players, batch, key, stop);
-        if players.iter().any(Player::interrupted) {
+        run_batch(&mut runners, batch, key, stop);
+        if runners.iter().any(TrialRunner::is_interrupted) {
             break;
         }
-        players.iter_mut().for_each(|player| total.absorb(player.take_tally()));
+        runners.iter_mut().for_each(|runner| total.merge(runner.take_sums()));
         progress(done);
     }
-    total.trials(setting.nodes).ok_or(Refusal::Stopped)
+    total.into_trials(setting.nodes).ok_or(Refusal::Stopped)
 }
 
 /// Runs a batch of trials. Each idle thread takes the next few trials.
-fn play(players: &mut [Player], batch: Range<u64>, key: Key, stop: &AtomicBool) {
+fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &AtomicBool) {
     let next = AtomicU64::new(batch.start);
-    let few = ((batch.end - batch.start) / (16 * players.len() as u64)).max(1);
-    let turn = |player: &mut Player| {
+    let chunk_size = ((batch.end - batch.start) / (16 * runners.len() as u64)).max(1);
+    let run_chunks = |runner: &mut TrialRunner| {
         loop {
-            let from = next.fetch_add(few, Ordering::Relaxed);
-            for trial in from..batch.end.min(from.saturating_add(few)) {
-                player.play(key.with(trial).stream(), stop);
+            let from = next.fetch_add(chunk_size, Ordering::Relaxed);
+            for trial in from..batch.end.min(from.saturating_add(chunk_size)) {
+                runner.run_trial(key.with(trial).stream(), stop);
             }
-            if from >= batch.end || player.interrupted() {
+            if from >= batch.end || runner.is_interrupted() {
                 return;
             }
         }
     };
-    run_scoped(players, turn);
+    run_scoped(runners, run_chunks);
 }
 
 /// Returns the maximum number of messages in a trial, or why the trials cannot be run.
-fn most_messages(setting: &Setting, count: u64) -> Result<u64, Refusal> {
+fn max_messages(setting: &Setting, count: u64) -> Result<u64, Refusal> {
     let &Setting { nodes, rounds, mode, .. } = setting;
     if nodes > u64::from(u32::MAX) {
         return Err(Refusal::Nodes { nodes });
     }
-    let each = match (mode, rounds) {
+    let per_node = match (mode, rounds) {
         (Mode::Push | Mode::Pull | Mode::PushPull, None) => return Err(Refusal::Endless),
         (Mode::Push | Mode::Pull | Mode::PushPull, Some(rounds)) => {
             setting.contacts().saturating_mul(u64::from(rounds))
@@ -168,7 +168,7 @@ fn most_messages(setting: &Setting, count: u64) -> Result<u64, Refusal> {
         (Mode::PushOnce(_), _) => setting.contacts(),
         (Mode::Limited { copies }, _) => u64::from(copies),
     };
-    let messages = nodes.checked_mul(each).ok_or(Refusal::TooMuch)?;
+    let messages = nodes.checked_mul(per_node).ok_or(Refusal::TooMuch)?;
     // The trials' messages, informed nodes and rounds are added up, and so are their squares. None of these sums may overflow.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));
     largest
@@ -203,9 +203,9 @@ mod tests {
         setting(Mode::Push, nodes, fanout, Some(rounds), loss)
     }
 
-    fn near(estimate: Estimate, truth: f64, digits: f64) {
+    fn assert_near(estimate: Estimate, truth: f64, rounding: f64) {
         let error = estimate.standard_error.unwrap();
-        assert!((estimate.mean - truth).abs() < 4.5 * error + digits, "{estimate:?} is not {truth}");
+        assert!((estimate.mean - truth).abs() < 4.5 * error + rounding, "{estimate:?} is not {truth}");
     }
 
     #[test]
@@ -215,13 +215,13 @@ mod tests {
             (2, 0.0, 0.266010, 0.012978, None),
             (3, 0.05, 0.010603, f64::NAN, None),
         ] {
-            let played = trials(&push(25, fanout, 5, loss), 30_000, 1).unwrap();
-            near(played.atomic_rate, 1.0 - p_not_all, 5e-7);
+            let result = trials(&push(25, fanout, 5, loss), 30_000, 1).unwrap();
+            assert_near(result.atomic_rate, 1.0 - p_not_all, 5e-7);
             if !per_node.is_nan() {
-                near(played.delivery_rate, 1.0 - per_node, 5e-6);
+                assert_near(result.delivery_rate, 1.0 - per_node, 5e-6);
             }
             if let Some(messages) = messages {
-                near(played.messages, messages, 0.5);
+                assert_near(result.messages, messages, 0.5);
             }
         }
     }
@@ -236,10 +236,10 @@ mod tests {
             (1_000, 3, 400, 8.173),
             (10_000, 3, 20, 10.565),
         ] {
-            let played = trials(&push(nodes, fanout, 1_000, 0.0), count, 2).unwrap();
-            let rounds = played.rounds_to_all.unwrap();
-            assert_eq!((played.trials_reached_all, played.atomic_rate.mean), (count, 1.0));
-            near(rounds.mean, mean, 5e-4);
+            let result = trials(&push(nodes, fanout, 1_000, 0.0), count, 2).unwrap();
+            let rounds = result.rounds_to_all.unwrap();
+            assert_eq!((result.trials_reached_all, result.atomic_rate.mean), (count, 1.0));
+            assert_near(rounds.mean, mean, 5e-4);
             assert!(rounds.p50 <= rounds.p90 && rounds.p90 <= rounds.p99 && rounds.p99 <= rounds.max);
         }
     }
@@ -248,11 +248,11 @@ mod tests {
     fn push_once_agrees_with_the_public_check_values() {
         let once = |sender| setting(Mode::PushOnce(sender), 25, 2, None, 0.0);
         let drawn = trials(&once(Sender::Drawn), 30_000, 3).unwrap();
-        near(drawn.informed.part(0.0, 25.0), 0.8254, 5e-5);
-        near(drawn.atomic_rate, 0.0200, 5e-5);
+        assert_near(drawn.informed.part(0.0, 25.0), 0.8254, 5e-5);
+        assert_near(drawn.atomic_rate, 0.0200, 5e-5);
         let left_out = trials(&once(Sender::LeftOut), 30_000, 3).unwrap();
         // Nodes that do not push back to the sender waste fewer messages.
-        let [more, less] = [left_out, drawn].map(|played| played.informed);
+        let [more, less] = [left_out, drawn].map(|result| result.informed);
         let error = libm::hypot(more.standard_error.unwrap(), less.standard_error.unwrap());
         assert!(more.mean - less.mean > 5.0 * error, "{more:?} {less:?}");
     }
@@ -260,38 +260,38 @@ mod tests {
     /// A cluster of three nodes with one contact per round, for which the probabilities can be derived by hand.
     #[test]
     fn three_nodes_agree_with_manual_calculation() {
-        let after = |mode, rounds, loss| trials(&setting(mode, 3, 1, Some(rounds), loss), 40_000, 4).unwrap();
+        let run = |mode, rounds, loss| trials(&setting(mode, 3, 1, Some(rounds), loss), 40_000, 4).unwrap();
         // Each of the two other nodes pulls from the source with probability 1/2.
-        let pull = after(Mode::Pull, 1, 0.0);
-        near(pull.atomic_rate, 0.25, 0.0);
-        near(pull.delivery_rate, 0.5, 0.0);
+        let pull = run(Mode::Pull, 1, 0.0);
+        assert_near(pull.atomic_rate, 0.25, 0.0);
+        assert_near(pull.delivery_rate, 0.5, 0.0);
         // Request and response must both arrive: 1/2 * 1/2 * 1/2.
-        near(after(Mode::Pull, 1, 0.5).delivery_rate, 0.125, 0.0);
+        assert_near(run(Mode::Pull, 1, 0.5).delivery_rate, 0.125, 0.0);
         // The push of the source reaches one node. The other one pulls from the source with probability 1/2.
-        let both = after(Mode::PushPull, 1, 0.0);
-        near(both.atomic_rate, 0.5, 0.0);
-        near(both.delivery_rate, 0.75, 0.0);
+        let push_pull = run(Mode::PushPull, 1, 0.0);
+        assert_near(push_pull.atomic_rate, 0.5, 0.0);
+        assert_near(push_pull.delivery_rate, 0.75, 0.0);
         // A node is reached by a push with probability 1/4 and by a pull with 1/2 * 1/4, so it is missed with 3/4 * 7/8.
-        near(after(Mode::PushPull, 1, 0.5).delivery_rate, 1.0 - 0.75 * 0.875, 0.0);
+        assert_near(run(Mode::PushPull, 1, 0.5).delivery_rate, 1.0 - 0.75 * 0.875, 0.0);
         // The second node pushes back to the source with probability 1/2, and otherwise reaches the third node. With the source left out it
         // always reaches the third node.
-        near(after(Mode::PushOnce(Sender::Drawn), 2, 0.0).atomic_rate, 0.5, 0.0);
-        assert_eq!(after(Mode::PushOnce(Sender::LeftOut), 2, 0.0).atomic_rate.mean, 1.0);
+        assert_near(run(Mode::PushOnce(Sender::Drawn), 2, 0.0).atomic_rate, 0.5, 0.0);
+        assert_eq!(run(Mode::PushOnce(Sender::LeftOut), 2, 0.0).atomic_rate.mean, 1.0);
         // Each node sends three copies. The source sends all of them to the same node with probability 1/4, and that node sends all of them
         // back with 1/8.
         let limited = trials(&setting(Mode::Limited { copies: 3 }, 3, 1, None, 0.0), 40_000, 4).unwrap();
-        near(limited.atomic_rate, 1.0 - 0.25 * 0.125, 0.0);
-        near(limited.messages, 9.0 - 3.0 * 0.25 * 0.125, 0.0);
+        assert_near(limited.atomic_rate, 1.0 - 0.25 * 0.125, 0.0);
+        assert_near(limited.messages, 9.0 - 3.0 * 0.25 * 0.125, 0.0);
     }
 
     #[test]
     fn any_number_of_threads_gives_the_same_answer() {
         for mode in MODES {
             let setting = setting(mode, 100, 3, Some(8), 0.1);
-            let on = |jobs| watched(&setting, 500, 5, jobs, &AtomicBool::new(false), |_| ()).unwrap();
-            let alone = on(1);
-            assert_eq!(alone, on(2));
-            assert_eq!(alone, on(7));
+            let run = |jobs| watched(&setting, 500, 5, jobs, &AtomicBool::new(false), |_| ()).unwrap();
+            let serial = run(1);
+            assert_eq!(serial, run(2));
+            assert_eq!(serial, run(7));
         }
     }
 
@@ -300,35 +300,35 @@ mod tests {
         let setting = push(1_000, 3, 20, 0.0);
         let stop = AtomicBool::new(false);
         let mut last = 0;
-        let played = watched(&setting, 1_000_000, 6, 2, &stop, |done| {
+        let result = watched(&setting, 1_000_000, 6, 2, &stop, |done| {
             last = done;
             stop.store(true, Ordering::Relaxed);
         });
         assert!(last > 0 && last < 1_000_000);
-        assert_eq!(played, trials(&setting, last, 6));
+        assert_eq!(result, trials(&setting, last, 6));
         assert_eq!(watched(&setting, 10, 6, 2, &stop, |_| ()), Err(Refusal::Stopped));
     }
 
     #[test]
-    fn the_edges_are_as_defined() {
+    fn extreme_settings_have_the_documented_results() {
         for mode in MODES {
             for nodes in [0, 1] {
-                let played = trials(&setting(mode, nodes, 3, Some(4), 0.5), 10, 7).unwrap();
-                assert_eq!((played.delivery_rate.mean, played.atomic_rate.mean), (1.0, 1.0));
-                assert_eq!((played.messages.mean, played.informed.mean), (0.0, nodes as f64));
-                assert_eq!(played.rounds_to_all.map(|rounds| rounds.max), Some(0));
-                assert_eq!(played.share_after(3), 1.0);
+                let result = trials(&setting(mode, nodes, 3, Some(4), 0.5), 10, 7).unwrap();
+                assert_eq!((result.delivery_rate.mean, result.atomic_rate.mean), (1.0, 1.0));
+                assert_eq!((result.messages.mean, result.informed.mean), (0.0, nodes as f64));
+                assert_eq!(result.rounds_to_all.map(|rounds| rounds.max), Some(0));
+                assert_eq!(result.share_after(3), 1.0);
             }
             for (fanout, rounds, loss) in [(0, 9, 0.0), (3, 0, 0.0), (3, 9, 1.0)] {
-                let played = trials(&setting(mode, 25, fanout, Some(rounds), loss), 10, 7).unwrap();
-                assert_eq!((played.delivery_rate.mean, played.trials_reached_all), (0.0, 0));
-                assert_eq!((played.rounds_to_all, played.share_after(9)), (None, 1.0 / 25.0));
+                let result = trials(&setting(mode, 25, fanout, Some(rounds), loss), 10, 7).unwrap();
+                assert_eq!((result.delivery_rate.mean, result.trials_reached_all), (0.0, 0));
+                assert_eq!((result.rounds_to_all, result.share_after(9)), (None, 1.0 / 25.0));
             }
             for fanout in [24, 25, u64::MAX] {
-                let played = trials(&setting(mode, 25, fanout, Some(1), 0.0), 10, 7).unwrap();
+                let result = trials(&setting(mode, 25, fanout, Some(1), 0.0), 10, 7).unwrap();
                 let reaches_four = mode == Mode::Limited { copies: 4 };
                 assert_eq!(
-                    played.informed,
+                    result.informed,
                     Estimate::certain(if reaches_four { 5.0 } else { 25.0 }),
                     "{mode:?}"
                 );
@@ -354,13 +354,14 @@ mod tests {
 
     #[test]
     fn impossible_trials_are_errors() {
-        let ask = |nodes, mode, rounds| trials(&setting(mode, nodes, 3, rounds, 0.0), 1_000, 1).unwrap_err();
+        let error =
+            |nodes, mode, rounds| trials(&setting(mode, nodes, 3, rounds, 0.0), 1_000, 1).unwrap_err();
         assert_eq!(trials(&push(25, 3, 5, 0.0), 0, 1), Err(Refusal::NoTrials));
-        assert_eq!(ask(1 << 32, Mode::Push, Some(1)), Refusal::Nodes { nodes: 1 << 32 });
-        assert_eq!(ask(u64::MAX, Mode::PushOnce(Sender::Drawn), None), Refusal::Nodes { nodes: u64::MAX });
+        assert_eq!(error(1 << 32, Mode::Push, Some(1)), Refusal::Nodes { nodes: 1 << 32 });
+        assert_eq!(error(u64::MAX, Mode::PushOnce(Sender::Drawn), None), Refusal::Nodes { nodes: u64::MAX });
         for mode in [Mode::Push, Mode::Pull, Mode::PushPull] {
-            assert_eq!(ask(25, mode, None), Refusal::Endless);
-            assert_eq!(ask(u64::from(u32::MAX), mode, Some(u32::MAX)), Refusal::TooMuch);
+            assert_eq!(error(25, mode, None), Refusal::Endless);
+            assert_eq!(error(u64::from(u32::MAX), mode, Some(u32::MAX)), Refusal::TooMuch);
         }
     }
 
@@ -370,11 +371,11 @@ mod tests {
         let mut golden = String::new();
         for mode in MODES {
             for (nodes, fanout, loss) in [(25, 3, 0.0), (130, 2, 0.1), (65, 40, 0.97)] {
-                let played = trials(&setting(mode, nodes, fanout, Some(4), loss), 50, 9).unwrap();
-                let digest = crate::base::hash::hash_of(&played.histogram);
+                let result = trials(&setting(mode, nodes, fanout, Some(4), loss), 50, 9).unwrap();
+                let digest = crate::base::hash::hash_of(&result.histogram);
                 golden += &format!(
                     "{mode:?} {nodes}: {} {} {digest:016x}\n",
-                    played.informed.mean, played.messages.mean
+                    result.informed.mean, result.messages.mean
                 );
             }
         }
@@ -401,31 +402,31 @@ mod tests {
         .assert_eq(&golden);
     }
 
-    fn on(topology: Topology, setting: &Setting, count: u64) -> Trials {
+    fn trials_on(topology: Topology, setting: &Setting, count: u64) -> Trials {
         watched_on(topology, setting, count, 5, 1, &AtomicBool::new(false), |_| ()).unwrap()
     }
 
     /// With all nodes as neighbours, the plain code for topologies has the same results as the fast code.
     #[test]
     fn trials_with_neighbours_agree_with_the_exact_answer() {
-        let all = Topology::SmallWorld { k: 6, rewire: Chance::NEVER };
-        assert_eq!(all.all_neighbours(7).iter().map(Vec::len).sum::<usize>(), 42);
+        let complete = Topology::SmallWorld { k: 6, rewire: Chance::NEVER };
+        assert_eq!(complete.all_neighbours(7).iter().map(Vec::len).sum::<usize>(), 42);
         for mode in MODES {
             for loss in [0.0, 0.2] {
                 let setting = setting(mode, 7, 2, Some(3), loss);
                 let truth = crate::epidemic::answer(&setting).unwrap();
-                let played = on(all, &setting, 20_000);
-                near(played.delivery_rate, 1.0 - truth.per_node_miss, 1e-4);
-                near(played.atomic_rate, 1.0 - truth.p_not_all, 1e-4);
-                near(played.messages, truth.expected_messages, 1e-6);
+                let result = trials_on(complete, &setting, 20_000);
+                assert_near(result.delivery_rate, 1.0 - truth.per_node_miss, 1e-4);
+                assert_near(result.atomic_rate, 1.0 - truth.p_not_all, 1e-4);
+                assert_near(result.messages, truth.expected_messages, 1e-6);
             }
         }
     }
 
     #[test]
     fn a_ring_informs_two_more_nodes_in_each_round() {
-        let played = on(Topology::Ring, &push(21, 2, 30, 0.0), 10);
-        let rounds = played.rounds_to_all.unwrap();
+        let result = trials_on(Topology::Ring, &push(21, 2, 30, 0.0), 10);
+        let rounds = result.rounds_to_all.unwrap();
         assert_eq!((rounds.p50, rounds.max), (10, 10));
     }
 }

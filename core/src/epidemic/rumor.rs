@@ -76,38 +76,38 @@ impl Mongering {
     fn trials_on(&self, count: u64, seed: u64, jobs: usize) -> Option<Mongered> {
         let key = Key::new(seed, "rumor");
         let next = AtomicU64::new(0);
-        let tallies = run_scoped(0..jobs.max(1), |_| {
-            let (mut sites, mut tally) = (Sites::default(), Tally::default());
+        let thread_sums = run_scoped(0..jobs.max(1), |_| {
+            let (mut sites, mut sums) = (Sites::default(), MongeringSums::default());
             loop {
                 let trial = next.fetch_add(1, Ordering::Relaxed);
                 if trial >= count {
-                    return tally;
+                    return sums;
                 }
-                sites.play(self, &mut key.with(trial).stream(), &mut tally);
+                sites.run_trial(self, &mut key.with(trial).stream(), &mut sums);
             }
         });
-        let tally = tallies.into_iter().fold(Tally::default(), Tally::with);
+        let sums = thread_sums.into_iter().fold(MongeringSums::default(), MongeringSums::merge);
         let sites = f64::from(self.sites.max(1));
         Some(Mongered {
-            residue: tally.unreached.estimate()?.part(0.0, sites),
-            traffic: tally.sent.estimate()?.part(0.0, sites),
-            last: tally.last.estimate()?,
+            residue: sums.unreached.estimate()?.part(0.0, sites),
+            traffic: sums.sent.estimate()?.part(0.0, sites),
+            last: sums.last_cycle.estimate()?,
         })
     }
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Tally {
+struct MongeringSums {
     unreached: Moments,
     sent: Moments,
-    last: Moments,
+    last_cycle: Moments,
 }
 
-impl Tally {
-    fn with(mut self, other: Tally) -> Tally {
-        self.unreached.absorb(other.unreached);
-        self.sent.absorb(other.sent);
-        self.last.absorb(other.last);
+impl MongeringSums {
+    fn merge(mut self, other: MongeringSums) -> MongeringSums {
+        self.unreached.merge(other.unreached);
+        self.sent.merge(other.sent);
+        self.last_cycle.merge(other.last_cycle);
         self
     }
 }
@@ -117,19 +117,19 @@ impl Tally {
 enum Site {
     Susceptible,
     /// The site received the rumour in this cycle and will be infective from the next one on.
-    Heard,
+    NewlyInformed,
     Infective {
         /// Number of consecutive unnecessary contacts, or of all contacts for [`Interest::Blind`].
         count: u16,
-        asked: Asked,
+        contact: ContactResult,
     },
     Removed,
 }
 
 /// Whether the site sent the rumour in this cycle, and whether a receiver needed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Asked {
-    No,
+enum ContactResult {
+    NoContact,
     NotNeeded,
     Needed,
 }
@@ -144,16 +144,16 @@ struct Sites {
 }
 
 impl Sites {
-    fn play(&mut self, mongering: &Mongering, stream: &mut Stream, tally: &mut Tally) {
+    fn run_trial(&mut self, mongering: &Mongering, stream: &mut Stream, sums: &mut MongeringSums) {
         let count = mongering.sites;
         self.sites.clear();
         self.sites.resize(count as usize, Site::Susceptible);
         self.infective.clear();
         if count > 1 {
             self.newly_informed.push(0);
-            self.end_of_cycle();
+            self.end_cycle();
         }
-        let (mut cycle, mut last, mut sent) = (0_u64, 0, 0);
+        let (mut cycle, mut last_cycle, mut sent) = (0_u64, 0, 0);
         while !self.infective.is_empty() {
             cycle += 1;
             sent += match mongering.direction {
@@ -162,23 +162,23 @@ impl Sites {
             };
             self.lose_interest(mongering, stream);
             if !self.newly_informed.is_empty() {
-                last = cycle;
+                last_cycle = cycle;
             }
-            self.end_of_cycle();
+            self.end_cycle();
         }
         let susceptible = self.sites.iter().skip(1).filter(|site| **site == Site::Susceptible).count();
-        tally.unreached.add(susceptible as u64);
-        tally.sent.add(sent);
-        tally.last.add(last);
+        sums.unreached.add(susceptible as u64);
+        sums.sent.add(sent);
+        sums.last_cycle.add(last_cycle);
     }
 
     /// Simulates a cycle of pushes. Returns the number of rumour messages.
     fn push(&mut self, stream: &mut Stream) -> u64 {
-        for at in 0..self.infective.len() {
-            let me = self.infective[at];
-            let other = self.partner(me, stream);
-            let needed = self.hear(other);
-            self.answer(me, needed);
+        for index in 0..self.infective.len() {
+            let me = self.infective[index];
+            let partner = self.partner(me, stream);
+            let result = self.deliver(partner);
+            self.record_contact(me, result);
         }
         self.infective.len() as u64
     }
@@ -187,11 +187,11 @@ impl Sites {
     fn pull(&mut self, stream: &mut Stream) -> u64 {
         let mut sent = 0;
         for me in 0..self.sites.len() as u32 {
-            let other = self.partner(me, stream);
-            if matches!(self.sites[other as usize], Site::Infective { .. }) {
+            let partner = self.partner(me, stream);
+            if matches!(self.sites[partner as usize], Site::Infective { .. }) {
                 sent += 1;
-                let needed = self.hear(me);
-                self.answer(other, needed);
+                let result = self.deliver(me);
+                self.record_contact(partner, result);
             }
         }
         sent
@@ -199,27 +199,27 @@ impl Sites {
 
     /// Returns a random site other than `me`, chosen uniformly.
     fn partner(&self, me: u32, stream: &mut Stream) -> u32 {
-        let place = stream.below(self.sites.len() as u64 - 1) as u32;
-        place + u32::from(place >= me)
+        let index = stream.below(self.sites.len() as u64 - 1) as u32;
+        index + u32::from(index >= me)
     }
 
     /// Delivers the rumour to a site. Returns whether the site needed it, based on what it knew at the start of the cycle.
-    fn hear(&mut self, site: u32) -> Asked {
+    fn deliver(&mut self, site: u32) -> ContactResult {
         match self.sites[site as usize] {
             Site::Susceptible => {
-                self.sites[site as usize] = Site::Heard;
+                self.sites[site as usize] = Site::NewlyInformed;
                 self.newly_informed.push(site);
-                Asked::Needed
+                ContactResult::Needed
             }
-            Site::Heard => Asked::Needed,
-            Site::Infective { .. } | Site::Removed => Asked::NotNeeded,
+            Site::NewlyInformed => ContactResult::Needed,
+            Site::Infective { .. } | Site::Removed => ContactResult::NotNeeded,
         }
     }
 
     /// Records whether the receiver of an infective site's message needed it.
-    fn answer(&mut self, site: u32, needed: Asked) {
-        if let Site::Infective { asked, .. } = &mut self.sites[site as usize] {
-            *asked = needed.max(*asked);
+    fn record_contact(&mut self, site: u32, result: ContactResult) {
+        if let Site::Infective { contact, .. } = &mut self.sites[site as usize] {
+            *contact = result.max(*contact);
         }
     }
 
@@ -227,27 +227,28 @@ impl Sites {
         let Sites { sites, infective, .. } = self;
         infective.retain(|site| {
             let site = &mut sites[*site as usize];
-            *site = after(*site, mongering, stream);
+            *site = next_state(*site, mongering, stream);
             *site != Site::Removed
         });
     }
 
     /// Makes the sites infective that received the rumour in this cycle.
-    fn end_of_cycle(&mut self) {
+    fn end_cycle(&mut self) {
         for site in &self.newly_informed {
-            self.sites[*site as usize] = Site::Infective { count: 0, asked: Asked::No };
+            self.sites[*site as usize] = Site::Infective { count: 0, contact: ContactResult::NoContact };
         }
         self.infective.append(&mut self.newly_informed);
     }
 }
 
 /// Returns the state of a site after a cycle.
-fn after(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
-    let Site::Infective { count, asked } = site else { return site };
-    let count = match (asked, mongering.interest) {
-        (Asked::No, _) => return site,
-        (Asked::Needed, Interest::Feedback) => 0,
-        (Asked::NotNeeded, Interest::Feedback) | (Asked::NotNeeded | Asked::Needed, Interest::Blind) => {
+fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
+    let Site::Infective { count, contact } = site else { return site };
+    let count = match (contact, mongering.interest) {
+        (ContactResult::NoContact, _) => return site,
+        (ContactResult::Needed, Interest::Feedback) => 0,
+        (ContactResult::NotNeeded, Interest::Feedback)
+        | (ContactResult::NotNeeded | ContactResult::Needed, Interest::Blind) => {
             let removed = match mongering.removal {
                 Removal::Coin => stream.below(mongering.k.get().into()) == 0,
                 Removal::Counter => count + 1 == mongering.k.get(),
@@ -258,7 +259,7 @@ fn after(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
             count.saturating_add(1)
         }
     };
-    Site::Infective { count, asked: Asked::No }
+    Site::Infective { count, contact: ContactResult::NoContact }
 }
 
 #[cfg(test)]
@@ -284,11 +285,11 @@ mod tests {
     ///
     /// After allowing for rounding, the two may differ by at most 3 standard errors. The paper does not give its number of trials, so 100
     /// are assumed. For the residue, the variance is at least that of sites that are missed independently.
-    fn agrees(printed: f64, rounding: f64, ours: Estimate, trials: u64, least_variance: f64) -> bool {
+    fn agrees(printed: f64, rounding: f64, ours: Estimate, trials: u64, min_variance: f64) -> bool {
         let error = ours.standard_error.unwrap();
-        let variance = (error * error * trials as f64).max(least_variance);
-        let either = (variance / trials as f64 + variance / 100.0).sqrt();
-        (ours.mean - printed).abs() <= rounding + 3.0 * either
+        let variance = (error * error * trials as f64).max(min_variance);
+        let combined_error = (variance / trials as f64 + variance / 100.0).sqrt();
+        (ours.mean - printed).abs() <= rounding + 3.0 * combined_error
     }
 
     #[test]
@@ -327,20 +328,20 @@ mod tests {
     }
 
     #[test]
-    fn the_edges_of_every_variant() {
+    fn every_variant_handles_tiny_clusters_and_a_large_k() {
         for direction in [Push, Pull] {
             for interest in [Blind, Feedback] {
                 for removal in [Coin, Counter] {
-                    let of = |sites, k| mongering(sites, direction, interest, removal, k);
-                    assert_eq!(of(100, 1).trials(0, 3), None);
+                    let variant = |sites, k| mongering(sites, direction, interest, removal, k);
+                    assert_eq!(variant(100, 1).trials(0, 3), None);
                     for sites in [0, 1] {
-                        let alone = of(sites, 1).trials(2, 3).unwrap();
-                        let nothing = Estimate::certain(0.0);
-                        assert_eq!([alone.residue, alone.traffic, alone.last], [nothing; 3]);
+                        let alone = variant(sites, 1).trials(2, 3).unwrap();
+                        let zero = Estimate::certain(0.0);
+                        assert_eq!([alone.residue, alone.traffic, alone.last], [zero; 3]);
                     }
-                    let two = of(2, 1).trials(100, 3).unwrap();
+                    let two = variant(2, 1).trials(100, 3).unwrap();
                     assert_eq!((two.residue.mean, two.last.mean), (0.0, 1.0));
-                    let long = of(30, 40).trials(20, 3).unwrap();
+                    let long = variant(30, 40).trials(20, 3).unwrap();
                     assert_eq!(long.residue.mean, 0.0);
                 }
             }
@@ -349,11 +350,11 @@ mod tests {
 
     #[test]
     fn any_number_of_threads_gives_the_same_answer() {
-        let on = |jobs| mongering(100, Pull, Feedback, Coin, 2).trials_on(200, 4, jobs).unwrap();
-        assert_eq!(on(1), on(2));
-        assert_eq!(on(1), on(7));
-        let Mongered { residue, traffic, last } = on(1);
+        let run = |jobs| mongering(100, Pull, Feedback, Coin, 2).trials_on(200, 4, jobs).unwrap();
+        assert_eq!(run(1), run(2));
+        assert_eq!(run(1), run(7));
+        let Mongered { residue, traffic, last: last_cycle } = run(1);
         expect!["0.0020499999999999997 4.35945 12.085"]
-            .assert_eq(&format!("{} {} {}", residue.mean, traffic.mean, last.mean));
+            .assert_eq(&format!("{} {} {}", residue.mean, traffic.mean, last_cycle.mean));
     }
 }

@@ -15,7 +15,7 @@ use crate::node::service::{Ask, Service};
 #[derive(Debug)]
 pub struct Context<'a, N: Node> {
     config: &'a N::Config,
-    moment: HandlerEnv<'a>,
+    env: HandlerEnv<'a>,
     stream: Option<Stream>,
     outbox: &'a mut Outbox<N>,
 }
@@ -23,9 +23,9 @@ pub struct Context<'a, N: Node> {
 impl<'a, N: Node> Context<'a, N> {
     #[doc(hidden)]
     #[inline(always)]
-    pub fn new(config: &'a N::Config, moment: HandlerEnv<'a>, outbox: &'a mut Outbox<N>) -> Context<'a, N> {
+    pub fn new(config: &'a N::Config, env: HandlerEnv<'a>, outbox: &'a mut Outbox<N>) -> Context<'a, N> {
         outbox.begin();
-        Context { config, moment, stream: None, outbox }
+        Context { config, env, stream: None, outbox }
     }
 
     /// Returns the protocol's settings. A node need not store them.
@@ -35,42 +35,42 @@ impl<'a, N: Node> Context<'a, N> {
 
     /// Returns the id of this node.
     pub fn me(&self) -> NodeId {
-        self.moment.me
+        self.env.me
     }
 
     /// Returns the time on this node's clock. The clock may be wrong, run at another rate, and jump forward and back.
     pub fn now(&self) -> Time {
-        self.moment.now
+        self.env.now
     }
 
     /// Returns the host's time, which does not depend on the node's clock.
     #[cfg(all(unix, feature = "cli"))]
     pub fn host_time(&self) -> Time {
-        self.moment.at
+        self.env.at
     }
 
     /// Returns the source of the current input.
     #[cfg(all(unix, feature = "cli"))]
     pub fn source(&self) -> Source {
-        self.moment.draws.source
+        self.env.rng.source
     }
 
     /// Returns all members of the cluster, including this node.
     pub fn nodes(&self) -> &'a Members {
-        self.moment.members
+        self.env.members
     }
 
     /// Returns all other members of the cluster.
     pub fn peers(&self) -> impl Iterator<Item = NodeId> + use<'a, N> {
-        let HandlerEnv { me, members, .. } = self.moment;
+        let HandlerEnv { me, members, .. } = self.env;
         members.iter().filter(move |node| *node != me)
     }
 
     /// Returns the neighbours of this node in the topology: a grid, unless the scenario names another one. [`peers`](Context::peers) are all
     /// other nodes.
     pub fn neighbours(&self) -> Neighbours<'a> {
-        let HandlerEnv { me, members, layout, .. } = &self.moment;
-        Neighbours::new(*me, members, layout.of(*me))
+        let HandlerEnv { me, members, adjacency, .. } = &self.env;
+        Neighbours::new(*me, members, adjacency.of(*me))
     }
 
     /// Returns the random number generator for the current input. Its seed depends on the time and the source of the input.
@@ -78,8 +78,8 @@ impl<'a, N: Node> Context<'a, N> {
     /// The sequence of numbers stays the same in all future versions. The generator also implements the traits of `rand`: after
     /// `use rumormill::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)` works.
     pub fn rng(&mut self) -> &mut Stream {
-        let moment = &mut self.moment;
-        self.stream.get_or_insert_with(|| moment.stream())
+        let env = &mut self.env;
+        self.stream.get_or_insert_with(|| env.stream())
     }
 
     /// Appends `k` distinct random peers to `picked`.
@@ -90,32 +90,32 @@ impl<'a, N: Node> Context<'a, N> {
     /// Otherwise it draws about one random number for each peer, and draws again if the number selects an excluded or absent node. So if a
     /// node is removed from the cluster, the other picks stay the same.
     pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
-        if picked.is_empty() && self.are_few(k, except) {
+        if picked.is_empty() && self.can_pick_few(k, except) {
             return self.pick_few(k, except, picked);
         }
         let (me, members) = (self.me(), self.nodes());
-        let barred = |node: NodeId, picked: &[NodeId]| {
+        let is_excluded = |node: NodeId, picked: &[NodeId]| {
             node == me || Some(node) == except || !members.contains(node) || picked.contains(&node)
         };
-        let is_other = |node: NodeId| usize::from(node != me && members.contains(node));
-        let barred_except = except.filter(|node| !picked.contains(node)).map_or(0, is_other);
-        let taken = picked.iter().map(|node| is_other(*node)).sum::<usize>() + barred_except;
-        let available = members.present() as usize - usize::from(members.contains(me)) - taken;
-        let full = picked.len() + k.min(available);
+        let count_peer = |node: NodeId| usize::from(node != me && members.contains(node));
+        let except_count = except.filter(|node| !picked.contains(node)).map_or(0, count_peer);
+        let excluded = picked.iter().map(|node| count_peer(*node)).sum::<usize>() + except_count;
+        let available = members.present() as usize - usize::from(members.contains(me)) - excluded;
+        let target_len = picked.len() + k.min(available);
         if k >= available {
-            let rest: Vec<NodeId> = members.iter().filter(|node| !barred(*node, picked)).collect();
+            let rest: Vec<NodeId> = members.iter().filter(|node| !is_excluded(*node, picked)).collect();
             picked.extend(rest);
-        } else if full * 2 > members.count() as usize {
-            let mut order: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
-            self.rng().shuffle(&mut order);
-            order.retain(|node| !barred(*node, picked));
-            picked.extend(&order[..full - picked.len()]);
+        } else if target_len * 2 > members.count() as usize {
+            let mut shuffled: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+            self.rng().shuffle(&mut shuffled);
+            shuffled.retain(|node| !is_excluded(*node, picked));
+            picked.extend(&shuffled[..target_len - picked.len()]);
         }
-        if picked.len() < full {
+        if picked.len() < target_len {
             let stream = self.rng();
-            while picked.len() < full {
+            while picked.len() < target_len {
                 let node = NodeId(stream.below(u64::from(members.count())) as u32);
-                if !barred(node, picked) {
+                if !is_excluded(node, picked) {
                     picked.push(node);
                 }
             }
@@ -123,7 +123,7 @@ impl<'a, N: Node> Context<'a, N> {
     }
 
     /// Returns whether [`pick_few`](Context::pick_few) can be used: no node is absent, and `k` is so small that few draws must be repeated.
-    fn are_few(&self, k: usize, except: Option<NodeId>) -> bool {
+    fn can_pick_few(&self, k: usize, except: Option<NodeId>) -> bool {
         let nodes = self.nodes();
         nodes.present() == nodes.count() && 2 * (k + 2) <= nodes.count() as usize && except != Some(self.me())
     }
@@ -134,12 +134,12 @@ impl<'a, N: Node> Context<'a, N> {
         let (me, count) = (self.me(), u64::from(self.nodes().count()));
         let except = except.unwrap_or(me);
         // While the generator is a local variable, the compiler can keep its state in registers during the loop.
-        let mut stream = self.stream.take().unwrap_or_else(|| self.moment.stream());
-        let begin = list.len();
+        let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
+        let start = list.len();
         list.reserve(k);
-        while list.len() < begin + k {
+        while list.len() < start + k {
             let node = NodeId(stream.below(count) as u32);
-            if node != me && node != except && !list[begin..].contains(&node) {
+            if node != me && node != except && !list[start..].contains(&node) {
                 list.push(node);
             }
         }
@@ -153,29 +153,29 @@ impl<'a, N: Node> Context<'a, N> {
     #[inline]
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
-        assert!(to != self.moment.me, "{to} sends a message to itself");
-        assert!(to.0 < self.moment.members.count(), "{to} is not a node of the cluster");
-        self.outbox.ask(Effect::Send(to, message));
+        assert!(to != self.env.me, "{to} sends a message to itself");
+        assert!(to.0 < self.env.members.count(), "{to} is not a node of the cluster");
+        self.outbox.push(Effect::Send(to, message));
     }
 
     /// Sends a message to `k` random peers, chosen as in [`pick_peers`](Context::pick_peers). Returns the number of receivers, which is
     /// less than `k` in a small cluster.
     pub fn send_to_peers(&mut self, k: usize, except: Option<NodeId>, message: N::Message) -> usize {
-        let mut told = std::mem::take(&mut self.outbox.receivers);
-        let before = told.len();
-        if self.are_few(k, except) {
-            self.pick_few(k, except, &mut told);
+        let mut receivers = std::mem::take(&mut self.outbox.receivers);
+        let start = receivers.len();
+        if self.can_pick_few(k, except) {
+            self.pick_few(k, except, &mut receivers);
         } else {
             let mut picked = Vec::new();
             self.pick_peers(k, except, &mut picked);
-            told.append(&mut picked);
+            receivers.append(&mut picked);
         }
-        let count = told.len() - before;
+        let count = receivers.len() - start;
         // A message with one receiver is moved, not copied.
-        let only = if count == 1 { told.pop() } else { None };
-        self.outbox.receivers = told;
-        match only {
-            Some(only) => self.outbox.ask(Effect::Send(only, message)),
+        let single = if count == 1 { receivers.pop() } else { None };
+        self.outbox.receivers = receivers;
+        match single {
+            Some(to) => self.outbox.push(Effect::Send(to, message)),
             None if count > 0 => self.outbox.effects.push(QueuedEffect::Tell(count as u32, message)),
             None => {}
         }
@@ -184,26 +184,26 @@ impl<'a, N: Node> Context<'a, N> {
 
     /// Answers a client's request.
     pub fn reply(&mut self, call: Call, response: ResponseOf<N>) {
-        self.outbox.answer(Effect::Reply(call, response));
+        self.outbox.push_reply(Effect::Reply(call, response));
     }
 
     /// Answers a client's request with an error.
     pub fn reject(&mut self, call: Call, code: ErrorCode, text: impl Into<String>) {
-        self.outbox.answer(Effect::Reject(call, Rejection { code, text: text.into() }));
+        self.outbox.push_reply(Effect::Reject(call, Rejection { code, text: text.into() }));
     }
 
     /// Sets a timer to fire after a delay. If the timer is already pending, it fires only at the new time. With [`Span::EVER`]
     /// it never fires.
-    pub fn set_timer(&mut self, timer: N::Timer, after: Span) {
-        self.outbox.ask(match after {
+    pub fn set_timer(&mut self, timer: N::Timer, delay: Span) {
+        self.outbox.push(match delay {
             Span::EVER => Effect::CancelTimer(timer),
-            after => Effect::SetTimer(timer, after),
+            delay => Effect::SetTimer(timer, delay),
         });
     }
 
     /// Cancels a timer, if it is pending.
     pub fn cancel_timer(&mut self, timer: N::Timer) {
-        self.outbox.ask(Effect::CancelTimer(timer));
+        self.outbox.push(Effect::CancelTimer(timer));
     }
 
     /// Sends a request to a service. The answer goes to [`on_answer`](Node::on_answer), with the number `question` that the node chooses.
@@ -214,7 +214,7 @@ impl<'a, N: Node> Context<'a, N> {
     #[track_caller]
     pub fn ask(&mut self, service: Service, question: u64, ask: Ask) {
         assert!(service.answers(&ask), "{service} does not support {ask:?}");
-        self.outbox.ask(Effect::Ask(service, question, Box::new(ask)));
+        self.outbox.push(Effect::Ask(service, question, Box::new(ask)));
     }
 
     /// Reports an event to observers of the run.
@@ -233,23 +233,23 @@ pub enum Neighbours<'a> {
     Listed(&'a [NodeId]),
 }
 
-/// Iterates over neighbours. A type of its own, because nested standard iterators are much code to compile for each node type.
-struct NeighboursLeft<'a> {
+/// An iterator over neighbours. Written by hand, because nested standard iterators are slow to compile for each node type.
+struct NeighbourIter<'a> {
     neighbours: Neighbours<'a>,
     /// The next member, or the next place in the list.
     next: u32,
 }
 
-impl Iterator for NeighboursLeft<'_> {
+impl Iterator for NeighbourIter<'_> {
     type Item = NodeId;
 
     fn next(&mut self) -> Option<NodeId> {
         loop {
-            let at = self.next;
+            let i = self.next;
             let (node, is_neighbour) = match self.neighbours {
-                Neighbours::All(_, members) if at == members.count() => return None,
-                Neighbours::All(me, members) => (NodeId(at), at != me.0 && members.contains(NodeId(at))),
-                Neighbours::Listed(nodes) => (*nodes.get(at as usize)?, true),
+                Neighbours::All(_, members) if i == members.count() => return None,
+                Neighbours::All(me, members) => (NodeId(i), i != me.0 && members.contains(NodeId(i))),
+                Neighbours::Listed(nodes) => (*nodes.get(i as usize)?, true),
             };
             self.next += 1;
             if is_neighbour {
@@ -261,13 +261,13 @@ impl Iterator for NeighboursLeft<'_> {
 
 impl<'a> Neighbours<'a> {
     /// Creates the neighbours from a list. Without a list, all other members are neighbours.
-    pub fn new(me: NodeId, members: &'a Members, listed: Option<&'a [NodeId]>) -> Neighbours<'a> {
-        listed.map_or(Neighbours::All(me, members), Neighbours::Listed)
+    pub fn new(me: NodeId, members: &'a Members, list: Option<&'a [NodeId]>) -> Neighbours<'a> {
+        list.map_or(Neighbours::All(me, members), Neighbours::Listed)
     }
 
     /// Iterates over the neighbours, each once.
     pub fn iter(self) -> impl Iterator<Item = NodeId> + 'a {
-        NeighboursLeft { neighbours: self, next: 0 }
+        NeighbourIter { neighbours: self, next: 0 }
     }
 
     /// Returns whether a node is a neighbour.

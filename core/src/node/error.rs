@@ -66,7 +66,7 @@ impl Rejection {
     /// enum exhaustively.
     pub fn from_code(code: u64, text: String) -> Rejection {
         match ErrorCode::numbered(code) {
-            Some(ErrorCode::Crash) if own_code(&text).is_some() => {}
+            Some(ErrorCode::Crash) if parse_custom_code(&text).is_some() => {}
             Some(code) => return Rejection { code, text },
             None => {}
         }
@@ -75,8 +75,8 @@ impl Rejection {
 
     /// Returns the code and the text of the error response, as [`from_code`](Rejection::from_code) got them.
     pub(crate) fn code_and_text(&self) -> (u64, &str) {
-        let own = if self.code == ErrorCode::Crash { own_code(&self.text) } else { None };
-        own.unwrap_or((self.code.number(), &self.text))
+        let custom = if self.code == ErrorCode::Crash { parse_custom_code(&self.text) } else { None };
+        custom.unwrap_or((self.code.number(), &self.text))
     }
 
     /// Describes the rejection with its code and text.
@@ -86,8 +86,8 @@ impl Rejection {
     }
 }
 
-/// Returns the error code that a text names, and the rest of the text. Other codes of Maelstrom than `Crash` are part of the text.
-fn own_code(text: &str) -> Option<(u64, &str)> {
+/// Splits a text of the form `error 1001: ...` into the code and the rest. Returns `None` for Maelstrom's standard codes other than `Crash`.
+fn parse_custom_code(text: &str) -> Option<(u64, &str)> {
     let (code, text) = text.strip_prefix("error ")?.split_once(": ")?;
     let code = code.parse().ok()?;
     matches!(ErrorCode::numbered(code), None | Some(ErrorCode::Crash)).then_some((code, text))
@@ -98,9 +98,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn own_error_codes_are_indefinite_and_kept() {
-        let own = Rejection::from_code(1001, "out of stock".to_owned());
-        assert_eq!((own.code, own.text.as_str()), (ErrorCode::Crash, "error 1001: out of stock"));
+    fn custom_error_codes_are_indefinite_and_preserved() {
+        let custom = Rejection::from_code(1001, "out of stock".to_owned());
+        assert_eq!((custom.code, custom.text.as_str()), (ErrorCode::Crash, "error 1001: out of stock"));
         for code in [0, 2, 13, 30, 1000, u64::MAX] {
             for text in
                 ["", "full", "error 1001: full", "error 13: error 1001: full", "error 30: full", "error x: "]
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn an_error_that_quotes_a_definite_one_stays_indefinite() {
         let text = "error 30: the transaction was aborted".to_owned();
-        let quotes = Rejection { code: ErrorCode::Crash, text };
-        assert_eq!(quotes.code_and_text(), (13, &*quotes.text));
+        let rejection = Rejection { code: ErrorCode::Crash, text };
+        assert_eq!(rejection.code_and_text(), (13, &*rejection.text));
     }
 }

@@ -7,7 +7,7 @@ use std::hash::Hash;
 use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node};
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::rng::{Keys, OccurrenceCounter, Stream};
+use crate::base::rng::{DomainKeys, OccurrenceCounter, Stream};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::node::service::Service;
@@ -52,30 +52,30 @@ impl Source {
 #[derive(Debug)]
 pub struct RngScope<'a> {
     /// The keys of this run's random decisions in the domain "node".
-    pub run: &'a Keys,
+    pub run: &'a DomainKeys,
     /// Number of restarts of the node.
     pub incarnation: u32,
     /// The source of the current input.
     pub source: Source,
     /// Earlier inputs from this source at this instant.
-    pub earlier: Earlier<'a>,
+    pub earlier: EarlierInputs<'a>,
 }
 
 /// Number of earlier inputs from the same source at the same instant. It is computed on demand, because most handlers need no random
 /// numbers.
 #[derive(Debug)]
-pub enum Earlier<'a> {
+pub enum EarlierInputs<'a> {
     /// The count is known.
-    Counted(u64),
+    Known(u64),
     /// The count is computed from this log of inputs. The last entry of the log is the current input.
-    Noted(&'a mut OccurrenceCounter),
+    Lazy(&'a mut OccurrenceCounter),
 }
 
-impl Earlier<'_> {
+impl EarlierInputs<'_> {
     pub(super) fn count(&mut self) -> u64 {
         match self {
-            Earlier::Counted(count) => *count,
-            Earlier::Noted(tally) => tally.earlier(),
+            EarlierInputs::Known(count) => *count,
+            EarlierInputs::Lazy(counter) => counter.count_earlier(),
         }
     }
 }
@@ -92,18 +92,18 @@ pub struct HandlerEnv<'a> {
     /// All nodes of the cluster.
     pub members: &'a Members,
     /// The topology. It is read only if the node asks for its neighbours.
-    pub layout: &'a Adjacency,
+    pub adjacency: &'a Adjacency,
     /// The seed of the handler's random numbers.
-    pub draws: RngScope<'a>,
+    pub rng: RngScope<'a>,
 }
 
 impl HandlerEnv<'_> {
     /// Creates the handler's random number generator.
     #[inline]
     pub(super) fn stream(&mut self) -> Stream {
-        let HandlerEnv { me, at, draws, .. } = self;
-        let life = draws.run.at(*at).with(u64::from(me.0) << 32 | u64::from(draws.incarnation));
-        life.with(at.as_nanos()).with(draws.source.word()).with(draws.earlier.count()).stream()
+        let HandlerEnv { me, at: host_time, rng, .. } = self;
+        let key = rng.run.at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
+        key.with(host_time.as_nanos()).with(rng.source.word()).with(rng.earlier.count()).stream()
     }
 }
 
@@ -115,7 +115,7 @@ pub struct Outbox<N: Node> {
     pub effects: Vec<QueuedEffect<N>>,
     /// The receivers of all [`QueuedEffect::Tell`] messages, in the order of these messages in `effects`.
     pub receivers: Vec<NodeId>,
-    answers: usize,
+    reply_count: usize,
 }
 
 /// A requested effect. Frequent effects have variants of their own, so that the host need not move them out of the list.
@@ -139,7 +139,7 @@ impl<N: Node> Default for Outbox<N> {
 impl<N: Node> Outbox<N> {
     /// Creates an empty outbox.
     pub const fn new() -> Outbox<N> {
-        Outbox { effects: Vec::new(), receivers: Vec::new(), answers: 0 }
+        Outbox { effects: Vec::new(), receivers: Vec::new(), reply_count: 0 }
     }
 
     /// Prepares the outbox for the next handler.
@@ -152,18 +152,18 @@ impl<N: Node> Outbox<N> {
             self.effects.is_empty(),
             "a host applies the effects of one handler before it calls the next"
         );
-        self.answers = 0;
+        self.reply_count = 0;
     }
 
     #[inline]
-    pub(super) fn ask(&mut self, effect: EffectOf<N>) {
+    pub(super) fn push(&mut self, effect: EffectOf<N>) {
         self.effects.push(QueuedEffect::Effect(Some(effect)));
     }
 
     /// Adds a reply to a client after the earlier replies, but before all other effects.
-    pub(super) fn answer(&mut self, effect: EffectOf<N>) {
-        self.effects.insert(self.answers, QueuedEffect::Effect(Some(effect)));
-        self.answers += 1;
+    pub(super) fn push_reply(&mut self, effect: EffectOf<N>) {
+        self.effects.insert(self.reply_count, QueuedEffect::Effect(Some(effect)));
+        self.reply_count += 1;
     }
 
     /// Removes all effects after the host has applied them.
@@ -175,12 +175,12 @@ impl<N: Node> Outbox<N> {
 
     /// Returns all effects, with one [`Effect::Send`] for each receiver of a message.
     pub fn effects(self) -> Vec<EffectOf<N>> {
-        let (mut told, mut effects) = (self.receivers.into_iter(), Vec::new());
-        for asked in self.effects {
-            match asked {
+        let (mut receivers, mut effects) = (self.receivers.into_iter(), Vec::new());
+        for effect in self.effects {
+            match effect {
                 QueuedEffect::Tell(count, message) => {
-                    let told = told.by_ref().take(count as usize);
-                    effects.extend(told.map(|to| Effect::Send(to, message.clone())));
+                    let receivers = receivers.by_ref().take(count as usize);
+                    effects.extend(receivers.map(|to| Effect::Send(to, message.clone())));
                 }
                 QueuedEffect::Emit(event) => effects.push(Effect::Emit(event)),
                 QueuedEffect::Effect(effect) => effects.extend(effect),
@@ -194,10 +194,10 @@ impl<N: Node> Outbox<N> {
 pub fn start<N: Node>(
     config: &N::Config,
     durable: N::Durable,
-    moment: HandlerEnv<'_>,
+    env: HandlerEnv<'_>,
     outbox: &mut Outbox<N>,
 ) -> N {
-    N::start(config, durable, &mut Context::new(config, moment, outbox))
+    N::start(config, durable, &mut Context::new(config, env, outbox))
 }
 
 /// Calls the handler for an input. Inlined, so that the context is built in place and not copied.
@@ -206,15 +206,15 @@ pub fn dispatch<N: Node>(
     node: &mut N,
     config: &N::Config,
     input: InputOf<N>,
-    moment: HandlerEnv<'_>,
+    env: HandlerEnv<'_>,
     outbox: &mut Outbox<N>,
 ) {
-    let ctx = &mut Context::new(config, moment, outbox);
+    let ctx = &mut Context::new(config, env, outbox);
     match input {
         Input::Request(request, call) => node.on_request(request, call, ctx),
         Input::Message(from, message) => node.on_message(from, message, ctx),
         Input::Timer(timer) => node.on_timer(timer, ctx),
         Input::Topology => node.on_topology(ctx),
-        Input::Answer(question, answer) => node.on_answer(question, *answer, ctx),
+        Input::Answer(request_id, answer) => node.on_answer(request_id, *answer, ctx),
     }
 }

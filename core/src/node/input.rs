@@ -31,8 +31,8 @@ pub struct Call(u64);
 
 impl Call {
     #[doc(hidden)]
-    pub const fn new(number: u64) -> Call {
-        Call(number)
+    pub const fn new(id: u64) -> Call {
+        Call(id)
     }
 
     #[doc(hidden)]

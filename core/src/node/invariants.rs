@@ -64,7 +64,7 @@ type Condition<N> = dyn FnMut(View<'_, N>) -> bool;
 
 struct Invariant<N> {
     name: &'static str,
-    kind: Kind,
+    kind: InvariantKind,
     holds: Box<Condition<N>>,
     has_held: bool,
 }
@@ -76,7 +76,7 @@ impl<N> fmt::Debug for Invariant<N> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum InvariantKind {
     Always,
     Eventually,
     Sometimes,
@@ -100,25 +100,25 @@ impl<N> Invariants<N> {
     /// The closure may keep state, for example to compare a node with the node's earlier state. Each run gets new closures.
     #[must_use]
     pub fn always(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> bool + 'static) -> Self {
-        self.add(Kind::Always, name, holds)
+        self.add(InvariantKind::Always, name, holds)
     }
 
     /// Adds a condition that must hold at the end of the run, after the cluster has settled.
     #[must_use]
     pub fn eventually(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> bool + 'static) -> Self {
-        self.add(Kind::Eventually, name, holds)
+        self.add(InvariantKind::Eventually, name, holds)
     }
 
     /// Adds a condition that should hold at some time in some runs. A run never fails because of it. Reports over many seeds say in how
     /// many runs the condition held. If it held in none, they warn that the tests never reach the state that it describes.
     #[must_use]
     pub fn sometimes(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> bool + 'static) -> Self {
-        self.add(Kind::Sometimes, name, holds)
+        self.add(InvariantKind::Sometimes, name, holds)
     }
 
     fn add(
         mut self,
-        kind: Kind,
+        kind: InvariantKind,
         name: &'static str,
         holds: impl FnMut(View<'_, N>) -> bool + 'static,
     ) -> Self {
@@ -133,33 +133,33 @@ impl<N> Invariants<N> {
 
     /// Checks the cluster after an event. Returns the name of the first invariant that is broken.
     pub fn check(&mut self, state: &dyn ClusterState<N>) -> Option<&'static str> {
-        let mut broken = None;
+        let mut violation = None;
         for invariant in &mut self.0 {
             let is_due = match invariant.kind {
-                Kind::Always => broken.is_none(),
-                Kind::Sometimes => !invariant.has_held,
-                Kind::Eventually => false,
+                InvariantKind::Always => violation.is_none(),
+                InvariantKind::Sometimes => !invariant.has_held,
+                InvariantKind::Eventually => false,
             };
             if is_due {
                 invariant.has_held = (invariant.holds)(View(state));
-                if invariant.kind == Kind::Always && !invariant.has_held {
-                    broken = Some(invariant.name);
+                if invariant.kind == InvariantKind::Always && !invariant.has_held {
+                    violation = Some(invariant.name);
                 }
             }
         }
-        broken
+        violation
     }
 
     /// Checks the cluster at the end of a run. Returns the name of the first [`eventually`](Invariants::eventually) condition that does not
     /// hold.
     pub fn check_end(&mut self, state: &dyn ClusterState<N>) -> Option<&'static str> {
-        let mut last = self.0.iter_mut().filter(|invariant| invariant.kind == Kind::Eventually);
-        last.find_map(|invariant| (!(invariant.holds)(View(state))).then_some(invariant.name))
+        let mut eventual = self.0.iter_mut().filter(|invariant| invariant.kind == InvariantKind::Eventually);
+        eventual.find_map(|invariant| (!(invariant.holds)(View(state))).then_some(invariant.name))
     }
 
     /// Returns the [`sometimes`](Invariants::sometimes) conditions, and whether each of them has held.
     pub fn reached(&self) -> Vec<(&'static str, bool)> {
-        let sometimes = self.0.iter().filter(|invariant| invariant.kind == Kind::Sometimes);
+        let sometimes = self.0.iter().filter(|invariant| invariant.kind == InvariantKind::Sometimes);
         sometimes.map(|invariant| (invariant.name, invariant.has_held)).collect()
     }
 }

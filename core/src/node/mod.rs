@@ -50,7 +50,7 @@ pub use effect::Effect;
 #[doc(hidden)]
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
-pub use host::{Earlier, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
+pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
 pub use input::Call;
 #[doc(hidden)]
 pub use input::{Input, InputOf};

@@ -21,7 +21,7 @@ mod reply;
 mod seq_kv;
 mod versions;
 
-use edn::edn;
+use edn::to_edn;
 use lin_kv::LinKv;
 use lww_kv::LwwKv;
 pub use reply::Reply;
@@ -60,8 +60,8 @@ impl Service {
     }
 
     /// Returns whether the service supports a request. To an unsupported request, the service sends no response, not even an error.
-    pub const fn answers(self, ask: &Ask) -> bool {
-        matches!(self, Service::LinTso) == matches!(ask, Ask::Timestamp)
+    pub const fn answers(self, request: &Ask) -> bool {
+        matches!(self, Service::LinTso) == matches!(request, Ask::Timestamp)
     }
 }
 
@@ -160,20 +160,20 @@ impl Services {
         &mut self,
         service: Service,
         caller: u32,
-        ask: &Ask,
-        chance: &mut Stream,
+        request: &Ask,
+        rng: &mut Stream,
     ) -> Option<Result<Answer, Rejection>> {
-        if !service.answers(ask) {
+        if !service.answers(request) {
             return None;
         }
-        let Some(key) = ask.key() else {
+        let Some(key) = request.key() else {
             self.next_timestamp += 1;
             return Some(Ok(Answer::Timestamp(self.next_timestamp - 1)));
         };
         match service {
-            Service::LinKv => Some(self.lin_kv.answer(key, ask)),
-            Service::SeqKv => Some(self.seq_kv.answer(caller, key, ask, chance)),
-            Service::LwwKv => Some(self.lww_kv.answer(key, ask, chance)),
+            Service::LinKv => Some(self.lin_kv.handle(key, request)),
+            Service::SeqKv => Some(self.seq_kv.handle(caller, key, request, rng)),
+            Service::LwwKv => Some(self.lww_kv.handle(key, request, rng)),
             Service::LinTso => None,
         }
     }
@@ -181,49 +181,43 @@ impl Services {
     /// Handles a request that is a JSON body, and returns the body of the response, without `in_reply_to`.
     ///
     /// Returns `None` if the service sends no response to this request.
-    pub fn answer(
-        &mut self,
-        service: Service,
-        caller: u32,
-        request: &str,
-        chance: &mut Stream,
-    ) -> Option<String> {
-        let ask = read(request)?;
-        Some(Reply::from(&self.ask(service, caller, &ask, chance)?).body())
+    pub fn answer(&mut self, service: Service, caller: u32, body: &str, rng: &mut Stream) -> Option<String> {
+        let request = parse_request(body)?;
+        Some(Reply::from(&self.ask(service, caller, &request, rng)?).body())
     }
 }
 
 /// Parses the body of a request. Returns `None` if the body is not a valid request to a service.
-pub fn read(body: &str) -> Option<Ask> {
+pub fn parse_request(body: &str) -> Option<Ask> {
     #[derive(Deserialize)]
-    struct Head {
+    struct TypeField {
         #[serde(rename = "type")]
         tag: String,
     }
-    let head: Head = serde_json::from_str(body).ok()?;
+    let head: TypeField = serde_json::from_str(body).ok()?;
     decode(&head.tag, body).ok()
 }
 
-fn absent() -> Rejection {
+fn missing_key_error() -> Rejection {
     Rejection { code: ErrorCode::KeyDoesNotExist, text: "key does not exist".to_owned() }
 }
 
-fn is_not(current: &Value, expected: &str) -> Rejection {
-    let text = format!("current value {} is not {expected}", edn(current));
+fn mismatch_error(current: &Value, expected: &str) -> Rejection {
+    let text = format!("current value {} is not {expected}", to_edn(current));
     Rejection { code: ErrorCode::PreconditionFailed, text }
 }
 
 /// Applies a request to the current value of its key. Returns the response, and the key's new value if the request changes it.
-fn applied(ask: &Ask, current: Option<&Value>) -> (Result<Answer, Rejection>, Option<Value>) {
-    match (ask, current) {
+fn apply_request(request: &Ask, current: Option<&Value>) -> (Result<Answer, Rejection>, Option<Value>) {
+    match (request, current) {
         (Ask::Read { .. }, Some(value)) => (Ok(Answer::Value(value.clone())), None),
         (Ask::Write { value, .. }, _) => (Ok(Answer::Written), Some(value.clone())),
         (Ask::Cas { to, create: true, .. }, None) => (Ok(Answer::Swapped), Some(to.clone())),
-        (Ask::Read { .. } | Ask::Cas { .. }, None) => (Err(absent()), None),
+        (Ask::Read { .. } | Ask::Cas { .. }, None) => (Err(missing_key_error()), None),
         (Ask::Cas { from, to, .. }, Some(current)) if from == current => {
             (Ok(Answer::Swapped), Some(to.clone()))
         }
-        (Ask::Cas { from, .. }, Some(current)) => (Err(is_not(current, &edn(from))), None),
+        (Ask::Cas { from, .. }, Some(current)) => (Err(mismatch_error(current, &to_edn(from))), None),
         (Ask::Timestamp, _) => unreachable!("the request has a key, so it does not ask for a timestamp"),
     }
 }

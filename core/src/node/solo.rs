@@ -5,13 +5,13 @@
 //! a pending timer again, the timer fires only at the new time. A crash cancels all timers.
 
 use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::rng::{Keys, OccurrenceCounter};
+use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::node::service::{Answer, Service};
 use crate::node::{
-    self, Call, Earlier, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection, RequestOf,
-    RngScope, Source,
+    self, Call, EarlierInputs, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
+    RequestOf, RngScope, Source,
 };
 
 /// A node that a test drives step by step.
@@ -19,68 +19,68 @@ use crate::node::{
 pub struct Solo<N: Node> {
     node: N,
     config: N::Config,
-    around: Surroundings,
+    host: SoloHost,
     timers: Vec<(Time, N::Timer)>,
     inputs: OccurrenceCounter,
-    calls: u64,
-    started: Vec<EffectOf<N>>,
+    next_call: u64,
+    start_effects: Vec<EffectOf<N>>,
     /// Open requests to services: the number that the node gave to each request, and the service.
-    asked: Vec<(u64, Service)>,
+    open_requests: Vec<(u64, Service)>,
 }
 
 /// The state that a node can read through its [`Context`](crate::node::Context).
 #[derive(Debug)]
-struct Surroundings {
+struct SoloHost {
     me: NodeId,
     members: Members,
-    layout: Adjacency,
-    keys: Keys,
+    adjacency: Adjacency,
+    keys: DomainKeys,
     incarnation: u32,
     now: Time,
 }
 
-impl Surroundings {
+impl SoloHost {
     /// Returns the surroundings of a handler call. `earlier` is the number of inputs from the same source at the same instant.
     fn env(&self, source: Source, earlier: u64) -> HandlerEnv<'_> {
-        let Surroundings { me, members, layout, keys, incarnation, now } = self;
-        let earlier = Earlier::Counted(earlier);
-        let draws = RngScope { run: keys, incarnation: *incarnation, source, earlier };
-        HandlerEnv { me: *me, at: *now, now: *now, members, layout, draws }
+        let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
+        let earlier = EarlierInputs::Known(earlier);
+        let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
+        HandlerEnv { me: *me, at: *now, now: *now, members, adjacency, rng }
     }
 }
 
 impl<N: Node> Solo<N> {
     /// Starts node `me` of a cluster of `nodes` nodes, with an empty disk.
     pub fn new(config: N::Config, me: NodeId, nodes: u32, seed: u64) -> Solo<N> {
-        let around = Surroundings {
+        let host = SoloHost {
             me,
             members: Members::all(nodes),
-            layout: Adjacency::default(),
-            keys: Keys::new(seed, None, "node"),
+            adjacency: Adjacency::default(),
+            keys: DomainKeys::new(seed, None, "node"),
             incarnation: 0,
             now: Time::ZERO,
         };
         let mut outbox = Outbox::new();
-        let node = node::start(&config, N::Durable::default(), around.env(Source::Start, 0), &mut outbox);
+        let node = node::start(&config, N::Durable::default(), host.env(Source::Start, 0), &mut outbox);
         let mut solo = Solo {
             node,
             config,
-            around,
+            host,
             timers: Vec::new(),
             inputs: OccurrenceCounter::default(),
-            calls: 0,
-            started: Vec::new(),
-            asked: Vec::new(),
+            next_call: 0,
+            start_effects: Vec::new(),
+            open_requests: Vec::new(),
         };
         let effects = outbox.effects();
-        solo.keep(&effects);
-        solo.started = effects;
+        solo.track_effects(&effects);
+        solo.start_effects = effects;
         solo
     }
 
     /// Returns the effects that the node requested when it last started.
     pub fn started(&self) -> &[EffectOf<N>] {
-        &self.started
+        &self.start_effects
     }
 
     /// Returns the node.
@@ -90,13 +90,13 @@ impl<N: Node> Solo<N> {
 
     /// Returns the current time.
     pub fn now(&self) -> Time {
-        self.around.now
+        self.host.now
     }
 
     /// Passes a client's request to the node. Calls are numbered from 0.
     pub fn request(&mut self, request: RequestOf<N>) -> Vec<EffectOf<N>> {
-        let call = Call::new(self.calls);
-        self.calls += 1;
+        let call = Call::new(self.next_call);
+        self.next_call += 1;
         self.dispatch_input(Input::Request(request, call), Source::Client(ClientId(0)))
     }
 
@@ -107,35 +107,38 @@ impl<N: Node> Solo<N> {
 
     /// Sets the node's neighbours.
     pub fn topology(&mut self, neighbours: &[NodeId]) -> Vec<EffectOf<N>> {
-        self.around.layout = Adjacency::of_one(self.around.me, neighbours.to_vec());
+        self.host.adjacency = Adjacency::for_node(self.host.me, neighbours.to_vec());
         self.dispatch_input(Input::Topology, Source::Topology)
     }
 
-    /// Passes a service's answer to the node. `question` is the number that the node gave to the request.
+    /// Passes a service's answer to the node. `request_id` is the number that the node gave to the request.
     ///
     /// # Panics
     /// If this incarnation of the node has no open request with this number.
     #[track_caller]
-    pub fn answer(&mut self, question: u64, answer: Result<Answer, Rejection>) -> Vec<EffectOf<N>> {
-        let open = self.asked.iter().position(|(number, _)| *number == question);
-        let open = open.unwrap_or_else(|| {
-            panic!("the node has no open request {question} to a service, but these: {:?}", self.asked)
+    pub fn answer(&mut self, request_id: u64, answer: Result<Answer, Rejection>) -> Vec<EffectOf<N>> {
+        let index = self.open_requests.iter().position(|(id, _)| *id == request_id);
+        let index = index.unwrap_or_else(|| {
+            panic!(
+                "the node has no open request {request_id} to a service, but these: {:?}",
+                self.open_requests
+            )
         });
-        let (_, service) = self.asked.remove(open);
-        self.dispatch_input(Input::Answer(question, Box::new(answer)), Source::Service(service))
+        let (_, service) = self.open_requests.remove(index);
+        self.dispatch_input(Input::Answer(request_id, Box::new(answer)), Source::Service(service))
     }
 
     /// Advances the time and fires the timers that are due, in the order of their times. Returns each timer with the effects of its
     /// handler.
     pub fn elapse(&mut self, span: Span) -> Vec<(N::Timer, Vec<EffectOf<N>>)> {
-        let until = self.around.now + span;
+        let until = self.host.now + span;
         let mut fired = Vec::new();
-        while let Some(at) = self.next_timer().filter(|at| self.timers[*at].0 <= until) {
-            let (due, timer) = self.timers.remove(at);
-            self.around.now = due;
+        while let Some(i) = self.next_timer().filter(|i| self.timers[*i].0 <= until) {
+            let (due, timer) = self.timers.remove(i);
+            self.host.now = due;
             fired.push((timer, self.dispatch_input(Input::Timer(timer), Source::timer(&timer))));
         }
-        self.around.now = until;
+        self.host.now = until;
         fired
     }
 
@@ -151,42 +154,43 @@ impl<N: Node> Solo<N> {
     }
 
     fn restart(&mut self, disk: N::Durable) -> &[EffectOf<N>] {
-        self.around.incarnation += 1;
+        self.host.incarnation += 1;
         self.timers.clear();
-        self.asked.clear();
+        self.open_requests.clear();
         let mut outbox = Outbox::new();
-        let moment = self.around.env(Source::Start, 0);
-        self.node = node::start(&self.config, disk, moment, &mut outbox);
+        let env = self.host.env(Source::Start, 0);
+        self.node = node::start(&self.config, disk, env, &mut outbox);
         let effects = outbox.effects();
-        self.keep(&effects);
-        self.started = effects;
-        &self.started
+        self.track_effects(&effects);
+        self.start_effects = effects;
+        &self.start_effects
     }
 
     fn next_timer(&self) -> Option<usize> {
-        (0..self.timers.len()).min_by_key(|at| self.timers[*at].0)
+        (0..self.timers.len()).min_by_key(|i| self.timers[*i].0)
     }
 
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source) -> Vec<EffectOf<N>> {
-        let Surroundings { me, now, .. } = self.around;
+        let SoloHost { me, now, .. } = self.host;
         let earlier = self.inputs.next(now, (u64::from(me.0), source.word()));
         let mut outbox = Outbox::new();
-        let moment = self.around.env(source, earlier);
-        node::dispatch(&mut self.node, &self.config, input, moment, &mut outbox);
+        let env = self.host.env(source, earlier);
+        node::dispatch(&mut self.node, &self.config, input, env, &mut outbox);
         let effects = outbox.effects();
-        self.keep(&effects);
+        self.track_effects(&effects);
         effects
     }
 
-    fn keep(&mut self, effects: &[EffectOf<N>]) {
+    /// Updates the pending timers and the open requests to services.
+    fn track_effects(&mut self, effects: &[EffectOf<N>]) {
         for effect in effects {
             match effect {
-                Effect::SetTimer(timer, after) => {
+                Effect::SetTimer(timer, delay) => {
                     self.timers.retain(|(_, other)| other != timer);
-                    self.timers.push((self.around.now + *after, *timer));
+                    self.timers.push((self.host.now + *delay, *timer));
                 }
                 Effect::CancelTimer(timer) => self.timers.retain(|(_, other)| other != timer),
-                Effect::Ask(service, question, _) => self.asked.push((*question, *service)),
+                Effect::Ask(service, request_id, _) => self.open_requests.push((*request_id, *service)),
                 Effect::Send(..) | Effect::Reply(..) | Effect::Reject(..) | Effect::Emit(_) => {}
             }
         }

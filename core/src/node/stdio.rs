@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::Time;
+pub use crate::former_names::stdio::*;
 use crate::node::service::{Reply, Service};
 use crate::node::wire::{DecodeError, Line, NotSerializable, decode};
 use crate::node::{ErrorCode, Node};
@@ -31,20 +32,16 @@ pub use output::Output;
 use erased_node::{ErasedNode, HostedNode, WireEffect};
 use output::{Caller, HostResponse, Writer};
 
-/// Alias: the name of this trait in earlier versions.
-#[doc(hidden)]
-pub use self::ExtraRequestHandler as Aside;
-
-/// Maximum number of lines from peers that are queued before `init`. If the queue is full, its oldest line is dropped.
-pub const MOST_WAITING_LINES: usize = 1_000;
-/// Maximum total size of the lines from peers that are queued before `init`, in bytes.
-pub const MOST_WAITING_BYTES: usize = 1 << 20;
+/// Maximum number of lines from peers that are queued before `handle_init`. If the queue is full, its oldest line is dropped.
+pub const MAX_QUEUED_LINES: usize = 1_000;
+/// Maximum total size of the lines from peers that are queued before `handle_init`, in bytes.
+pub const MAX_QUEUED_BYTES: usize = 1 << 20;
 /// Maximum number of unanswered calls. Above this limit, the oldest call is forgotten, and its client gets no response.
-const MOST_HELD_CALLS: usize = 100_000;
+const MAX_OPEN_CALLS: usize = 100_000;
 /// Maximum number of open requests to services. Above this limit, the oldest request is forgotten, and the node gets no answer to it.
-const MOST_OPEN_QUESTIONS: usize = 100_000;
+const MAX_SERVICE_REQUESTS: usize = 100_000;
 
-/// Requests that Maelstrom sends for every workload: `init` and `topology`.
+/// Requests that Maelstrom sends for every workload: `handle_init` and `topology`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum HostRequest {
@@ -57,24 +54,24 @@ pub struct Stdio {
     node: Box<dyn ErasedNode>,
     extra_requests: Option<&'static dyn ExtraRequestHandler>,
     writer: Writer,
-    stage: Stage,
-    read: u64,
-    stranded: Option<NotSerializable>,
+    state: InitState,
+    line_number: u64,
+    wire_error: Option<NotSerializable>,
 }
 
-enum Stage {
-    /// `init` has not arrived yet. The fields hold the queued lines from peers.
+enum InitState {
+    /// `handle_init` has not arrived yet. The fields hold the queued lines from peers.
     Waiting { lines: VecDeque<String>, bytes: usize },
-    /// `init` has arrived, and the node is running.
-    Running(Running),
+    /// `handle_init` has arrived, and the node is running.
+    Running(RunningHost),
 }
 
-/// State of the host after `init`.
-struct Running {
+/// State of the host after `handle_init`.
+struct RunningHost {
     me: NodeId,
     /// Names of all nodes, indexed by [`NodeId`].
     names: Vec<String>,
-    ranks: BTreeMap<String, NodeId>,
+    ids: BTreeMap<String, NodeId>,
     /// Callers that wait for a response, by the number of the call.
     calls: BTreeMap<u64, Caller>,
     next_call: u64,
@@ -82,27 +79,34 @@ struct Running {
     open_requests: BTreeMap<u64, (Service, u64)>,
 }
 
-impl Running {
+impl RunningHost {
     fn name(&self) -> &str {
         &self.names[self.me.index()]
     }
 }
 
 impl Stdio {
-    /// Creates a host that waits for `init`.
+    /// Creates a host that waits for `handle_init`.
     pub fn new<N: Node>(config: N::Config, seed: u64) -> Stdio {
-        Stdio::of(Box::new(HostedNode::<N>::new(config, seed)))
+        Stdio::from_node(Box::new(HostedNode::<N>::new(config, seed)))
     }
 
-    fn of(node: Box<dyn ErasedNode>) -> Stdio {
-        let stage = Stage::Waiting { lines: VecDeque::new(), bytes: 0 };
-        Stdio { node, extra_requests: None, writer: Writer::default(), stage, read: 0, stranded: None }
+    fn from_node(node: Box<dyn ErasedNode>) -> Stdio {
+        let state = InitState::Waiting { lines: VecDeque::new(), bytes: 0 };
+        Stdio {
+            node,
+            extra_requests: None,
+            writer: Writer::default(),
+            state,
+            line_number: 0,
+            wire_error: None,
+        }
     }
 
     /// Adds a handler for requests that the host answers without the node.
     #[must_use]
-    pub fn beside(self, aside: &'static dyn ExtraRequestHandler) -> Stdio {
-        Stdio { extra_requests: Some(aside), ..self }
+    pub fn beside(self, handler: &'static dyn ExtraRequestHandler) -> Stdio {
+        Stdio { extra_requests: Some(handler), ..self }
     }
 
     /// Returns the lines for stdout and stderr that were produced since the last call of this function.
@@ -118,10 +122,10 @@ impl Stdio {
     /// Returns the error for the first message that cannot be sent as JSON. `None` if all messages could be sent. After such an error, the
     /// node is unusable.
     pub fn stranded(&self) -> Option<&NotSerializable> {
-        self.stranded.as_ref()
+        self.wire_error.as_ref()
     }
 
-    /// Returns the node if it has been started by `init` and has the type `N`.
+    /// Returns the node if it has been started by `handle_init` and has the type `N`.
     pub fn node<N: Node>(&self) -> Option<&N> {
         self.node.node().and_then(<dyn std::any::Any>::downcast_ref)
     }
@@ -133,22 +137,22 @@ impl Stdio {
 
     /// Fires the timers that are due.
     pub fn fire(&mut self, now: Time) {
-        self.node.fire(now);
+        self.node.fire_timers(now);
         self.apply_effects();
     }
 
     /// Counts and logs a line that was longer than [`LONGEST_LINE`].
     pub fn too_long(&mut self) {
-        self.read += 1;
-        self.writer.skip(&format!("line {}: longer than {LONGEST_LINE} bytes", self.read));
+        self.line_number += 1;
+        self.writer.skip(&format!("line {}: longer than {LONGEST_LINE} bytes", self.line_number));
     }
 
     /// Handles a line, with or without its newline.
     pub fn line(&mut self, line: &[u8], now: Time) {
-        self.read += 1;
+        self.line_number += 1;
         let text = match std::str::from_utf8(line) {
             Ok(text) => text.trim_ascii(),
-            Err(error) => return self.writer.skip(&format!("line {}: not UTF-8: {error}", self.read)),
+            Err(error) => return self.writer.skip(&format!("line {}: not UTF-8: {error}", self.line_number)),
         };
         if !text.is_empty() {
             self.text(text, now);
@@ -158,31 +162,42 @@ impl Stdio {
     fn text(&mut self, text: &str, now: Time) {
         let line = match Line::parse(text) {
             Ok(line) => line,
-            Err(error) => return self.writer.skip(&format!("line {}: not a message: {error}", self.read)),
+            Err(error) => {
+                return self.writer.skip(&format!("line {}: not a message: {error}", self.line_number));
+            }
         };
         let caller =
             Caller { name: line.src.clone().into_owned(), msg_id: line.msg_id.filter(|_| !line.is_reply) };
         let tag = match &line.tag {
             Ok(tag) => tag.as_ref(),
-            Err(why) => {
-                let src = match &self.stage {
-                    Stage::Waiting { .. } => line.dest.as_ref(),
-                    Stage::Running(running) => running.name(),
+            Err(error) => {
+                let src = match &self.state {
+                    InitState::Waiting { .. } => line.dest.as_ref(),
+                    InitState::Running(running) => running.name(),
                 };
-                return self.writer.send_error(src, &caller, ErrorCode::MalformedRequest, (*why).to_owned());
+                return self.writer.send_error(
+                    src,
+                    &caller,
+                    ErrorCode::MalformedRequest,
+                    (*error).to_owned(),
+                );
             }
         };
-        match &mut self.stage {
-            Stage::Running(_) => self.message(tag, &line, caller, now),
-            Stage::Waiting { .. } if tag == "init" && !line.is_reply => self.init(&line, &caller, now),
-            Stage::Waiting { .. } if text.len() > MOST_WAITING_BYTES => {
-                self.writer
-                    .skip(&format!("line {}: arrived before `init` and is too long to be queued", self.read));
+        match &mut self.state {
+            InitState::Running(_) => self.handle_message(tag, &line, caller, now),
+            InitState::Waiting { .. } if tag == "init" && !line.is_reply => {
+                self.handle_init(&line, &caller, now)
             }
-            Stage::Waiting { lines, bytes } => {
-                let is_known = self.node.is_request(tag, line.body)
-                    || self.extra_requests.is_some_and(|it| it.knows(tag));
-                if is_known && !line.is_reply {
+            InitState::Waiting { .. } if text.len() > MAX_QUEUED_BYTES => {
+                self.writer.skip(&format!(
+                    "line {}: arrived before `init` and is too long to be queued",
+                    self.line_number
+                ));
+            }
+            InitState::Waiting { lines, bytes } => {
+                let is_request = self.node.is_request(tag, line.body)
+                    || self.extra_requests.is_some_and(|handler| handler.knows(tag));
+                if is_request && !line.is_reply {
                     let text = "not initialised yet: send `init` first".to_owned();
                     return self.writer.send_error(
                         &line.dest,
@@ -193,7 +208,7 @@ impl Stdio {
                 }
                 lines.push_back(text.to_owned());
                 *bytes += text.len();
-                while lines.len() > MOST_WAITING_LINES || *bytes > MOST_WAITING_BYTES {
+                while lines.len() > MAX_QUEUED_LINES || *bytes > MAX_QUEUED_BYTES {
                     *bytes -= lines.pop_front().map_or(0, |oldest| oldest.len());
                     self.writer.skip("too many lines arrived before `init`: the oldest one was dropped");
                 }
@@ -201,127 +216,127 @@ impl Stdio {
         }
     }
 
-    fn init(&mut self, line: &Line<'_>, caller: &Caller, now: Time) {
-        let (me, names) = match cluster(line.body) {
+    fn handle_init(&mut self, line: &Line<'_>, caller: &Caller, now: Time) {
+        let (me, names) = match parse_init(line.body) {
             Ok(cluster) => cluster,
             Err(text) => {
                 return self.writer.send_error(&line.dest, caller, ErrorCode::MalformedRequest, text);
             }
         };
-        self.writer.answer(&names[me.index()], caller, &HostResponse::InitOk);
+        self.writer.reply(&names[me.index()], caller, &HostResponse::InitOk);
         self.node.start(me, Members::all(names.len() as u32), now);
-        let ranks = names.iter().enumerate().map(|(rank, name)| (name.clone(), NodeId(rank as u32)));
-        let (ranks, calls, questions) = (ranks.collect(), BTreeMap::new(), BTreeMap::new());
-        let running =
-            Stage::Running(Running { me, names, ranks, calls, next_call: 0, open_requests: questions });
-        if let Stage::Waiting { lines, .. } = std::mem::replace(&mut self.stage, running) {
+        let ids = names.iter().enumerate().map(|(index, name)| (name.clone(), NodeId(index as u32)));
+        let (ids, calls, open_requests) = (ids.collect(), BTreeMap::new(), BTreeMap::new());
+        let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
+        if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
             lines.iter().for_each(|text| self.text(text, now));
         }
     }
 
-    fn message(&mut self, tag: &str, line: &Line<'_>, caller: Caller, now: Time) {
-        let Stdio { node, extra_requests: aside, writer: post, stage: Stage::Running(running), .. } = self
-        else {
+    fn handle_message(&mut self, tag: &str, line: &Line<'_>, caller: Caller, now: Time) {
+        let Stdio { node, extra_requests, writer, state: InitState::Running(running), .. } = self else {
             return;
         };
-        if let Some((service, question)) = running.answered(line) {
+        if let Some((service, request_id)) = running.answered_request(line) {
             return match decode::<Reply>(tag, line.body) {
                 Ok(reply) => {
                     running.open_requests.remove(&line.in_reply_to.unwrap_or_default());
-                    node.answer(service, question, reply.into(), now);
+                    node.answer(service, request_id, reply.into(), now);
                     self.apply_effects();
                 }
-                Err(error) => post.skip(&format!("invalid response {tag:?} from {service}: {error}")),
+                Err(error) => writer.skip(&format!("invalid response {tag:?} from {service}: {error}")),
             };
         }
-        let from = running.ranks.get(line.src.as_ref()).copied().filter(|from| *from != running.me);
+        let from = running.ids.get(line.src.as_ref()).copied().filter(|from| *from != running.me);
         if let Some(from) = from {
-            match node.message(from, tag, line.body, now) {
+            match node.on_message(from, tag, line.body, now) {
                 Ok(()) => return self.apply_effects(),
                 Err(DecodeError::Malformed(text)) if !line.is_reply && !node.is_request(tag, line.body) => {
-                    return post.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
+                    return writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
                 }
                 Err(DecodeError::Unknown(_) | DecodeError::Malformed(_)) => {}
             }
         }
         if line.is_reply || tag == "error" {
-            return post.skip(&format!("{tag:?} from {:?} answers no open request", line.src));
+            return writer.skip(&format!("{tag:?} from {:?} answers no open request", line.src));
         }
-        match (tag, aside) {
-            ("init", _) => post.answer(running.name(), &caller, &HostResponse::InitOk),
-            ("topology", _) => self.topology(line.body, &caller, now),
-            (_, Some(aside)) if aside.knows(tag) && !node.is_request(tag, line.body) => {
-                match aside.answer(tag, line.body) {
-                    Ok(body) => post.answer_with(running.name(), &caller, &body),
-                    Err(text) => post.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text),
+        match (tag, extra_requests) {
+            ("init", _) => writer.reply(running.name(), &caller, &HostResponse::InitOk),
+            ("topology", _) => self.handle_topology(line.body, &caller, now),
+            (_, Some(handler)) if handler.knows(tag) && !node.is_request(tag, line.body) => {
+                match handler.answer(tag, line.body) {
+                    Ok(body) => writer.reply_json(running.name(), &caller, &body),
+                    Err(text) => {
+                        writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text)
+                    }
                 }
             }
-            _ => self.request(tag, line.body, caller, now),
+            _ => self.handle_request(tag, line.body, caller, now),
         }
     }
 
-    fn request(&mut self, tag: &str, body: &str, caller: Caller, now: Time) {
-        let Stdio { node, writer: post, stage: Stage::Running(running), .. } = self else { return };
+    fn handle_request(&mut self, tag: &str, body: &str, caller: Caller, now: Time) {
+        let Stdio { node, writer, state: InitState::Running(running), .. } = self else { return };
         let client = ClientId(hash_of(&caller.name) as u32);
-        match node.request(client, running.next_call, tag, body, now) {
+        match node.on_request(client, running.next_call, tag, body, now) {
             Ok(()) => {
                 running.calls.insert(running.next_call, caller);
                 running.next_call += 1;
-                if running.calls.len() > MOST_HELD_CALLS {
+                if running.calls.len() > MAX_OPEN_CALLS {
                     running.calls.pop_first();
                 }
                 self.apply_effects();
             }
             Err(DecodeError::Unknown(_)) => {
                 let text = format!("unknown type {:?}", tag.chars().take(64).collect::<String>());
-                post.send_error(running.name(), &caller, ErrorCode::NotSupported, text);
+                writer.send_error(running.name(), &caller, ErrorCode::NotSupported, text);
             }
             Err(DecodeError::Malformed(text)) => {
-                post.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
+                writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
             }
         }
     }
 
-    fn topology(&mut self, body: &str, caller: &Caller, now: Time) {
-        let Stdio { node, writer: post, stage: Stage::Running(running), .. } = self else { return };
-        match running.neighbours(body) {
+    fn handle_topology(&mut self, body: &str, caller: &Caller, now: Time) {
+        let Stdio { node, writer, state: InitState::Running(running), .. } = self else { return };
+        match running.parse_neighbours(body) {
             Ok(neighbours) => {
-                post.answer(running.name(), caller, &HostResponse::TopologyOk);
-                node.topology(neighbours, now);
+                writer.reply(running.name(), caller, &HostResponse::TopologyOk);
+                node.on_topology(neighbours, now);
                 self.apply_effects();
             }
-            Err(text) => post.send_error(running.name(), caller, ErrorCode::MalformedRequest, text),
+            Err(text) => writer.send_error(running.name(), caller, ErrorCode::MalformedRequest, text),
         }
     }
 
     /// Applies the effects that the node has requested.
     fn apply_effects(&mut self) {
-        let Stdio { node, writer: post, stage: Stage::Running(running), stranded, .. } = self else { return };
-        for wish in node.wishes() {
-            match wish {
+        let Stdio { node, writer, state: InitState::Running(running), wire_error, .. } = self else { return };
+        for effect in node.take_effects() {
+            match effect {
                 WireEffect::Send(to, body) => {
-                    post.send(running.name(), &running.names[to.index()], None, &body);
+                    writer.send(running.name(), &running.names[to.index()], None, &body);
                 }
-                WireEffect::Ask(service, question, body) => {
-                    let msg_id = post.send(running.name(), service.name(), None, &body);
-                    running.open_requests.insert(msg_id, (service, question));
-                    if running.open_requests.len() > MOST_OPEN_QUESTIONS {
+                WireEffect::Ask(service, request_id, body) => {
+                    let msg_id = writer.send(running.name(), service.name(), None, &body);
+                    running.open_requests.insert(msg_id, (service, request_id));
+                    if running.open_requests.len() > MAX_SERVICE_REQUESTS {
                         running.open_requests.pop_first();
                     }
                 }
                 WireEffect::Reply(call, body) => {
                     if let Some(caller) = running.calls.remove(&call) {
-                        post.answer_with(running.name(), &caller, &body);
+                        writer.reply_json(running.name(), &caller, &body);
                     }
                 }
                 // The host stops serving the node, so the node's remaining effects are dropped.
-                WireEffect::GiveUp(why) => {
-                    stranded.get_or_insert(why);
+                WireEffect::Abort(error) => {
+                    wire_error.get_or_insert(error);
                     return;
                 }
                 WireEffect::Reject(call, rejection) => {
                     if let Some(caller) = running.calls.remove(&call) {
-                        post.send_rejection(running.name(), &caller, &rejection);
+                        writer.send_rejection(running.name(), &caller, &rejection);
                     }
                 }
             }
@@ -329,25 +344,25 @@ impl Stdio {
     }
 }
 
-impl Running {
+impl RunningHost {
     /// Returns the open request to a service that a line answers, if there is one.
-    fn answered(&self, line: &Line<'_>) -> Option<(Service, u64)> {
-        let question = self.open_requests.get(&line.in_reply_to?)?;
-        (line.src == question.0.name()).then_some(*question)
+    fn answered_request(&self, line: &Line<'_>) -> Option<(Service, u64)> {
+        let request = self.open_requests.get(&line.in_reply_to?)?;
+        (line.src == request.0.name()).then_some(*request)
     }
 
-    fn neighbours(&self, body: &str) -> Result<Vec<NodeId>, String> {
+    fn parse_neighbours(&self, body: &str) -> Result<Vec<NodeId>, String> {
         let request = decode("topology", body).map_err(|error| error.to_string())?;
         let HostRequest::Topology { topology } = request else {
             unreachable!("the message has the type `topology`")
         };
-        let mine = topology
+        let names = topology
             .get(self.name())
             .ok_or_else(|| format!("the topology does not contain {}", self.name()))?;
-        let rank = |name: &String| {
-            self.ranks.get(name).copied().ok_or_else(|| format!("{name:?} is not one of node_ids"))
+        let id_of = |name: &String| {
+            self.ids.get(name).copied().ok_or_else(|| format!("{name:?} is not one of node_ids"))
         };
-        let mut neighbours = mine.iter().map(rank).collect::<Result<Vec<NodeId>, String>>()?;
+        let mut neighbours = names.iter().map(id_of).collect::<Result<Vec<NodeId>, String>>()?;
         neighbours.retain(|node| *node != self.me);
         neighbours.sort_unstable();
         neighbours.dedup();
@@ -355,8 +370,8 @@ impl Running {
     }
 }
 
-/// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so that n10 follows n9.
-fn cluster(body: &str) -> Result<(NodeId, Vec<String>), String> {
+/// Parses `handle_init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so that n10 follows n9.
+fn parse_init(body: &str) -> Result<(NodeId, Vec<String>), String> {
     let request = decode("init", body).map_err(|error| error.to_string())?;
     let HostRequest::Init { node_id, node_ids: mut names } = request else {
         unreachable!("the message has the type `init`")

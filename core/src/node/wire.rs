@@ -19,6 +19,7 @@ use serde_json::value::RawValue;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::value::{Value, has_unreadable_parts, mentions};
+pub use crate::former_names::wire::*;
 use crate::node::Data;
 
 mod flat;
@@ -28,12 +29,8 @@ mod type_of;
 
 pub use flat::encoded;
 pub use json_body::JsonBody;
-pub use round_trip::{NotSerializable, Seen, check_round_trip};
+pub use round_trip::{CheckedVariants, NotSerializable, check_round_trip};
 pub use type_of::type_of;
-
-/// Aliases: names of these items in earlier versions.
-#[doc(hidden)]
-pub use self::{NotSerializable as Stranded, check_round_trip as crossed};
 
 /// Maximum length of a line, in bytes. Readers skip longer lines.
 pub const LONGEST_LINE: usize = 4 << 20;
@@ -70,7 +67,7 @@ impl<'a> Line<'a> {
             body: &'a RawValue,
         }
         #[derive(Deserialize)]
-        struct Head<'a> {
+        struct BodyHeader<'a> {
             #[serde(borrow, rename = "type")]
             tag: Option<&'a RawValue>,
             #[serde(borrow)]
@@ -78,10 +75,10 @@ impl<'a> Line<'a> {
             #[serde(borrow)]
             in_reply_to: Option<&'a RawValue>,
         }
-        let outer: Outer<'a> = serde_json::from_str(object(text)?)?;
-        let head: Head<'a> = serde_json::from_str(object(outer.body.get())?)?;
+        let outer: Outer<'a> = serde_json::from_str(require_object(text)?)?;
+        let header: BodyHeader<'a> = serde_json::from_str(require_object(outer.body.get())?)?;
         let number = |raw: &RawValue| raw.get().parse::<u64>().ok().filter(|number| *number < 1 << 63);
-        let tag = match head.tag {
+        let tag = match header.tag {
             None => Err("the body has no `type`"),
             Some(raw) => serde_json::from_str(raw.get()).map_err(|_| "the body's `type` is not a string"),
         };
@@ -90,16 +87,16 @@ impl<'a> Line<'a> {
             dest: outer.dest,
             body: outer.body.get(),
             tag,
-            msg_id: head.msg_id.and_then(number),
-            is_reply: head.in_reply_to.is_some(),
-            in_reply_to: head.in_reply_to.and_then(number),
+            msg_id: header.msg_id.and_then(number),
+            is_reply: header.in_reply_to.is_some(),
+            in_reply_to: header.in_reply_to.and_then(number),
         })
     }
 }
 
 /// Returns the text if it starts like a JSON object. Without this check, serde's derived code would also accept an array of the field
 /// values.
-fn object(text: &str) -> Result<&str, serde_json::Error> {
+fn require_object(text: &str) -> Result<&str, serde_json::Error> {
     if text.trim_start().starts_with('{') { Ok(text) } else { Err(de::Error::custom("not an object")) }
 }
 
@@ -185,8 +182,8 @@ impl<T: Data> Payload for T {
         if flat::encode(self, text).is_err() {
             // The payload does not fit into a flat body, so write it as ordinary JSON. This happens only for events, which are never sent.
             text.truncate(start);
-            let plain = serde_json::to_string(self).unwrap_or_else(|_| "null".to_owned());
-            text.extend_from_slice(plain.as_bytes());
+            let json = serde_json::to_string(self).unwrap_or_else(|_| "null".to_owned());
+            text.extend_from_slice(json.as_bytes());
         }
     }
 
@@ -254,16 +251,16 @@ impl From<serde_json::Error> for DecodeError {
 
 /// Parses a flat body as the variant of its `type`.
 pub fn decode<T: DeserializeOwned>(tag: &str, body: &str) -> Result<T, DecodeError> {
-    T::deserialize(Body { tag, body: object(body)? })
+    T::deserialize(BodyDeserializer { tag, body: require_object(body)? })
 }
 
 #[derive(Clone, Copy)]
-struct Body<'a> {
+struct BodyDeserializer<'a> {
     tag: &'a str,
     body: &'a str,
 }
 
-impl<'de> de::Deserializer<'de> for Body<'de> {
+impl<'de> de::Deserializer<'de> for BodyDeserializer<'de> {
     type Error = DecodeError;
 
     fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, DecodeError> {
@@ -285,17 +282,20 @@ impl<'de> de::Deserializer<'de> for Body<'de> {
     }
 }
 
-impl<'de> de::EnumAccess<'de> for Body<'de> {
+impl<'de> de::EnumAccess<'de> for BodyDeserializer<'de> {
     type Error = DecodeError;
-    type Variant = Body<'de>;
+    type Variant = BodyDeserializer<'de>;
 
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Body<'de>), DecodeError> {
+    fn variant_seed<V: DeserializeSeed<'de>>(
+        self,
+        seed: V,
+    ) -> Result<(V::Value, BodyDeserializer<'de>), DecodeError> {
         let tag: StrDeserializer<'_, DecodeError> = self.tag.into_deserializer();
         Ok((seed.deserialize(tag)?, self))
     }
 }
 
-impl<'de> de::VariantAccess<'de> for Body<'de> {
+impl<'de> de::VariantAccess<'de> for BodyDeserializer<'de> {
     type Error = DecodeError;
 
     fn unit_variant(self) -> Result<(), DecodeError> {
@@ -336,12 +336,13 @@ pub struct Envelope<'a> {
 /// Appends a line with its newline. `body` is a flat body: a JSON object with a `type`.
 pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     let Envelope { src, dest, in_reply_to, msg_id } = envelope;
-    let quoted = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
-    let open = body.strip_suffix('}').expect("the body of a message is a JSON object");
-    let answers = in_reply_to.map_or(String::new(), |number| format!(", \"in_reply_to\": {number}"));
-    let (src, dest) = (quoted(src), quoted(dest));
-    let text =
-        format!("{{\"src\": {src}, \"dest\": {dest}, \"body\": {open}{answers}, \"msg_id\": {msg_id}}}}}\n");
+    let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
+    let unclosed = body.strip_suffix('}').expect("the body of a message is a JSON object");
+    let reply_to = in_reply_to.map_or(String::new(), |id| format!(", \"in_reply_to\": {id}"));
+    let (src, dest) = (quote(src), quote(dest));
+    let text = format!(
+        "{{\"src\": {src}, \"dest\": {dest}, \"body\": {unclosed}{reply_to}, \"msg_id\": {msg_id}}}}}\n"
+    );
     line.extend_from_slice(text.as_bytes());
 }
 
@@ -355,7 +356,7 @@ pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn P
     if let Some(length) = message.printed_length() {
         return length.into();
     }
-    let digits = |node: NodeId| node.0.checked_ilog10().map_or(1, |tens| tens as usize + 1);
+    let digits = |node: NodeId| node.0.checked_ilog10().map_or(1, |log| log as usize + 1);
     (FRAME.len() + digits(src) + digits(dst) + body.len()) as u64
 }
 
@@ -370,11 +371,11 @@ mod tests {
     enum Sample {
         Read,
         ReadOk { messages: Vec<Value>, ratio: f64, text: Option<String> },
-        Wrapped(Inner),
+        Wrapped(NestedLists),
     }
 
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
-    struct Inner {
+    struct NestedLists {
         deep: Vec<Vec<u64>>,
     }
 
@@ -396,15 +397,15 @@ mod tests {
                 r#"{"type": "read_ok", "messages": [18446744073709551616, {"z": [1, 2], "a": 1e400}], "ratio": 2, "text": null, "in_reply_to": 4, "msg_id": 3}"#,
             ),
             (
-                Sample::Wrapped(Inner { deep: vec![vec![1], vec![]] }),
+                Sample::Wrapped(NestedLists { deep: vec![vec![1], vec![]] }),
                 r#"{"type": "wrapped", "deep": [[1], []], "in_reply_to": 4, "msg_id": 3}"#,
             ),
         ] {
             let text = line(&payload);
             assert_eq!(text, format!("{{\"src\": \"n1\", \"dest\": \"c\\\"1\", \"body\": {body}}}\n"));
-            let read = Line::parse(&text).unwrap();
-            assert_eq!((read.dest.as_ref(), read.msg_id, read.is_reply), ("c\"1", Some(3), true));
-            assert_eq!(decode::<Sample>(&read.tag.unwrap(), read.body).unwrap(), payload);
+            let parsed = Line::parse(&text).unwrap();
+            assert_eq!((parsed.dest.as_ref(), parsed.msg_id, parsed.is_reply), ("c\"1", Some(3), true));
+            assert_eq!(decode::<Sample>(&parsed.tag.unwrap(), parsed.body).unwrap(), payload);
         }
     }
 

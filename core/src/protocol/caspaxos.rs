@@ -29,8 +29,8 @@ mod proposal;
 mod register;
 
 pub use acceptor::{Acceptor, Ballot};
-use client_side::Desk;
-use proposal::{Proposal, Step};
+use client_side::ClientRequests;
+use proposal::{PaxosPhase, Proposal};
 pub use register::{Answer, Ask, Batch, Register};
 
 /// Settings of caspaxos.
@@ -146,15 +146,15 @@ pub enum Timer {
 
 /// The state of a node for one key.
 #[derive(Debug, Default)]
-struct Work {
+struct KeyState {
     /// Requests of this node's clients.
-    client_requests: Desk,
+    client_requests: ClientRequests,
     /// As a proposer: batches for the next proposal.
     queue: Vec<Batch>,
     proposal: Option<Proposal>,
     /// The last proposal of this node, if a majority accepted it. Its promises still hold unless another node has proposed since, so the
     /// next proposal can skip phase 1.
-    lead: Option<(Ballot, Register)>,
+    last_decided: Option<(Ballot, Register)>,
     /// The greatest round number seen so far.
     round: u64,
 }
@@ -163,10 +163,10 @@ struct Work {
 #[derive(Debug)]
 pub struct CasPaxos {
     /// Identifies this incarnation. Drawn at each start, below 2^53, so that JSON readers that use floats do not round it.
-    life: u64,
+    incarnation: u64,
     acceptor: Acceptor,
     /// The state of each key. Timers identify a key by its index here.
-    keys: IndexMap<Value, Work, BuildWordHasher>,
+    keys: IndexMap<Value, KeyState, BuildWordHasher>,
 }
 
 impl Node for CasPaxos {
@@ -178,7 +178,7 @@ impl Node for CasPaxos {
     type Durable = Acceptor;
 
     fn start(_: &Config, acceptor: Acceptor, ctx: &mut Context<'_, Self>) -> Self {
-        CasPaxos { life: ctx.rng().below(1 << 53), acceptor, keys: IndexMap::default() }
+        CasPaxos { incarnation: ctx.rng().below(1 << 53), acceptor, keys: IndexMap::default() }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
@@ -187,21 +187,21 @@ impl Node for CasPaxos {
             Request::Write { key, value } => (key, Ask::Write(value)),
             Request::Cas { key, from, to } => (key, Ask::Cas(from, to)),
         };
-        let number = self.number(key);
-        self.keys[number].client_requests.wait(ask, call);
-        self.begin(number, ctx);
+        let index = self.key_index(key);
+        self.keys[index].client_requests.push(ask, call);
+        self.submit_waiting(index, ctx);
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Submit(submitted) => {
                 let Submitted { key, batch } = *submitted;
-                let number = self.number(key);
-                self.take(number, batch, ctx);
+                let index = self.key_index(key);
+                self.enqueue(index, batch, ctx);
             }
             Message::Served { key, number, life, answers } => {
-                let place = self.number(key);
-                self.handle_answers(place, (life, number), &answers, ctx);
+                let index = self.key_index(key);
+                self.handle_answers(index, (life, number), &answers, ctx);
             }
             Message::Prepare { key, ballot } => {
                 let answer = match self.acceptor.promise(&key, ballot) {
@@ -222,20 +222,20 @@ impl Node for CasPaxos {
             }
             Message::Promise(promise) => {
                 let Promise { key, ballot, accepted, register } = *promise;
-                if let Some((number, proposal)) = self.proposal(&key, ballot) {
-                    proposal.promised(from, accepted, register);
-                    self.advance_phase(number, ctx);
+                if let Some((index, proposal)) = self.proposal(&key, ballot) {
+                    proposal.record_promise(from, accepted, register);
+                    self.advance_phase(index, ctx);
                 }
             }
             Message::Accepted { key, ballot } => {
-                if let Some((number, proposal)) = self.proposal(&key, ballot) {
-                    proposal.accepted(from);
-                    self.advance_phase(number, ctx);
+                if let Some((index, proposal)) = self.proposal(&key, ballot) {
+                    proposal.record_acceptance(from);
+                    self.advance_phase(index, ctx);
                 }
             }
             Message::Refused { key, ballot, promised } => {
-                if let Some((number, _)) = self.proposal(&key, ballot) {
-                    self.handle_refusal(number, from, promised, ctx);
+                if let Some((index, _)) = self.proposal(&key, ballot) {
+                    self.handle_refusal(index, from, promised, ctx);
                 }
             }
         }
@@ -243,20 +243,22 @@ impl Node for CasPaxos {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
-            Timer::Submit(number) => self.submit_to_next_leader(number as usize, ctx),
-            Timer::GiveUp(number) => self.give_up(number as usize, ctx),
-            Timer::Propose(number) => {
-                let proposal = self.keys[number as usize].proposal.as_ref();
-                match proposal.map(|proposal| &proposal.step) {
-                    Some(Step::Beaten) => self.prepare(number as usize, ctx),
-                    Some(Step::Preparing { .. } | Step::Accepting { .. }) => self.send(number as usize, ctx),
+            Timer::Submit(index) => self.submit_to_next_leader(index as usize, ctx),
+            Timer::GiveUp(index) => self.give_up(index as usize, ctx),
+            Timer::Propose(index) => {
+                let proposal = self.keys[index as usize].proposal.as_ref();
+                match proposal.map(|proposal| &proposal.phase) {
+                    Some(PaxosPhase::Defeated) => self.prepare(index as usize, ctx),
+                    Some(PaxosPhase::Preparing { .. } | PaxosPhase::Accepting { .. }) => {
+                        self.send_proposal(index as usize, ctx)
+                    }
                     None => {}
                 }
             }
-            Timer::Leave(number) => {
-                ctx.cancel_timer(Timer::Propose(number));
-                self.keys[number as usize].proposal = None;
-                self.propose(number as usize, ctx);
+            Timer::Leave(index) => {
+                ctx.cancel_timer(Timer::Propose(index));
+                self.keys[index as usize].proposal = None;
+                self.propose(index as usize, ctx);
             }
         }
     }
@@ -267,135 +269,141 @@ impl Node for CasPaxos {
 }
 
 impl CasPaxos {
-    fn number(&mut self, key: Value) -> usize {
+    /// Returns the index of the key in `keys`, and adds the key if it is new.
+    fn key_index(&mut self, key: Value) -> usize {
         let entry = self.keys.entry(key);
-        let number = entry.index();
+        let index = entry.index();
         entry.or_default();
-        number
+        index
     }
 
-    /// Returns the proposal in progress with this ballot.
+    /// Returns the index of the key and its proposal in progress, if that has this ballot.
     fn proposal(&mut self, key: &Value, ballot: Ballot) -> Option<(usize, &mut Proposal)> {
-        let (number, _, work) = self.keys.get_full_mut(key)?;
-        let proposal = work.proposal.as_mut().filter(|it| it.ballot == ballot)?;
-        Some((number, proposal))
+        let (index, _, state) = self.keys.get_full_mut(key)?;
+        let proposal = state.proposal.as_mut().filter(|proposal| proposal.ballot == ballot)?;
+        Some((index, proposal))
     }
 
     /// Queues a batch for the next proposal, unless it is already queued or proposed.
-    fn take(&mut self, number: usize, batch: Batch, ctx: &mut Context<'_, Self>) {
-        let Work { queue, proposal, .. } = &mut self.keys[number];
-        let is_under_way = proposal.as_ref().is_some_and(|proposal| proposal.batches.contains(&batch));
-        if !is_under_way && !queue.contains(&batch) {
+    fn enqueue(&mut self, index: usize, batch: Batch, ctx: &mut Context<'_, Self>) {
+        let KeyState { queue, proposal, .. } = &mut self.keys[index];
+        let is_proposed = proposal.as_ref().is_some_and(|proposal| proposal.batches.contains(&batch));
+        if !is_proposed && !queue.contains(&batch) {
             queue.push(batch);
-            self.propose(number, ctx);
+            self.propose(index, ctx);
         }
     }
 
     /// Proposes all queued batches, unless a proposal is in progress.
-    fn propose(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Work { queue, proposal, lead, .. } = &mut self.keys[number];
+    fn propose(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let KeyState { queue, proposal, last_decided, .. } = &mut self.keys[index];
         if proposal.is_some() || queue.is_empty() {
             return;
         }
-        ctx.set_timer(Timer::Leave(number as u32), ctx.config().patience);
+        ctx.set_timer(Timer::Leave(index as u32), ctx.config().patience);
         let mut new = Proposal::new(std::mem::take(queue));
-        let Some((ballot, register)) = lead.take() else {
+        let Some((ballot, register)) = last_decided.take() else {
             *proposal = Some(new);
-            return self.prepare(number, ctx);
+            return self.prepare(index, ctx);
         };
-        new.follow(ballot, register);
+        new.skip_phase_1(ballot, register);
         *proposal = Some(new);
-        self.accept(number, ctx);
+        self.accept(index, ctx);
     }
 
     /// Starts phase 1 with a ballot that is greater than all seen so far.
-    fn prepare(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, work)) = self.keys.get_index_mut(number) else { return };
-        let Some(proposal) = &mut work.proposal else { return };
-        work.round = work.round.max(self.acceptor.promised(key).round) + 1;
-        proposal.prepare(Ballot { round: work.round, node: ctx.me(), life: self.life, step: 0 });
+    fn prepare(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, state)) = self.keys.get_index_mut(index) else { return };
+        let Some(proposal) = &mut state.proposal else { return };
+        state.round = state.round.max(self.acceptor.promised(key).round) + 1;
+        proposal.prepare(Ballot { round: state.round, node: ctx.me(), life: self.incarnation, step: 0 });
         if let Ok((accepted, register)) = self.acceptor.promise(key, proposal.ballot) {
-            proposal.promised(ctx.me(), accepted, register);
+            proposal.record_promise(ctx.me(), accepted, register);
         }
-        self.send(number, ctx);
-        self.advance_phase(number, ctx);
+        self.send_proposal(index, ctx);
+        self.advance_phase(index, ctx);
     }
 
     /// Starts phase 2. This node accepts first, then the proposal goes to all others.
-    fn accept(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, Work { proposal: Some(proposal), .. })) = self.keys.get_index_mut(number) else {
+    fn accept(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index_mut(index) else {
             return;
         };
-        let Step::Accepting { register, .. } = &proposal.step else { return };
+        let PaxosPhase::Accepting { register, .. } = &proposal.phase else { return };
         let vote = self.acceptor.accept(key, proposal.ballot, register);
         if vote.is_ok() {
-            proposal.accepted(ctx.me());
+            proposal.record_acceptance(ctx.me());
         }
-        self.send(number, ctx);
+        self.send_proposal(index, ctx);
         match vote {
-            Ok(()) => self.advance_phase(number, ctx),
-            Err(promised) => self.handle_refusal(number, ctx.me(), promised, ctx),
+            Ok(()) => self.advance_phase(index, ctx),
+            Err(promised) => self.handle_refusal(index, ctx.me(), promised, ctx),
         }
     }
 
     /// Sends the current message of the proposal to all nodes that have not answered it.
-    fn send(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, Work { proposal: Some(proposal), .. })) = self.keys.get_index(number) else { return };
+    fn send_proposal(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index(index) else {
+            return;
+        };
         let Some((message, answered)) = proposal.message(key) else { return };
         let me = ctx.me();
         for peer in ctx.nodes().iter().filter(|peer| *peer != me && !answered.contains(peer)) {
             ctx.send(peer, message.clone());
         }
-        ctx.set_timer(Timer::Propose(number as u32), ctx.config().retry);
+        ctx.set_timer(Timer::Propose(index as u32), ctx.config().retry);
     }
 
     /// Continues with the next phase once a majority has answered.
-    fn advance_phase(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Some(proposal) = &mut self.keys[number].proposal else { return };
+    fn advance_phase(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let Some(proposal) = &mut self.keys[index].proposal else { return };
         let majority = majority(ctx.nodes().present() as usize);
-        if proposal.settle(majority) {
-            self.accept(number, ctx);
+        if proposal.try_start_phase_2(majority) {
+            self.accept(index, ctx);
         } else if proposal.is_accepted(majority) {
-            self.finish(number, ctx);
+            self.finish(index, ctx);
         }
     }
 
     /// Completes a decided proposal: returns the answers to the nodes that submitted its batches, and proposes the batches that were queued
     /// in the meantime.
-    fn finish(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, work)) = self.keys.get_index_mut(number) else { return };
-        let Some(Proposal { batches, ballot, step: Step::Accepting { register, .. }, .. }) =
-            work.proposal.take()
+    fn finish(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, state)) = self.keys.get_index_mut(index) else { return };
+        let Some(Proposal { batches, ballot, phase: PaxosPhase::Accepting { register, .. }, .. }) =
+            state.proposal.take()
         else {
             return;
         };
         let key = key.clone();
-        [Timer::Propose, Timer::Leave].into_iter().for_each(|timer| ctx.cancel_timer(timer(number as u32)));
-        let mut own = None;
+        [Timer::Propose, Timer::Leave].into_iter().for_each(|timer| ctx.cancel_timer(timer(index as u32)));
+        let mut own_answers = None;
         for Batch { node, life, number, .. } in batches {
             let Some(answers) = register.answers((node, life, number)) else { continue };
             let answers = answers.to_vec();
             match node == ctx.me() {
-                true => own = Some(((life, number), answers)),
+                true => own_answers = Some(((life, number), answers)),
                 false => ctx.send(node, Message::Served { key: key.clone(), number, life, answers }),
             }
         }
-        work.lead = Some((ballot, register));
-        self.propose(number, ctx);
-        if let Some((batch, answers)) = own {
-            self.handle_answers(number, batch, &answers, ctx);
+        state.last_decided = Some((ballot, register));
+        self.propose(index, ctx);
+        if let Some((batch_id, answers)) = own_answers {
+            self.handle_answers(index, batch_id, &answers, ctx);
         }
     }
 
     /// Handles a refusal. If a majority is out of reach, waits for a random time and starts again with a greater ballot.
-    fn handle_refusal(&mut self, number: usize, by: NodeId, promised: Ballot, ctx: &mut Context<'_, Self>) {
-        let work = &mut self.keys[number];
-        work.round = work.round.max(promised.round);
-        let Some(proposal) = &mut work.proposal else { return };
+    fn handle_refusal(&mut self, index: usize, from: NodeId, promised: Ballot, ctx: &mut Context<'_, Self>) {
+        let state = &mut self.keys[index];
+        state.round = state.round.max(promised.round);
+        let Some(proposal) = &mut state.proposal else { return };
         let nodes = ctx.nodes().present() as usize;
-        let Some(pause) = proposal.refused(by, nodes - majority(nodes), ctx.config().retry) else { return };
-        let pause = ctx.rng().span(Span::from_nanos(1), pause);
-        ctx.set_timer(Timer::Propose(number as u32), pause);
+        let Some(max_backoff) = proposal.record_refusal(from, nodes - majority(nodes), ctx.config().retry)
+        else {
+            return;
+        };
+        let backoff = ctx.rng().span(Span::from_nanos(1), max_backoff);
+        ctx.set_timer(Timer::Propose(index as u32), backoff);
     }
 }
 

@@ -30,6 +30,7 @@ pub struct Tally {
 }
 
 impl Tally {
+    /// Returns the sum of increments and decrements. It only grows, so it serves as the version of the slot.
     fn extent(&self) -> u64 {
         self.up.saturating_add(self.down)
     }
@@ -41,32 +42,32 @@ pub struct Tallies(Vec<Tally>);
 
 impl Tallies {
     /// Returns the totals of a slot, or zeros if the slot is unknown.
-    fn of(&self, slot: Slot) -> Tally {
-        let at = self.0.binary_search_by_key(&slot, |tally| tally.slot);
-        at.map_or(Tally { slot, up: 0, down: 0 }, |at| self.0[at])
+    fn get(&self, slot: Slot) -> Tally {
+        let index = self.0.binary_search_by_key(&slot, |tally| tally.slot);
+        index.map_or(Tally { slot, up: 0, down: 0 }, |index| self.0[index])
     }
 
     /// Merges totals from another node. Returns the new totals of the slot if they changed.
     fn merge(&mut self, other: Tally) -> Option<Tally> {
-        let mine = self.of(other.slot);
-        let merged = Tally { slot: other.slot, up: mine.up.max(other.up), down: mine.down.max(other.down) };
-        if merged == mine {
+        let ours = self.get(other.slot);
+        let merged = Tally { slot: other.slot, up: ours.up.max(other.up), down: ours.down.max(other.down) };
+        if merged == ours {
             return None;
         }
         match self.0.binary_search_by_key(&other.slot, |tally| tally.slot) {
-            Ok(at) => self.0[at] = merged,
-            Err(at) => self.0.insert(at, merged),
+            Ok(index) => self.0[index] = merged,
+            Err(index) => self.0.insert(index, merged),
         }
         Some(merged)
     }
 
     /// Returns the slots that are newer here than in `others`.
-    fn beyond(&self, others: &Tallies) -> Vec<Tally> {
-        let more = |mine: &&Tally| {
-            let theirs = others.of(mine.slot);
-            mine.up > theirs.up || mine.down > theirs.down
+    fn newer_than(&self, others: &Tallies) -> Vec<Tally> {
+        let is_newer = |ours: &&Tally| {
+            let theirs = others.get(ours.slot);
+            ours.up > theirs.up || ours.down > theirs.down
         };
-        self.0.iter().filter(more).copied().collect()
+        self.0.iter().filter(is_newer).copied().collect()
     }
 
     fn sum(&self) -> i64 {
@@ -114,7 +115,7 @@ pub enum Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Counter<D> {
     config: Config,
-    own: Slot,
+    own_slot: Slot,
     disk: Disk,
     deltas: PhantomData<fn() -> D>,
 }
@@ -137,9 +138,9 @@ impl<D: Deltas> Node for Counter<D> {
     fn start(config: &Config, mut disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
         // Below 2^53, so that JSON readers that use floats do not round it.
         let nonce = *disk.nonce.get_or_insert_with(|| ctx.rng().below(1 << 53));
-        config.begin(ctx);
-        let own = Slot { node: ctx.me(), nonce };
-        Counter { config: config.clone(), own, disk, deltas: PhantomData }
+        config.set_first_timer(ctx);
+        let own_slot = Slot { node: ctx.me(), nonce };
+        Counter { config: config.clone(), own_slot, disk, deltas: PhantomData }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
@@ -156,7 +157,7 @@ impl<D: Deltas> Node for Counter<D> {
         match message {
             Message::News(tally) => {
                 if let Some(tally) = self.learn(*tally, ctx) {
-                    self.send_news(tally, Some(from), ctx);
+                    self.gossip(tally, Some(from), ctx);
                 }
             }
             Message::Digest { hash } => {
@@ -171,7 +172,7 @@ impl<D: Deltas> Node for Counter<D> {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         let Timer::AntiEntropy = timer;
-        self.config.exchange(Message::Digest { hash: self.disk.tallies.fingerprint() }, ctx);
+        self.config.start_exchange(Message::Digest { hash: self.disk.tallies.fingerprint() }, ctx);
     }
 
     fn snapshot(&self) -> Option<Self> {
@@ -186,28 +187,28 @@ impl<D: Deltas> Node for Counter<D> {
 impl<D: Deltas> Counter<D> {
     /// Adds a client's delta to this node's slot. Rejects the request if the slot would overflow.
     fn add(&mut self, delta: i64, call: Call, ctx: &mut Context<'_, Self>) {
-        let mut tally = self.disk.tallies.of(self.own);
-        let size = delta.unsigned_abs();
-        let Some(extent) = tally.extent().checked_add(size) else {
+        let mut tally = self.disk.tallies.get(self.own_slot);
+        let magnitude = delta.unsigned_abs();
+        let Some(extent) = tally.extent().checked_add(magnitude) else {
             ctx.reject(call, ErrorCode::Abort, format!("{delta} is more than this node can still count"));
             return;
         };
-        *if delta < 0 { &mut tally.down } else { &mut tally.up } += size;
+        *if delta < 0 { &mut tally.down } else { &mut tally.up } += magnitude;
         if self.disk.tallies.merge(tally).is_some() {
-            self.send_news(tally, None, ctx);
+            self.gossip(tally, None, ctx);
         }
-        ctx.emit(Event::Added { slot: self.own, delta, extent });
+        ctx.emit(Event::Added { slot: self.own_slot, delta, extent });
         ctx.reply(call, Response::AddOk);
     }
 
     /// Merges totals from a peer. If this changes the totals of the slot, emits an event and returns the new totals.
     fn learn(&mut self, tally: Tally, ctx: &mut Context<'_, Self>) -> Option<Tally> {
-        let news = self.disk.tallies.merge(tally)?;
-        ctx.emit(Event::Learned { slot: news.slot, extent: news.extent() });
-        Some(news)
+        let merged = self.disk.tallies.merge(tally)?;
+        ctx.emit(Event::Learned { slot: merged.slot, extent: merged.extent() });
+        Some(merged)
     }
 
-    fn send_news(&self, tally: Tally, except: Option<NodeId>, ctx: &mut Context<'_, Self>) {
+    fn gossip(&self, tally: Tally, except: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         ctx.send_to_peers(self.config.fanout as usize, except, Message::News(Box::new(tally)));
     }
 
@@ -218,9 +219,9 @@ impl<D: Deltas> Counter<D> {
             theirs.merge(tally);
             self.learn(tally, ctx);
         }
-        let lacking = self.disk.tallies.beyond(&theirs);
-        if !lacking.is_empty() {
-            ctx.send(from, Message::Repair { tallies: lacking });
+        let newer = self.disk.tallies.newer_than(&theirs);
+        if !newer.is_empty() {
+            ctx.send(from, Message::Repair { tallies: newer });
         }
     }
 }
@@ -233,12 +234,12 @@ mod tests {
     use crate::node::{Effect, EffectOf};
     use expect_test::expect;
 
-    fn calm(fanout: u32) -> Config {
+    fn without_anti_entropy(fanout: u32) -> Config {
         Config { fanout, anti_entropy: None }
     }
 
     fn node(me: u32, fanout: u32) -> Solo<PnCounter> {
-        Solo::new(calm(fanout), NodeId(me), 3, 7)
+        Solo::new(without_anti_entropy(fanout), NodeId(me), 3, 7)
     }
 
     fn add(delta: i64) -> Request {
@@ -252,12 +253,12 @@ mod tests {
         }
     }
 
-    fn shown<T: std::fmt::Debug>(effects: &[T]) -> String {
+    fn render<T: std::fmt::Debug>(effects: &[T]) -> String {
         effects.iter().map(|effect| format!("{effect:?}\n")).collect()
     }
 
     #[test]
-    fn an_add_is_acknowledged_and_the_slot_is_told_on() {
+    fn an_add_is_acknowledged_and_gossiped() {
         let mut node = node(1, 2);
         expect![[r#"
             Reply(Call(0), AddOk)
@@ -265,42 +266,42 @@ mod tests {
             Send(n2, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 4, down: 0 }))
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: 4, extent: 4 })
         "#]]
-        .assert_eq(&shown(&node.request(add(4))));
+        .assert_eq(&render(&node.request(add(4))));
         expect![[r#"
             Reply(Call(1), AddOk)
             Send(n0, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 4, down: 5 }))
             Send(n2, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 4, down: 5 }))
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: -5, extent: 9 })
         "#]]
-        .assert_eq(&shown(&node.request(add(-5))));
+        .assert_eq(&render(&node.request(add(-5))));
         expect![[r#"
             Reply(Call(2), AddOk)
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: 0, extent: 9 })
         "#]]
-        .assert_eq(&shown(&node.request(add(0))));
+        .assert_eq(&render(&node.request(add(0))));
         expect![[r#"
             Reply(Call(3), ReadOk { value: -1 })
         "#]]
-        .assert_eq(&shown(&node.request(Request::Read)));
+        .assert_eq(&render(&node.request(Request::Read)));
     }
 
     #[test]
-    fn a_counter_that_grows_takes_nothing_away() {
-        let mut node = Solo::<GCounter>::new(calm(2), NodeId(1), 3, 7);
+    fn a_g_counter_rejects_negative_deltas() {
+        let mut node = Solo::<GCounter>::new(without_anti_entropy(2), NodeId(1), 3, 7);
         expect![[r#"
             Reject(Call(0), Rejection { code: MalformedRequest, text: "a g-counter cannot add -1, because it only grows; add 0 or more" })
-        "#]].assert_eq(&shown(&node.request(add(-1))));
+        "#]].assert_eq(&render(&node.request(add(-1))));
         expect![[r#"
             Reply(Call(1), AddOk)
             Send(n0, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 1, down: 0 }))
             Send(n2, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 1, down: 0 }))
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: 1, extent: 1 })
         "#]]
-        .assert_eq(&shown(&node.request(add(1))));
+        .assert_eq(&render(&node.request(add(1))));
     }
 
     #[test]
-    fn news_is_told_on_once_and_never_back() {
+    fn an_update_is_forwarded_once_and_not_to_its_sender() {
         let mut node = node(1, 2);
         let news = |up, down| {
             let slot = Slot { node: NodeId(0), nonce: 9 };
@@ -310,7 +311,7 @@ mod tests {
             Emit(Learned { slot: Slot { node: n0, nonce: 9 }, extent: 5 })
             Send(n2, News(Tally { slot: Slot { node: n0, nonce: 9 }, up: 4, down: 1 }))
         "#]]
-        .assert_eq(&shown(&node.message(NodeId(0), news(4, 1))));
+        .assert_eq(&render(&node.message(NodeId(0), news(4, 1))));
         for known in [news(4, 1), news(3, 1), news(4, 0)] {
             assert_eq!(node.message(NodeId(2), known), [], "known totals have no effect");
         }
@@ -321,7 +322,7 @@ mod tests {
     #[test]
     fn a_crash_keeps_the_slot_and_a_wipe_begins_another() {
         let mut node = node(1, 0);
-        let nonce = |node: &Solo<PnCounter>| node.node().own.nonce;
+        let nonce = |node: &Solo<PnCounter>| node.node().own_slot.nonce;
         let first = nonce(&node);
         assert_eq!(node.node().durable().nonce, Some(first), "the slot is on disk before it is used");
         node.request(add(4));
@@ -339,38 +340,38 @@ mod tests {
     }
 
     /// Delivers messages between two nodes until neither sends another one. Returns the messages.
-    fn talk(nodes: &mut [Solo<PnCounter>; 2], mut effects: Vec<EffectOf<PnCounter>>) -> String {
-        let (mut said, mut to) = (String::new(), 1);
+    fn run_exchange(nodes: &mut [Solo<PnCounter>; 2], mut effects: Vec<EffectOf<PnCounter>>) -> String {
+        let (mut transcript, mut to) = (String::new(), 1);
         while let Some(Effect::Send(_, message)) =
             effects.into_iter().find(|effect| matches!(effect, Effect::Send(..)))
         {
-            said += &format!("{message:?}\n");
+            transcript += &format!("{message:?}\n");
             effects = nodes[to].message(NodeId(1 - to as u32), message);
             to = 1 - to;
         }
-        said
+        transcript
     }
 
     #[test]
-    fn an_exchange_mends_both_sides_and_equals_keep_silent() {
+    fn an_exchange_repairs_both_sides_and_an_equal_digest_gets_no_reply() {
         let config = Config { fanout: 0, anti_entropy: Some(Span::from_secs(1)) };
         let mut nodes = [0, 1].map(|me| Solo::<PnCounter>::new(config.clone(), NodeId(me), 2, 7));
         nodes[0].request(add(4));
         nodes[1].request(add(-3));
-        let fired = nodes[0].elapse(Span::from_secs(1)).remove(0).1;
+        let effects = nodes[0].elapse(Span::from_secs(1)).remove(0).1;
         expect![[r#"
             Digest { hash: 3488683188751840 }
             Differ { tallies: [Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 0, down: 3 }] }
             Repair { tallies: [Tally { slot: Slot { node: n0, nonce: 7591801269723121 }, up: 4, down: 0 }] }
         "#]]
-        .assert_eq(&talk(&mut nodes, fired));
+        .assert_eq(&run_exchange(&mut nodes, effects));
         assert_eq!(nodes.each_mut().map(value), [1, 1]);
-        let fired = nodes[0].elapse(Span::from_secs(1)).remove(0).1;
-        assert_eq!(talk(&mut nodes, fired).lines().count(), 1, "the digest gets no reply");
+        let effects = nodes[0].elapse(Span::from_secs(1)).remove(0).1;
+        assert_eq!(run_exchange(&mut nodes, effects).lines().count(), 1, "the digest gets no reply");
     }
 
     #[test]
-    fn a_full_slot_takes_no_more_and_sums_end_at_64_bits() {
+    fn a_full_slot_rejects_adds_and_sums_saturate() {
         let mut node = node(1, 0);
         for _ in 0..2 {
             node.request(add(i64::MAX));
@@ -380,10 +381,10 @@ mod tests {
         expect![[r#"
             Reject(Call(4), Rejection { code: Abort, text: "1 is more than this node can still count" })
         "#]]
-        .assert_eq(&shown(&node.request(add(1))));
-        let slot = Slot { node: NodeId(1), nonce: node.node().own.nonce };
-        let strange = Tally { slot, up: u64::MAX, down: u64::MAX };
-        node.message(NodeId(0), Message::Differ { tallies: vec![strange, strange] });
+        .assert_eq(&render(&node.request(add(1))));
+        let slot = Slot { node: NodeId(1), nonce: node.node().own_slot.nonce };
+        let oversized = Tally { slot, up: u64::MAX, down: u64::MAX };
+        node.message(NodeId(0), Message::Differ { tallies: vec![oversized, oversized] });
         assert_eq!(value(&mut node), 0);
     }
 }

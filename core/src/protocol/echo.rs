@@ -61,26 +61,26 @@ mod tests {
     use crate::base::value::Value;
     use crate::node::solo::Solo;
 
-    fn ask(node: &mut Solo<Echoer>, text: &str) -> String {
+    fn echo(node: &mut Solo<Echoer>, text: &str) -> String {
         format!("{:?}", node.request(Request::Echo { echo: Value::parse(text).unwrap() }))
     }
 
     #[test]
-    fn what_comes_in_goes_out_as_it_was_written() {
+    fn values_are_echoed_verbatim() {
         let mut node = Solo::<Echoer>::new((), NodeId(1), 5, 7);
         assert_eq!(node.started(), []);
         expect![[r#"[Reply(Call(0), EchoOk { echo: "Please echo 35" })]"#]]
-            .assert_eq(&ask(&mut node, "\"Please echo 35\""));
+            .assert_eq(&echo(&mut node, "\"Please echo 35\""));
         expect![[r#"[Reply(Call(1), EchoOk { echo: {"b": [1.0, 18446744073709551616], "a": null} })]"#]]
-            .assert_eq(&ask(&mut node, r#"{"b": [1.0, 18446744073709551616], "a": null}"#));
+            .assert_eq(&echo(&mut node, r#"{"b": [1.0, 18446744073709551616], "a": null}"#));
     }
 
     #[test]
-    fn a_node_that_comes_up_again_echoes_again() {
+    fn a_restarted_node_still_echoes() {
         let mut node = Solo::<Echoer>::new((), NodeId(1), 5, 7);
         assert_eq!(node.crash_and_restart(), []);
-        expect!["[Reply(Call(0), EchoOk { echo: 1 })]"].assert_eq(&ask(&mut node, "1"));
+        expect!["[Reply(Call(0), EchoOk { echo: 1 })]"].assert_eq(&echo(&mut node, "1"));
         assert_eq!(node.wipe_and_restart(), []);
-        expect!["[Reply(Call(1), EchoOk { echo: 1 })]"].assert_eq(&ask(&mut node, "1"));
+        expect!["[Reply(Call(1), EchoOk { echo: 1 })]"].assert_eq(&echo(&mut node, "1"));
     }
 }

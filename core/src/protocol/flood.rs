@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::id::NodeId;
 use crate::base::ratio::Quotient;
 use crate::base::time::{Span, Time};
+pub use crate::former_names::flood::*;
 use crate::node::{Call, Context, Neighbours, Node};
 use crate::protocol::knobs::{null_as_zero, period};
 use crate::workload::broadcast::{Broadcast, Event, Request, Response};
@@ -38,12 +39,12 @@ mod unacked;
 
 use disk::Disk;
 pub use disk::{Durable, Safeguard};
-pub use inline_list::Few;
-use message::{MOST_TOLD, pieces, size};
+pub use inline_list::InlineList;
+use message::{MAX_TELL_BYTES, size, split_by_size};
 pub use message::{Message, Receipt, Told};
 pub use overlay::Overlay;
-use overlay::{hub, listed};
-use unacked::{RemainingMessages, UnackedMessage, UnackedMessages};
+use overlay::{hub, overlay_peers};
+use unacked::{AckOutcome, UnackedMessage, UnackedMessages};
 
 /// Settings of flood.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -98,18 +99,18 @@ pub struct Flood {
     overlay: Overlay,
     without: Option<Safeguard>,
     /// The neighbours in the overlay. Empty if the topology defines them, or if all nodes are neighbours.
-    listed: Vec<NodeId>,
+    overlay_peers: Vec<NodeId>,
     durable: Durable,
     /// New values that this node has not sent yet, each with the neighbour that sent the value to this node and so does not need it.
-    gathered: Vec<(Told, Option<NodeId>)>,
+    pending: Vec<(Told, Option<NodeId>)>,
     /// Neighbours that get all values, not only new ones, when this node sends values next.
     needs_all_values: BTreeSet<NodeId>,
     unacked: UnackedMessages,
     /// A buffer for `flush`, empty between calls. Reusing it avoids allocations.
-    due: Vec<(NodeId, Few<Told>)>,
+    outbox: Vec<(NodeId, InlineList<Told>)>,
     /// Neighbours that have not replied to Hello; `None` before the first Hello.
     awaiting_welcome: Option<BTreeSet<NodeId>>,
-    next_number: u64,
+    next_seq: u64,
     broadcasts_received: u64,
     tells_sent: u64,
 }
@@ -130,14 +131,14 @@ impl Node for Flood {
             retry: config.retry,
             overlay: config.overlay,
             without: config.without,
-            listed: listed(config.overlay, me, ctx.nodes()),
+            overlay_peers: overlay_peers(config.overlay, me, ctx.nodes()),
             durable,
-            gathered: Vec::new(),
+            pending: Vec::new(),
             needs_all_values: BTreeSet::new(),
             unacked: UnackedMessages::default(),
-            due: Vec::new(),
+            outbox: Vec::new(),
             awaiting_welcome: None,
-            next_number: 0,
+            next_seq: 0,
             broadcasts_received: 0,
             tells_sent: 0,
         };
@@ -166,12 +167,12 @@ impl Node for Flood {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
             Message::Tell { messages, receipt } => {
-                let has_them = self.without == Some(Safeguard::DoubtOldDisks)
+                let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
                     || receipt.as_ref().is_none_or(|receipt| self.durable.is_latest(from, receipt.disk));
-                for told in messages {
-                    let known = told.message.clone();
-                    if !self.learn(told, has_them.then_some(from), ctx) {
-                        ctx.emit(Event::Redundant { value: known });
+                for entry in messages {
+                    let value = entry.message.clone();
+                    if !self.learn(entry, sender_has_values.then_some(from), ctx) {
+                        ctx.emit(Event::Redundant { value });
                     }
                 }
                 if let Some(Receipt { numbers, .. }) = receipt {
@@ -179,8 +180,8 @@ impl Node for Flood {
                 }
                 self.flush_unless_batching(ctx);
             }
-            Message::Ack { numbers } => self.acknowledged(from, &numbers, ctx),
-            Message::Hello { disk } => self.welcome(from, disk, ctx),
+            Message::Ack { numbers } => self.handle_ack(from, &numbers, ctx),
+            Message::Hello { disk } => self.handle_hello(from, disk, ctx),
             Message::Welcome { disk } => self.handle_welcome(from, disk, ctx),
         }
     }
@@ -189,7 +190,7 @@ impl Node for Flood {
         match timer {
             Timer::Flush => self.flush(ctx),
             Timer::Retry(peer) => self.retransmit(peer, ctx),
-            Timer::Hello => self.ask(ctx),
+            Timer::Hello => self.send_hellos(ctx),
         }
     }
 
@@ -197,11 +198,11 @@ impl Node for Flood {
         if self.retry.is_none() || self.overlay != Overlay::Given {
             return;
         }
-        let near = ctx.neighbours();
-        for peer in self.unacked.peers().filter(|peer| !near.contains(*peer)) {
+        let neighbours = ctx.neighbours();
+        for peer in self.unacked.peers().filter(|peer| !neighbours.contains(*peer)) {
             ctx.cancel_timer(Timer::Retry(peer));
         }
-        self.unacked.keep(|peer| near.contains(peer));
+        self.unacked.retain(|peer| neighbours.contains(peer));
         self.queue_all_for_neighbours(ctx);
         if self.awaiting_welcome.take().is_some() {
             ctx.set_timer(Timer::Hello, Span::ZERO);
@@ -223,22 +224,22 @@ impl Flood {
         match self.overlay {
             Overlay::Given => ctx.neighbours(),
             Overlay::Star if Some(ctx.me()) == hub(ctx.nodes()) => Neighbours::All(ctx.me(), ctx.nodes()),
-            Overlay::Star | Overlay::Tree(_) => Neighbours::Listed(&self.listed),
+            Overlay::Star | Overlay::Tree(_) => Neighbours::Listed(&self.overlay_peers),
         }
     }
 
     /// Adds a value and queues it for all neighbours except `except`. Returns `false` if the value is already known.
-    fn learn(&mut self, told: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
-        let Told { message: value, hops } = told;
+    fn learn(&mut self, entry: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
+        let Told { message: value, hops } = entry;
         if !self.durable.values.learn(&value).1 {
             return false;
         }
         if self.neighbours(ctx).iter().any(|peer| Some(peer) != except) {
-            if self.gathered.is_empty() && self.needs_all_values.is_empty() && self.batch > Span::ZERO {
+            if self.pending.is_empty() && self.needs_all_values.is_empty() && self.batch > Span::ZERO {
                 ctx.set_timer(Timer::Flush, self.batch);
             }
             let next = Told { message: value.clone(), hops: hops.map(|hops| hops.saturating_add(1)) };
-            self.gathered.push((next, except));
+            self.pending.push((next, except));
         }
         ctx.emit(match hops {
             Some(hops) => Event::Delivered { value, hops },
@@ -256,52 +257,52 @@ impl Flood {
 
     /// Sends each neighbour the values queued for it.
     fn flush(&mut self, ctx: &mut Context<'_, Flood>) {
-        if self.gathered.is_empty() && self.needs_all_values.is_empty() {
+        if self.pending.is_empty() && self.needs_all_values.is_empty() {
             return;
         }
-        let mut due = std::mem::take(&mut self.due);
+        let mut outbox = std::mem::take(&mut self.outbox);
         for peer in self.neighbours(ctx).iter() {
-            let messages: Few<Told> = match self.needs_all_values.contains(&peer) {
-                true => self.everything().collect(),
+            let messages: InlineList<Told> = match self.needs_all_values.contains(&peer) {
+                true => self.all_values().collect(),
                 false => self
-                    .gathered
+                    .pending
                     .iter()
                     .filter(|(_, except)| *except != Some(peer))
                     .map(without_source)
                     .collect(),
             };
             if !messages.is_empty() {
-                due.push((peer, messages));
+                outbox.push((peer, messages));
             }
         }
-        self.gathered.clear();
+        self.pending.clear();
         self.needs_all_values.clear();
-        for (peer, messages) in due.drain(..) {
+        for (peer, messages) in outbox.drain(..) {
             match messages.len() {
                 1 => self.send_values(peer, messages, ctx),
-                _ => pieces(messages)
+                _ => split_by_size(messages)
                     .into_iter()
                     .for_each(|messages| self.send_values(peer, messages.into(), ctx)),
             }
         }
-        self.due = due;
+        self.outbox = outbox;
     }
 
-    fn everything(&self) -> impl Iterator<Item = Told> {
+    fn all_values(&self) -> impl Iterator<Item = Told> {
         self.durable.values.iter().map(|value| Told { message: value.clone(), hops: None })
     }
 
-    fn send_values(&mut self, peer: NodeId, messages: Few<Told>, ctx: &mut Context<'_, Flood>) {
+    fn send_values(&mut self, peer: NodeId, messages: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
         self.tells_sent += 1;
         let receipt = self.retry.map(|retry| {
-            let number = self.next_number;
-            self.next_number += 1;
-            let flights = self.unacked.to(peer);
-            if flights.is_empty() {
+            let seq = self.next_seq;
+            self.next_seq += 1;
+            let in_flight = self.unacked.queue_for(peer);
+            if in_flight.is_empty() {
                 ctx.set_timer(Timer::Retry(peer), retry);
             }
-            flights.push_back(UnackedMessage { number, sent: ctx.now(), messages: messages.clone() });
-            Receipt { disk: self.durable.disk.nonce(), numbers: Few::one(number) }
+            in_flight.push_back(UnackedMessage { seq, sent_at: ctx.now(), messages: messages.clone() });
+            Receipt { disk: self.durable.disk.nonce(), numbers: InlineList::one(seq) }
         });
         ctx.send(peer, Message::Tell { messages, receipt });
     }
@@ -319,10 +320,10 @@ impl Flood {
 /// Acknowledgements and retransmissions.
 impl Flood {
     /// Handles an Ack: the neighbour has these messages on disk. Ignores sequence numbers from before a restart or a Hello.
-    fn acknowledged(&mut self, from: NodeId, numbers: &[u64], ctx: &mut Context<'_, Flood>) {
-        match self.unacked.land(from, numbers) {
-            RemainingMessages::Last => ctx.cancel_timer(Timer::Retry(from)),
-            RemainingMessages::Some => {}
+    fn handle_ack(&mut self, from: NodeId, seqs: &[u64], ctx: &mut Context<'_, Flood>) {
+        match self.unacked.acknowledge(from, seqs) {
+            AckOutcome::Emptied => ctx.cancel_timer(Timer::Retry(from)),
+            AckOutcome::NotEmptied => {}
         }
     }
 
@@ -330,30 +331,30 @@ impl Flood {
     /// merged messages together at the next retry. Merged messages keep their sequence numbers, so a late Ack still counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
-        let flights = self.unacked.to(peer);
+        let in_flight = self.unacked.queue_for(peer);
         let (now, disk) = (ctx.now(), self.durable.disk.nonce());
         let half = Span::from_nanos(retry.as_nanos() / 2);
-        let mut joined: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
-        let mut room = 0;
+        let mut merged: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
+        let mut bytes_left = 0;
         // A message with a timestamp in the future was sent before this node's clock was set back. Repeat it, too.
-        let has_waited = |sent: Time| sent > now || sent + half <= now;
-        for flight in flights.iter_mut().filter(|flight| has_waited(flight.sent)) {
-            flight.sent = now;
-            let size: usize = flight.messages.iter().map(size).sum();
-            if size > room || joined.is_empty() {
-                joined.push((Vec::new(), Vec::new()));
-                room = MOST_TOLD;
+        let has_waited = |sent_at: Time| sent_at > now || sent_at + half <= now;
+        for tell in in_flight.iter_mut().filter(|tell| has_waited(tell.sent_at)) {
+            tell.sent_at = now;
+            let size: usize = tell.messages.iter().map(size).sum();
+            if size > bytes_left || merged.is_empty() {
+                merged.push((Vec::new(), Vec::new()));
+                bytes_left = MAX_TELL_BYTES;
             }
-            room = room.saturating_sub(size);
-            if let Some((numbers, messages)) = joined.last_mut() {
-                numbers.push(flight.number);
-                messages.extend_from_slice(&flight.messages);
+            bytes_left = bytes_left.saturating_sub(size);
+            if let Some((numbers, messages)) = merged.last_mut() {
+                numbers.push(tell.seq);
+                messages.extend_from_slice(&tell.messages);
             }
         }
-        if let Some(earliest) = flights.iter().map(|flight| flight.sent).min() {
+        if let Some(earliest) = in_flight.iter().map(|tell| tell.sent_at).min() {
             ctx.set_timer(Timer::Retry(peer), (earliest + retry).since(now));
         }
-        for (numbers, messages) in joined {
+        for (numbers, messages) in merged {
             self.tells_sent += 1;
             let receipt = Some(Receipt { disk, numbers: numbers.into() });
             ctx.send(peer, Message::Tell { messages: messages.into(), receipt });
@@ -366,12 +367,12 @@ impl Flood {
     /// Initialises the reliable mode, at the first start and after each restart.
     fn start_reliable_mode(&mut self, ctx: &mut Context<'_, Flood>) {
         // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would round larger numbers.
-        let (nonce, number) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
-        self.next_number = number;
+        let (nonce, first_seq) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
+        self.next_seq = first_seq;
         self.durable.disk = match self.durable.disk {
             Disk::Blank if ctx.now() == Time::ZERO => Disk::Whole(nonce),
             Disk::Blank => Disk::Asking(nonce),
-            known => known,
+            disk => disk,
         };
         if let Disk::Asking(_) = self.durable.disk {
             // Send Hello from a timer, because a host may announce the neighbours only after the start.
@@ -384,11 +385,11 @@ impl Flood {
 
     /// Queues all values for all neighbours, because it is unknown which values the neighbours have.
     fn queue_all_for_neighbours(&mut self, ctx: &mut Context<'_, Flood>) {
-        let near: Vec<NodeId> = match self.durable.values.is_empty() {
+        let neighbours: Vec<NodeId> = match self.durable.values.is_empty() {
             true => Vec::new(),
             false => self.neighbours(ctx).iter().collect(),
         };
-        near.into_iter().for_each(|peer| self.queue_all_values(peer, ctx));
+        neighbours.into_iter().for_each(|peer| self.queue_all_values(peer, ctx));
     }
 
     /// Queues all values for one neighbour. This replaces all unacknowledged messages to that neighbour.
@@ -396,51 +397,51 @@ impl Flood {
         if self.unacked.forget(peer) {
             ctx.cancel_timer(Timer::Retry(peer));
         }
-        if self.gathered.is_empty() && self.needs_all_values.is_empty() {
+        if self.pending.is_empty() && self.needs_all_values.is_empty() {
             ctx.set_timer(Timer::Flush, self.batch);
         }
         self.needs_all_values.insert(peer);
     }
 
     /// Sends Hello to the neighbours that have not replied yet.
-    fn ask(&mut self, ctx: &mut Context<'_, Flood>) {
+    fn send_hellos(&mut self, ctx: &mut Context<'_, Flood>) {
         let (Some(retry), Disk::Asking(disk)) = (self.retry, self.durable.disk) else { return };
-        let asking = self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
-        if asking.is_empty() {
+        let awaited = self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
+        if awaited.is_empty() {
             self.durable.disk = Disk::Whole(disk);
             return;
         }
-        asking.iter().for_each(|peer| ctx.send(*peer, Message::Hello { disk }));
+        awaited.iter().for_each(|peer| ctx.send(*peer, Message::Hello { disk }));
         ctx.set_timer(Timer::Hello, retry);
-        self.awaiting_welcome = Some(asking);
+        self.awaiting_welcome = Some(awaited);
     }
 
     /// Replies to a Hello: the peer has a new disk. Sends it all values, once for each new disk.
-    fn welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
+    fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
-        let again = self.durable.asked.insert(from, disk) == Some(disk);
-        let has_some = self.retry.is_some() && !self.durable.values.is_empty();
-        let refills = has_some && !again && self.without != Some(Safeguard::Refill);
-        if refills && self.neighbours(ctx).contains(from) {
+        let is_duplicate = self.durable.asked.insert(from, disk) == Some(disk);
+        let has_values = self.retry.is_some() && !self.durable.values.is_empty();
+        let should_refill = has_values && !is_duplicate && self.without != Some(Safeguard::Refill);
+        if should_refill && self.neighbours(ctx).contains(from) {
             self.queue_all_values(from, ctx);
         }
     }
 
     /// Handles a Welcome: the neighbour has received this node's Hello.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
-        let (Some(asking), Disk::Asking(mine)) = (&mut self.awaiting_welcome, self.durable.disk) else {
+        let (Some(awaited), Disk::Asking(own_disk)) = (&mut self.awaiting_welcome, self.durable.disk) else {
             return;
         };
-        if disk == mine && asking.remove(&from) && asking.is_empty() {
+        if disk == own_disk && awaited.remove(&from) && awaited.is_empty() {
             self.awaiting_welcome = None;
-            self.durable.disk = Disk::Whole(mine);
+            self.durable.disk = Disk::Whole(own_disk);
             ctx.cancel_timer(Timer::Hello);
         }
     }
 }
 
-fn without_source((told, _): &(Told, Option<NodeId>)) -> Told {
-    told.clone()
+fn without_source((entry, _): &(Told, Option<NodeId>)) -> Told {
+    entry.clone()
 }
 
 #[cfg(test)]

@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn an_element_is_acknowledged_and_told_on_and_shown_once() {
+    fn an_element_added_twice_is_gossiped_and_listed_once() {
         let mut node = node(1);
         expect!["[Reply(Call(0), AddOk), Send(n2, Rumor { message: 5, hops: 1 }), Emit(Delivered { value: 5, hops: 0 })]"].assert_eq(&format!("{:?}", node.request(add(5))));
         expect!["[Reply(Call(1), AddOk)]"].assert_eq(&format!("{:?}", node.request(add(5))));

@@ -67,8 +67,8 @@ impl Gossip {
     fn stats(&self) -> Response {
         Response::GossipStatsOk {
             broadcasts_received: self.broadcasts_received,
-            gossip_messages_sent: self.rumors.sent(),
-            messages_per_op: Quotient::of(self.rumors.sent(), self.broadcasts_received),
+            gossip_messages_sent: self.rumors.sent_count(),
+            messages_per_op: Quotient::of(self.rumors.sent_count(), self.broadcasts_received),
             unique_messages: self.rumors.seen().len() as u64,
         }
     }
@@ -86,13 +86,13 @@ mod tests {
         Value::parse(text).unwrap()
     }
 
-    fn calm() -> Config {
+    fn without_anti_entropy() -> Config {
         Config { anti_entropy: None, ..Config::default() }
     }
 
     #[test]
-    fn a_new_value_is_acknowledged_first_and_told_to_two_peers() {
-        let mut node = Solo::<Gossip>::new(calm(), NodeId(1), 5, 7);
+    fn a_new_value_is_acknowledged_first_and_sent_to_two_peers() {
+        let mut node = Solo::<Gossip>::new(without_anti_entropy(), NodeId(1), 5, 7);
         expect![[r#"
             [
                 Reply(
@@ -128,8 +128,8 @@ mod tests {
     }
 
     #[test]
-    fn a_rumour_never_goes_back_and_a_known_one_goes_nowhere() {
-        let mut node = Solo::<Gossip>::new(Config { fanout: 9, ..calm() }, NodeId(1), 5, 7);
+    fn a_rumour_is_forwarded_once_and_not_to_its_sender() {
+        let mut node = Solo::<Gossip>::new(Config { fanout: 9, ..without_anti_entropy() }, NodeId(1), 5, 7);
         let rumour = || Message::Rumor { message: value("\"x\""), hops: 3 };
         expect![[r#"[Send(n0, Rumor { message: "x", hops: 4 }), Send(n2, Rumor { message: "x", hops: 4 }), Send(n3, Rumor { message: "x", hops: 4 }), Emit(Delivered { value: "x", hops: 3 })]"#]].assert_eq(&format!("{:?}", node.message(NodeId(4), rumour())));
         expect![[r#"[Emit(Redundant { value: "x" })]"#]]
@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     fn statistics_count_rumours_for_each_broadcast() {
-        let mut node = Solo::<Gossip>::new(calm(), NodeId(0), 5, 7);
+        let mut node = Solo::<Gossip>::new(without_anti_entropy(), NodeId(0), 5, 7);
         expect!["[Reply(Call(0), GossipStatsOk { broadcasts_received: 0, gossip_messages_sent: 0, messages_per_op: 0, unique_messages: 0 })]"].assert_eq(&format!("{:?}", node.request(Request::GossipStats)));
         node.request(Request::Broadcast { message: value("1") });
         node.message(NodeId(2), Message::Rumor { message: value("2"), hops: 1 });
@@ -146,8 +146,8 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_survives_a_crash_and_not_a_wipe() {
-        let mut node = Solo::<Gossip>::new(calm(), NodeId(0), 1, 7);
+    fn acknowledged_values_survive_a_crash_but_not_a_wipe() {
+        let mut node = Solo::<Gossip>::new(without_anti_entropy(), NodeId(0), 1, 7);
         node.request(Request::Broadcast { message: value("1") });
         node.crash_and_restart();
         assert_eq!(node.node().durable().len(), 1);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lone_node_keeps_still_and_keeps_its_timer() {
+    fn a_lone_node_sends_nothing_and_keeps_its_timer() {
         let mut node = Solo::<Gossip>::new(Config::default(), NodeId(0), 1, 7);
         for (_, effects) in node.elapse(Span::from_secs(3)) {
             assert!(

@@ -18,7 +18,7 @@ use crate::workload::membership::{Event, Membership, Request, Response};
 
 mod arrivals;
 
-use arrivals::Arrivals;
+use arrivals::ArrivalWindow;
 
 /// Settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -42,9 +42,9 @@ pub struct Config {
 
 fn threshold<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Rate>, D::Error> {
     let Some(phi) = Option::<f64>::deserialize(deserializer)? else { return Ok(None) };
-    let wrong =
+    let error =
         || de::Error::custom(format!("{phi} is no threshold; write a number from 0.001 to 1000, such as 8"));
-    Rate::new(phi).map(Some).ok_or_else(wrong)
+    Rate::new(phi).map(Some).ok_or_else(error)
 }
 
 impl Default for Config {
@@ -74,15 +74,15 @@ pub struct Disk {
     has_left: bool,
 }
 
-/// Number of heartbeats for which one write to the disk is enough.
-const RESERVED: u64 = 1 << 20;
+/// Number of counter values that one disk write reserves.
+const COUNTERS_PER_WRITE: u64 = 1 << 20;
 
 /// What a node knows about a peer.
 #[derive(Clone, Debug)]
-struct Peer {
+struct MonitoredPeer {
     counter: u64,
-    is_listed: bool,
-    arrivals: Arrivals,
+    is_member: bool,
+    arrivals: ArrivalWindow,
 }
 
 /// A node.
@@ -90,8 +90,8 @@ struct Peer {
 pub struct Heartbeat {
     counter: u64,
     /// Indexed by node.
-    peers: Vec<Peer>,
-    left: BTreeSet<u32>,
+    peers: Vec<MonitoredPeer>,
+    departed: BTreeSet<u32>,
     disk: Disk,
 }
 
@@ -105,18 +105,22 @@ impl Node for Heartbeat {
     type Durable = Disk;
 
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
-        let disk = Disk { reserved: disk.reserved + RESERVED, ..disk };
+        let disk = Disk { reserved: disk.reserved + COUNTERS_PER_WRITE, ..disk };
         let now = ctx.now();
         let is_member = |node: u32| ctx.nodes().contains(NodeId(node));
-        let peer = |node| Peer { counter: 0, is_listed: is_member(node), arrivals: Arrivals::new(now) };
+        let peer = |node| MonitoredPeer {
+            counter: 0,
+            is_member: is_member(node),
+            arrivals: ArrivalWindow::new(now),
+        };
         let peers = (0..ctx.nodes().count()).map(peer).collect();
-        let counter = disk.reserved - RESERVED + 1;
+        let counter = disk.reserved - COUNTERS_PER_WRITE + 1;
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });
-            let first = ctx.rng().span(Span::ZERO, config.period);
-            ctx.set_timer((), first);
+            let delay = ctx.rng().span(Span::ZERO, config.period);
+            ctx.set_timer((), delay);
         }
-        Heartbeat { counter, peers, left: BTreeSet::new(), disk }
+        Heartbeat { counter, peers, departed: BTreeSet::new(), disk }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
@@ -124,14 +128,14 @@ impl Node for Heartbeat {
             Request::Members => {
                 let me = ctx.me();
                 let alive =
-                    ctx.nodes().iter().filter(|node| *node == me || self.peers[node.index()].is_listed);
+                    ctx.nodes().iter().filter(|node| *node == me || self.peers[node.index()].is_member);
                 let alive = if self.disk.has_left { Default::default() } else { alive.collect() };
                 ctx.reply(call, Response::MembersOk { alive, suspect: Default::default() });
             }
             Request::Leave => {
                 self.disk.has_left = true;
-                self.left.insert(ctx.me().0);
-                // Some more peers than usual, since this node speaks for the last time.
+                self.departed.insert(ctx.me().0);
+                // Announce the departure to more peers than usual.
                 let count = 2 * ctx.config().fanout as usize + 1;
                 ctx.send_to_peers(count, None, self.heartbeats(ctx.me()));
                 ctx.reply(call, Response::LeaveOk);
@@ -152,18 +156,18 @@ impl Node for Heartbeat {
                 continue;
             }
             let peer = &mut self.peers[node.index()];
-            if counter > peer.counter && !left.contains(&node.0) && !self.left.contains(&node.0) {
+            if counter > peer.counter && !left.contains(&node.0) && !self.departed.contains(&node.0) {
                 peer.counter = counter;
                 peer.arrivals.record(now);
-                if !std::mem::replace(&mut peer.is_listed, true) {
-                    peer.arrivals = Arrivals::new(now);
+                if !std::mem::replace(&mut peer.is_member, true) {
+                    peer.arrivals = ArrivalWindow::new(now);
                     ctx.emit(Event::Joined { peer: node });
                 }
             }
         }
         for node in left {
             let Some(peer) = self.peers.get_mut(node as usize) else { continue };
-            if self.left.insert(node) && std::mem::replace(&mut peer.is_listed, false) {
+            if self.departed.insert(node) && std::mem::replace(&mut peer.is_member, false) {
                 ctx.emit(Event::Removed { peer: NodeId(node) });
             }
         }
@@ -173,11 +177,11 @@ impl Node for Heartbeat {
         let (me, now, config) = (ctx.me(), ctx.now(), ctx.config());
         self.counter += 1;
         if self.counter + 1 >= self.disk.reserved {
-            self.disk.reserved = self.counter + RESERVED;
+            self.disk.reserved = self.counter + COUNTERS_PER_WRITE;
         }
         for (node, peer) in (0..).map(NodeId).zip(&mut self.peers).filter(|(node, _)| *node != me) {
-            if peer.is_listed && peer.arrivals.is_too_late(now, config) {
-                peer.is_listed = false;
+            if peer.is_member && peer.arrivals.is_too_late(now, config) {
+                peer.is_member = false;
                 ctx.emit(Event::Removed { peer: node });
             }
         }
@@ -195,16 +199,16 @@ impl Node for Heartbeat {
 }
 
 impl Heartbeat {
-    /// Returns the shares of heartbeats that φ = 1, 2 and 3 wrongly take for missing, over `count` normally distributed intervals.
+    /// Returns the false alarm rates for the thresholds φ = 1, 2 and 3, over `count` normally distributed intervals.
     #[doc(hidden)]
     pub fn wrong_alarms_of_phi(count: u32) -> [f64; 3] {
-        arrivals::wrong_alarms(count)
+        arrivals::false_alarm_rates(count)
     }
 
     fn heartbeats(&self, me: NodeId) -> Message {
         let mut counters: Vec<u64> = self.peers.iter().map(|peer| peer.counter).collect();
         counters[me.index()] = self.counter;
-        Message::Heartbeats { counters, left: self.left.clone() }
+        Message::Heartbeats { counters, left: self.departed.clone() }
     }
 }
 
@@ -213,8 +217,8 @@ mod tests {
     use super::*;
     use crate::cluster::{Cluster, ms, secs};
 
-    fn listed(cluster: &Cluster<Heartbeat>) -> Vec<usize> {
-        let count = |node: &Heartbeat| node.peers.iter().filter(|peer| peer.is_listed).count();
+    fn member_counts(cluster: &Cluster<Heartbeat>) -> Vec<usize> {
+        let count = |node: &Heartbeat| node.peers.iter().filter(|peer| peer.is_member).count();
         cluster.nodes().map(count).collect()
     }
 
@@ -224,11 +228,11 @@ mod tests {
             let config = Config { phi, ..Config::default() };
             let mut cluster = Cluster::<Heartbeat>::new(6).config(&config).latency(ms(20)).loss(0.05).start();
             cluster.run_for(secs(30));
-            assert_eq!(listed(&cluster), [6; 6], "{phi:?}");
+            assert_eq!(member_counts(&cluster), [6; 6], "{phi:?}");
             cluster.wipe(2);
-            cluster.run_until(secs(30), |cluster| listed(cluster) == [5; 5]).unwrap();
+            cluster.run_until(secs(30), |cluster| member_counts(cluster) == [5; 5]).unwrap();
             cluster.restart(2);
-            cluster.run_until(secs(30), |cluster| listed(cluster) == [6; 6]).unwrap();
+            cluster.run_until(secs(30), |cluster| member_counts(cluster) == [6; 6]).unwrap();
         }
     }
 }

@@ -19,8 +19,8 @@ pub struct Config {
 
 /// Deserializes the period of a repeated action, or null for never. Rejects zero.
 pub(super) fn period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
-    let or_null = |error| de::Error::custom(format!("{error}, or null for never"));
-    match Option::deserialize(deserializer).map_err(or_null)? {
+    let add_hint = |error| de::Error::custom(format!("{error}, or null for never"));
+    match Option::deserialize(deserializer).map_err(add_hint)? {
         Some(Span::ZERO) => Err(de::Error::custom(
             "a period of 0s would repeat the action without end; write a longer period, or null for never",
         )),
@@ -38,8 +38,8 @@ pub(super) fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Spa
 
 /// Deserializes a delay, or null for never, which is [`Span::EVER`] in Rust.
 pub(super) fn delay_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    let or_null = |error| de::Error::custom(format!("{error}, or null for never"));
-    Ok(Option::deserialize(deserializer).map_err(or_null)?.unwrap_or(Span::EVER))
+    let add_hint = |error| de::Error::custom(format!("{error}, or null for never"));
+    Ok(Option::deserialize(deserializer).map_err(add_hint)?.unwrap_or(Span::EVER))
 }
 
 /// Deserializes the interval of a repeated action, or null for never, which is [`Span::EVER`] in Rust. Rejects zero.
@@ -76,7 +76,7 @@ pub enum Timer {
 
 impl Config {
     /// Sets the first timer, unless anti-entropy is off.
-    pub(super) fn begin<N: Node<Timer = Timer>>(&self, ctx: &mut Context<'_, N>) {
+    pub(super) fn set_first_timer<N: Node<Timer = Timer>>(&self, ctx: &mut Context<'_, N>) {
         if let Some(period) = self.anti_entropy {
             // The first delay is random, so that nodes that start together do not all compare their values at the same time.
             let phase = ctx.rng().span(Span::from_nanos(1), period);
@@ -85,7 +85,11 @@ impl Config {
     }
 
     /// Sends the message to one random peer, if the cluster has another node, and sets the next timer.
-    pub(super) fn exchange<N: Node<Timer = Timer>>(&self, message: N::Message, ctx: &mut Context<'_, N>) {
+    pub(super) fn start_exchange<N: Node<Timer = Timer>>(
+        &self,
+        message: N::Message,
+        ctx: &mut Context<'_, N>,
+    ) {
         ctx.send_to_peers(1, None, message);
         if let Some(period) = self.anti_entropy {
             ctx.set_timer(Timer::AntiEntropy, period);
@@ -100,7 +104,7 @@ mod tests {
     use super::*;
     use crate::protocol::{caspaxos, flood, heartbeat, plumtree, relay, swim, txn};
 
-    /// Sets a key of the default settings to null, and returns the settings as they are written again.
+    /// Sets a key of the default settings to null, and returns its value after a round trip through `C`.
     fn with_null<C: Default + Serialize + for<'de> Deserialize<'de>>(key: &str) -> Value {
         let mut config = serde_json::to_value(C::default()).unwrap();
         config[key] = Value::Null;
@@ -108,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn null_switches_off_what_can_be_switched_off() {
+    fn null_disables_optional_settings() {
         for never in [
             with_null::<swim::Config>("reconnect"),
             with_null::<plumtree::Config>("graft_after"),
@@ -131,7 +135,7 @@ mod tests {
         ] {
             assert_eq!(zero, json!("0s"));
         }
-        let endless = serde_json::from_value::<swim::Config>(json!({ "reconnect": "0s" })).unwrap_err();
-        assert!(endless.to_string().contains("null for never"), "{endless}");
+        let error = serde_json::from_value::<swim::Config>(json!({ "reconnect": "0s" })).unwrap_err();
+        assert!(error.to_string().contains("null for never"), "{error}");
     }
 }

@@ -26,7 +26,7 @@ pub use super::unique_ids::{Message, Timer};
 
 /// The sum of a node's own adds, across all its restarts, as stored in seq-kv.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Share {
+struct NodeSum {
     sum: i128,
     /// Version number: how often the sum was updated. This number makes every stored state unique.
     changes: u64,
@@ -34,7 +34,7 @@ struct Share {
 
 /// Client requests that wait for the next update of this node's sum.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Batch {
+struct UpdateBatch {
     delta: i128,
     adds: Vec<Call>,
     reads: Vec<Call>,
@@ -42,30 +42,30 @@ struct Batch {
 
 /// A read in progress: the sums of all other nodes are being fetched.
 #[derive(Debug, PartialEq, Eq)]
-struct Look {
+struct SumFetch {
     /// Total of the sums received so far, including this node's own.
     sum: i128,
-    unseen: usize,
+    outstanding: usize,
     reads: Vec<Call>,
 }
 
 /// Id of the service request that updates this node's sum.
-const CHANGE: u64 = 0;
+const UPDATE: u64 = 0;
 /// Id of the service request that reads this node's own sum, after an update failed because seq-kv had another sum than expected.
 const READ_OWN_SUM: u64 = 1;
 /// Id of the first fetch of the other nodes' sums. All requests of one fetch have the same id, and each further fetch uses the next id.
-const FIRST_LOOK: u64 = 2;
+const FIRST_FETCH: u64 = 2;
 
 /// A node that counts in seq-kv. `D` defines which deltas it accepts.
 #[derive(Debug, PartialEq, Eq)]
 pub struct KvCounter<D> {
     /// This node's own sum, as last known.
-    share: Share,
+    own: NodeSum,
     /// The client requests that wait for the update in flight; `None` if no update is in flight.
-    changing: Option<Batch>,
-    waiting: Batch,
-    looks: BTreeMap<u64, Look>,
-    next_look: u64,
+    in_flight: Option<UpdateBatch>,
+    waiting: UpdateBatch,
+    fetches: BTreeMap<u64, SumFetch>,
+    next_fetch: u64,
     deltas: PhantomData<fn() -> D>,
 }
 
@@ -86,11 +86,11 @@ impl<D: Deltas> Node for KvCounter<D> {
 
     fn start((): &(), (): (), _: &mut Context<'_, Self>) -> Self {
         KvCounter {
-            share: Share::default(),
-            changing: None,
-            waiting: Batch::default(),
-            looks: BTreeMap::new(),
-            next_look: FIRST_LOOK,
+            own: NodeSum::default(),
+            in_flight: None,
+            waiting: UpdateBatch::default(),
+            fetches: BTreeMap::new(),
+            next_fetch: FIRST_FETCH,
             deltas: PhantomData,
         }
     }
@@ -106,7 +106,7 @@ impl<D: Deltas> Node for KvCounter<D> {
             }
             Request::Read => self.waiting.reads.push(call),
         }
-        self.begin_change(ctx);
+        self.start_update(ctx);
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<'_, Self>) {
@@ -117,21 +117,21 @@ impl<D: Deltas> Node for KvCounter<D> {
         match timer {}
     }
 
-    fn on_answer(&mut self, question: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
-        match (question, answer) {
-            (CHANGE, Ok(_)) => self.end_change(ctx),
-            (CHANGE, Err(error)) if error.code == ErrorCode::PreconditionFailed => {
+    fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
+        match (id, answer) {
+            (UPDATE, Ok(_)) => self.finish_update(ctx),
+            (UPDATE, Err(error)) if error.code == ErrorCode::PreconditionFailed => {
                 ctx.ask(Service::SeqKv, READ_OWN_SUM, Ask::Read { key: key(ctx.me()) });
             }
-            (CHANGE, Err(error)) => self.refuse_change(&error, ctx),
-            (READ_OWN_SUM, answer) => match share(answer) {
-                Ok(share) => {
-                    self.share = share;
-                    self.change(ctx);
+            (UPDATE, Err(error)) => self.reject_update(&error, ctx),
+            (READ_OWN_SUM, answer) => match parse_sum(answer) {
+                Ok(stored) => {
+                    self.own = stored;
+                    self.send_update(ctx);
                 }
-                Err(error) => self.refuse_change(&error, ctx),
+                Err(error) => self.reject_update(&error, ctx),
             },
-            (look, answer) => self.see(look, share(answer), ctx),
+            (fetch, answer) => self.add_fetched_sum(fetch, parse_sum(answer), ctx),
         }
     }
 
@@ -142,74 +142,74 @@ impl<D: Deltas> Node for KvCounter<D> {
 
 impl<D: Deltas> KvCounter<D> {
     /// Starts an update for all waiting requests, unless there are none or an update is already in flight.
-    fn begin_change(&mut self, ctx: &mut Context<'_, Self>) {
-        if self.changing.is_none() && self.waiting != Batch::default() {
-            self.changing = Some(mem::take(&mut self.waiting));
-            self.change(ctx);
+    fn start_update(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.in_flight.is_none() && self.waiting != UpdateBatch::default() {
+            self.in_flight = Some(mem::take(&mut self.waiting));
+            self.send_update(ctx);
         }
     }
 
-    fn change(&mut self, ctx: &mut Context<'_, Self>) {
+    fn send_update(&mut self, ctx: &mut Context<'_, Self>) {
         let [from, to] =
-            [self.share, self.changed()].map(|share| Value::of(&share).expect("numbers are JSON"));
-        ctx.ask(Service::SeqKv, CHANGE, Ask::Cas { key: key(ctx.me()), from, to, create: true });
+            [self.own, self.updated_sum()].map(|stored| Value::of(&stored).expect("numbers are JSON"));
+        ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: key(ctx.me()), from, to, create: true });
     }
 
     /// Returns this node's sum after the update in flight.
-    fn changed(&self) -> Share {
-        let delta = self.changing.as_ref().map_or(0, |batch| batch.delta);
-        Share { sum: self.share.sum + delta, changes: self.share.changes + 1 }
+    fn updated_sum(&self) -> NodeSum {
+        let delta = self.in_flight.as_ref().map_or(0, |batch| batch.delta);
+        NodeSum { sum: self.own.sum + delta, changes: self.own.changes + 1 }
     }
 
     /// Completes an update. Reads can begin to fetch the other sums: from here on, seq-kv returns nothing older than this update.
-    fn end_change(&mut self, ctx: &mut Context<'_, Self>) {
-        self.share = self.changed();
-        let Batch { adds, reads, .. } = self.changing.take().unwrap_or_default();
+    fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
+        self.own = self.updated_sum();
+        let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
         adds.into_iter().for_each(|add| ctx.reply(add, Response::AddOk));
         if !reads.is_empty() {
-            self.look(reads, ctx);
+            self.start_fetch(reads, ctx);
         }
-        self.begin_change(ctx);
+        self.start_update(ctx);
     }
 
-    fn refuse_change(&mut self, error: &Rejection, ctx: &mut Context<'_, Self>) {
-        let Batch { adds, reads, .. } = self.changing.take().unwrap_or_default();
-        refuse(adds.into_iter().chain(reads), error, ctx);
-        self.begin_change(ctx);
+    fn reject_update(&mut self, error: &Rejection, ctx: &mut Context<'_, Self>) {
+        let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
+        reject_all(adds.into_iter().chain(reads), error, ctx);
+        self.start_update(ctx);
     }
 
-    fn look(&mut self, reads: Vec<Call>, ctx: &mut Context<'_, Self>) {
-        let (me, number) = (ctx.me(), self.next_look);
-        self.next_look += 1;
-        let mut unseen = 0;
-        for other in ctx.nodes().iter().filter(|node| *node != me) {
-            ctx.ask(Service::SeqKv, number, Ask::Read { key: key(other) });
-            unseen += 1;
+    fn start_fetch(&mut self, reads: Vec<Call>, ctx: &mut Context<'_, Self>) {
+        let (me, id) = (ctx.me(), self.next_fetch);
+        self.next_fetch += 1;
+        let mut outstanding = 0;
+        for peer in ctx.nodes().iter().filter(|node| *node != me) {
+            ctx.ask(Service::SeqKv, id, Ask::Read { key: key(peer) });
+            outstanding += 1;
         }
-        self.looks.insert(number, Look { sum: self.share.sum, unseen, reads });
-        self.end_look(number, ctx);
+        self.fetches.insert(id, SumFetch { sum: self.own.sum, outstanding, reads });
+        self.try_finish_fetch(id, ctx);
     }
 
     /// Adds one fetched sum to a read. A read with a failed fetch is rejected.
-    fn see(&mut self, number: u64, share: Result<Share, Rejection>, ctx: &mut Context<'_, Self>) {
-        match (share, self.looks.get_mut(&number)) {
-            (Ok(share), Some(look)) => {
-                look.sum += share.sum;
-                look.unseen -= 1;
-                self.end_look(number, ctx);
+    fn add_fetched_sum(&mut self, id: u64, stored: Result<NodeSum, Rejection>, ctx: &mut Context<'_, Self>) {
+        match (stored, self.fetches.get_mut(&id)) {
+            (Ok(stored), Some(fetch)) => {
+                fetch.sum += stored.sum;
+                fetch.outstanding -= 1;
+                self.try_finish_fetch(id, ctx);
             }
-            (Err(error), Some(look)) => {
-                refuse(mem::take(&mut look.reads), &error, ctx);
-                self.looks.remove(&number);
+            (Err(error), Some(fetch)) => {
+                reject_all(mem::take(&mut fetch.reads), &error, ctx);
+                self.fetches.remove(&id);
             }
             (_, None) => {}
         }
     }
 
     /// Answers the clients of a read once all sums have arrived.
-    fn end_look(&mut self, number: u64, ctx: &mut Context<'_, Self>) {
-        if self.looks.get(&number).is_some_and(|look| look.unseen == 0)
-            && let Some(Look { sum, reads, .. }) = self.looks.remove(&number)
+    fn try_finish_fetch(&mut self, id: u64, ctx: &mut Context<'_, Self>) {
+        if self.fetches.get(&id).is_some_and(|fetch| fetch.outstanding == 0)
+            && let Some(SumFetch { sum, reads, .. }) = self.fetches.remove(&id)
         {
             reads.into_iter().for_each(|read| ctx.reply(read, Response::ReadOk { value: clamp(sum) }));
         }
@@ -222,23 +222,23 @@ fn key(node: NodeId) -> Value {
 }
 
 /// Parses a stored sum. A missing key means that the node has not counted anything yet.
-fn share(answer: Result<Answer, Rejection>) -> Result<Share, Rejection> {
-    let strange = |what: &dyn std::fmt::Debug| Rejection {
+fn parse_sum(answer: Result<Answer, Rejection>) -> Result<NodeSum, Rejection> {
+    let unexpected = |reply: &dyn std::fmt::Debug| Rejection {
         code: ErrorCode::Abort,
         text: format!(
-            "seq-kv answers {what:?}, which is no share of a counter; does anybody else write there?"
+            "seq-kv answers {reply:?}, which is no share of a counter; does anybody else write there?"
         ),
     };
     match answer {
-        Ok(Answer::Value(value)) => value.read().map_err(|_| strange(&value)),
-        Ok(other) => Err(strange(&other)),
-        Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(Share::default()),
+        Ok(Answer::Value(value)) => value.read().map_err(|_| unexpected(&value)),
+        Ok(other) => Err(unexpected(&other)),
+        Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(NodeSum::default()),
         Err(error) => Err(error),
     }
 }
 
 /// Rejects requests with the error that the service returned.
-fn refuse<D: Deltas>(
+fn reject_all<D: Deltas>(
     calls: impl IntoIterator<Item = Call>,
     error: &Rejection,
     ctx: &mut Context<'_, KvCounter<D>>,
@@ -255,23 +255,28 @@ mod tests {
     use crate::node::{Effect, EffectOf};
 
     /// A cluster whose nodes share one store. The store answers immediately.
-    struct Cluster {
+    struct KvCluster {
         nodes: Vec<Solo<KvPnCounter>>,
         store: Services,
-        chance: Stream,
-        asked: usize,
+        rng: Stream,
+        kv_requests: usize,
     }
 
-    impl Cluster {
-        fn of(nodes: u32, seed: u64) -> Cluster {
+    impl KvCluster {
+        fn new(nodes: u32, seed: u64) -> KvCluster {
             let node = |me| Solo::new((), NodeId(me), nodes, seed);
-            let chance = Key::new(seed, "test").stream();
-            Cluster { nodes: (0..nodes).map(node).collect(), store: Services::default(), chance, asked: 0 }
+            let rng = Key::new(seed, "test").stream();
+            KvCluster {
+                nodes: (0..nodes).map(node).collect(),
+                store: Services::default(),
+                rng,
+                kv_requests: 0,
+            }
         }
 
         fn answer(&mut self, node: usize, ask: &Ask) -> Result<Answer, Rejection> {
-            self.asked += 1;
-            let answer = self.store.ask(Service::SeqKv, node as u32, ask, &mut self.chance);
+            self.kv_requests += 1;
+            let answer = self.store.ask(Service::SeqKv, node as u32, ask, &mut self.rng);
             answer.expect("seq-kv answers every request")
         }
 
@@ -285,9 +290,9 @@ mod tests {
             let (mut effects, mut replies) = (std::collections::VecDeque::from(effects), Vec::new());
             while let Some(effect) = effects.pop_front() {
                 match effect {
-                    Effect::Ask(Service::SeqKv, question, ask) => {
+                    Effect::Ask(Service::SeqKv, id, ask) => {
                         let answer = self.answer(node, &ask);
-                        effects.extend(self.nodes[node].answer(question, answer));
+                        effects.extend(self.nodes[node].answer(id, answer));
                     }
                     Effect::Reply(_, response) => replies.push(response),
                     other => panic!("{other:?}"),
@@ -302,9 +307,9 @@ mod tests {
     }
 
     #[test]
-    fn a_read_shows_all_that_was_added_before_it_whatever_the_store_serves() {
+    fn a_read_includes_all_earlier_adds_despite_a_stale_store() {
         for seed in 0..100 {
-            let mut cluster = Cluster::of(3, seed);
+            let mut cluster = KvCluster::new(3, seed);
             for delta in 1..=40 {
                 assert_eq!(cluster.request(0, add(delta)), [Response::AddOk]);
                 assert_eq!(cluster.request(1, add(-1)), [Response::AddOk]);
@@ -312,36 +317,40 @@ mod tests {
             for node in [2, 0, 1] {
                 assert_eq!(cluster.request(node, Request::Read), [Response::ReadOk { value: 820 - 40 }]);
             }
-            assert_eq!(cluster.asked, 80 + 9, "an add needs one request to seq-kv, a read one for each node");
+            assert_eq!(
+                cluster.kv_requests,
+                80 + 9,
+                "an add needs one request to seq-kv, a read one for each node"
+            );
         }
     }
 
     #[test]
-    fn what_comes_while_a_share_is_changed_waits_for_the_next_change() {
-        let mut cluster = Cluster::of(2, 7);
+    fn requests_during_an_update_wait_for_the_next_one() {
+        let mut cluster = KvCluster::new(2, 7);
         let first = cluster.nodes[0].request(add(1));
         assert_eq!(cluster.nodes[0].request(add(2)), []);
         assert_eq!(cluster.nodes[0].request(Request::Read), []);
         assert_eq!(cluster.nodes[0].request(add(3)), []);
         let replies = [Response::AddOk, Response::AddOk, Response::AddOk, Response::ReadOk { value: 6 }];
         assert_eq!(cluster.settle(0, first), replies);
-        assert_eq!(cluster.asked, 3);
+        assert_eq!(cluster.kv_requests, 3);
     }
 
     #[test]
-    fn a_change_of_an_earlier_life_counts_once_or_not_at_all() {
+    fn an_update_from_before_a_restart_counts_at_most_once() {
         for comes_first in [true, false] {
-            let mut cluster = Cluster::of(2, 7);
+            let mut cluster = KvCluster::new(2, 7);
             cluster.request(0, add(10));
             let effects = cluster.nodes[0].request(add(5));
-            let [Effect::Ask(_, _, late)] = &effects[..] else { panic!("{effects:?}") };
+            let [Effect::Ask(_, _, late_update)] = &effects[..] else { panic!("{effects:?}") };
             cluster.nodes[0].wipe_and_restart();
             if comes_first {
-                assert_eq!(cluster.answer(0, late), Ok(Answer::Swapped));
+                assert_eq!(cluster.answer(0, late_update), Ok(Answer::Swapped));
             }
             assert_eq!(cluster.request(0, add(100)), [Response::AddOk]);
             if !comes_first {
-                assert!(cluster.answer(0, late).is_err());
+                assert!(cluster.answer(0, late_update).is_err());
             }
             let value = if comes_first { 115 } else { 110 };
             assert_eq!(cluster.request(1, Request::Read), [Response::ReadOk { value }]);
@@ -349,28 +358,28 @@ mod tests {
     }
 
     #[test]
-    fn clients_hear_what_the_store_refuses() {
+    fn store_errors_are_passed_to_clients() {
         let mut node = Solo::<KvGCounter>::new((), NodeId(0), 2, 7);
-        let refused = |effects: Vec<EffectOf<KvGCounter>>| match &effects[..] {
+        let rejection = |effects: Vec<EffectOf<KvGCounter>>| match &effects[..] {
             [Effect::Reject(_, rejection)] => rejection.clone(),
             other => panic!("{other:?}"),
         };
         assert_eq!(
-            refused(node.request(add(-1))).text,
+            rejection(node.request(add(-1))).text,
             "a g-counter cannot add -1, because it only grows; add 0 or more"
         );
         node.request(add(1));
         let busy = Rejection { code: ErrorCode::TemporarilyUnavailable, text: "later".to_owned() };
-        assert_eq!(refused(node.answer(CHANGE, Err(busy.clone()))), busy);
+        assert_eq!(rejection(node.answer(UPDATE, Err(busy.clone()))), busy);
         node.request(Request::Read);
-        node.answer(CHANGE, Ok(Answer::Swapped));
-        let text = refused(node.answer(FIRST_LOOK, Ok(Answer::Value(Value::from(3))))).text;
+        node.answer(UPDATE, Ok(Answer::Swapped));
+        let text = rejection(node.answer(FIRST_FETCH, Ok(Answer::Value(Value::from(3))))).text;
         assert!(text.starts_with("seq-kv answers 3, which is no share"), "{text}");
     }
 
     #[test]
-    fn a_sum_beyond_64_bits_is_kept_and_shown_as_the_nearest() {
-        let mut cluster = Cluster::of(2, 7);
+    fn a_sum_beyond_64_bits_is_stored_exactly_and_clamped_in_reads() {
+        let mut cluster = KvCluster::new(2, 7);
         cluster.request(0, add(i64::MAX));
         cluster.request(0, add(i64::MAX));
         assert_eq!(cluster.request(1, Request::Read), [Response::ReadOk { value: i64::MAX }]);

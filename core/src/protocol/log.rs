@@ -34,17 +34,17 @@ pub struct Log {
     /// The logs that this node's clients have used. A request to `lin-kv` has the index of its log as its id.
     topics: IndexMap<Value, Topic, BuildWordHasher>,
     /// Client requests in progress, by id.
-    tasks: BTreeMap<u64, Task>,
-    next_task: u64,
+    requests: BTreeMap<u64, LogRequest>,
+    next_id: u64,
 }
 
 /// A client request in progress. It may concern several logs.
 #[derive(Debug)]
-struct Task {
+struct LogRequest {
     request: Request,
     call: Call,
     /// Number of operations on logs that are not complete.
-    left: usize,
+    ops_left: usize,
 }
 
 /// This node's copy of the log of one key.
@@ -52,12 +52,12 @@ struct Task {
 struct Topic {
     record: Record,
     /// The log as stored in `lin-kv`; `None` if the key does not exist.
-    written: Option<Value>,
+    stored: Option<Value>,
     /// Whether another node may have changed the log since it was read.
     is_stale: bool,
     /// Pending operations with the ids of their client requests, in order of arrival.
-    waiting: Vec<(u64, Want)>,
-    question: Question,
+    waiting: Vec<(u64, LogOp)>,
+    in_flight: LogKvRequest,
 }
 
 /// The value of a key in `lin-kv`.
@@ -70,20 +70,20 @@ struct Record {
 
 /// An operation on one log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Want {
-    Look,
+enum LogOp {
+    Read,
     Append(Value),
     Commit(i64),
 }
 
 /// The request to `lin-kv` in flight for one log.
 #[derive(Debug, Default)]
-enum Question {
+enum LogKvRequest {
     #[default]
     None,
     Read,
     /// A compare-and-set: the new record, its serialized value, and the number of waiting operations that it completes.
-    Replace(Record, Value, usize),
+    Cas(Record, Value, usize),
 }
 
 impl Node for Log {
@@ -99,35 +99,35 @@ impl Node for Log {
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Log>) {
-        let wants = match Log::wants(&request) {
-            Ok(wants) => wants,
+        let ops = match Log::split_request(&request) {
+            Ok(ops) => ops,
             Err(error) => return ctx.reject(call, ErrorCode::MalformedRequest, format!("a key is {error}")),
         };
-        let task = self.next_task;
-        self.next_task += 1;
-        self.tasks.insert(task, Task { request, call, left: wants.len() });
-        if wants.is_empty() {
-            return self.answer(task, 0, ctx);
+        let id = self.next_id;
+        self.next_id += 1;
+        self.requests.insert(id, LogRequest { request, call, ops_left: ops.len() });
+        if ops.is_empty() {
+            return self.reply(id, 0, ctx);
         }
-        for (key, want) in wants {
+        for (key, op) in ops {
             let entry = self.topics.entry(key);
-            let number = entry.index();
-            entry.or_default().waiting.push((task, want));
-            self.ask(number, ctx);
+            let index = entry.index();
+            entry.or_default().waiting.push((id, op));
+            self.send_next(index, ctx);
         }
     }
 
-    fn on_answer(&mut self, question: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Log>) {
-        let number = question as usize;
-        for (task, offset) in self.topics[number].handle_answer(answer) {
-            if let Some(it) = self.tasks.get_mut(&task) {
-                it.left -= 1;
-                if it.left == 0 {
-                    self.answer(task, offset, ctx);
+    fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Log>) {
+        let index = id as usize;
+        for (id, offset) in self.topics[index].handle_answer(answer) {
+            if let Some(request) = self.requests.get_mut(&id) {
+                request.ops_left -= 1;
+                if request.ops_left == 0 {
+                    self.reply(id, offset, ctx);
                 }
             }
         }
-        self.ask(number, ctx);
+        self.send_next(index, ctx);
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<'_, Log>) {
@@ -144,78 +144,77 @@ impl Node for Log {
 }
 
 /// Returns the key of a log in `lin-kv`.
-fn name(key: &str) -> Result<Value, ValueError> {
+fn kv_key(key: &str) -> Result<Value, ValueError> {
     Value::parse(&serde_json::to_string(key).expect("a string can be written as JSON"))
 }
 
 impl Log {
     /// Splits a client request into operations on single logs.
-    fn wants(request: &Request) -> Result<Vec<(Value, Want)>, ValueError> {
+    fn split_request(request: &Request) -> Result<Vec<(Value, LogOp)>, ValueError> {
         match request {
-            Request::Send { key, msg } => Ok(vec![(name(key)?, Want::Append(msg.clone()))]),
-            Request::Poll { offsets } => offsets.keys().map(|key| Ok((name(key)?, Want::Look))).collect(),
+            Request::Send { key, msg } => Ok(vec![(kv_key(key)?, LogOp::Append(msg.clone()))]),
+            Request::Poll { offsets } => offsets.keys().map(|key| Ok((kv_key(key)?, LogOp::Read))).collect(),
             Request::CommitOffsets { offsets } => {
-                offsets.iter().map(|(key, offset)| Ok((name(key)?, Want::Commit(*offset)))).collect()
+                offsets.iter().map(|(key, offset)| Ok((kv_key(key)?, LogOp::Commit(*offset)))).collect()
             }
             Request::ListCommittedOffsets { keys } => {
-                keys.iter().map(|key| Ok((name(key)?, Want::Look))).collect()
+                keys.iter().map(|key| Ok((kv_key(key)?, LogOp::Read))).collect()
             }
         }
     }
 
     /// Sends the next request for a log to `lin-kv`, if operations are waiting and no request is in flight.
-    fn ask(&mut self, number: usize, ctx: &mut Context<'_, Log>) {
-        let (key, topic) = self
-            .topics
-            .get_index_mut(number)
-            .expect("the first client request for a log adds it to `topics`");
-        if topic.waiting.is_empty() || !matches!(topic.question, Question::None) {
+    fn send_next(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
+        let (key, topic) =
+            self.topics.get_index_mut(index).expect("the first client request for a log adds it to `topics`");
+        if topic.waiting.is_empty() || !matches!(topic.in_flight, LogKvRequest::None) {
             return;
         }
         let mut record = topic.record.clone();
-        topic.waiting.iter().for_each(|(_, want)| _ = record.take(want));
+        topic.waiting.iter().for_each(|(_, op)| _ = record.apply(op));
         let ask = if topic.is_stale || record == topic.record {
-            topic.question = Question::Read;
+            topic.in_flight = LogKvRequest::Read;
             Ask::Read { key: key.clone() }
-        } else if let Some(to) = record.value() {
+        } else if let Some(to) = record.to_value() {
             // To create the key, compare with 0: a stored record is never a number, so this fails if another node has created the log.
-            let from = topic.written.clone().unwrap_or(Value::from(0));
-            topic.question = Question::Replace(record, to.clone(), topic.waiting.len());
-            Ask::Cas { key: key.clone(), from, to, create: topic.written.is_none() }
+            let from = topic.stored.clone().unwrap_or(Value::from(0));
+            topic.in_flight = LogKvRequest::Cas(record, to.clone(), topic.waiting.len());
+            Ask::Cas { key: key.clone(), from, to, create: topic.stored.is_none() }
         } else {
-            return self.refuse(number, ctx);
+            return self.reject_writes(index, ctx);
         };
-        ctx.ask(Service::LinKv, number as u64, ask);
+        ctx.ask(Service::LinKv, index as u64, ask);
     }
 
     /// Rejects the waiting changes of a log that has reached its maximum size.
-    fn refuse(&mut self, number: usize, ctx: &mut Context<'_, Log>) {
-        let topic = &mut self.topics[number];
-        let (looks, changes): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut topic.waiting).into_iter().partition(|(_, want)| *want == Want::Look);
-        topic.waiting = looks;
-        for (task, _) in changes {
-            if let Some(Task { call, .. }) = self.tasks.remove(&task) {
+    fn reject_writes(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
+        let topic = &mut self.topics[index];
+        let (reads, writes): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut topic.waiting).into_iter().partition(|(_, op)| *op == LogOp::Read);
+        topic.waiting = reads;
+        for (id, _) in writes {
+            if let Some(LogRequest { call, .. }) = self.requests.remove(&id) {
                 ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the log of this key is full");
             }
         }
-        self.ask(number, ctx);
+        self.send_next(index, ctx);
     }
 
     /// Replies to a client request whose operations are all complete. `offset` is the offset of the appended message, if the request
     /// appended one.
-    fn answer(&mut self, task: u64, offset: i64, ctx: &mut Context<'_, Log>) {
-        let Task { request, call, .. } =
-            self.tasks.remove(&task).expect("each client request is answered only once");
-        let record = |key: &str| name(key).ok().and_then(|key| self.topics.get(&key)).map(|it| &it.record);
+    fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
+        let LogRequest { request, call, .. } =
+            self.requests.remove(&id).expect("each client request is answered only once");
+        let record =
+            |key: &str| kv_key(key).ok().and_then(|key| self.topics.get(&key)).map(|topic| &topic.record);
         let response = match request {
             Request::Send { .. } => Response::SendOk { offset },
             Request::Poll { offsets } => {
-                let news = |(key, from): (String, i64)| {
-                    let entries = record(&key)?.from(from);
+                let poll = |(key, from): (String, i64)| {
+                    let entries = record(&key)?.entries_from(from);
                     (!entries.is_empty()).then_some((key, entries))
                 };
-                Response::PollOk { msgs: offsets.into_iter().filter_map(news).collect() }
+                Response::PollOk { msgs: offsets.into_iter().filter_map(poll).collect() }
             }
             Request::CommitOffsets { .. } => Response::CommitOffsetsOk,
             Request::ListCommittedOffsets { keys } => {
@@ -231,19 +230,19 @@ impl Log {
 impl Topic {
     /// Handles a reply of `lin-kv`. Returns the ids of the requests whose operation is complete, with the offset of the appended message.
     fn handle_answer(&mut self, answer: Result<Answer, Rejection>) -> Vec<(u64, i64)> {
-        match (std::mem::take(&mut self.question), answer) {
-            (Question::Replace(record, value, count), Ok(Answer::Swapped)) => {
+        match (std::mem::take(&mut self.in_flight), answer) {
+            (LogKvRequest::Cas(record, value, count), Ok(Answer::Swapped)) => {
                 let mut before = std::mem::replace(&mut self.record, record);
-                self.written = Some(value);
-                return self.waiting.drain(..count).map(|(task, want)| (task, before.take(&want))).collect();
+                self.stored = Some(value);
+                return self.waiting.drain(..count).map(|(id, op)| (id, before.apply(&op))).collect();
             }
-            (Question::Read, Ok(Answer::Value(value))) => {
+            (LogKvRequest::Read, Ok(Answer::Value(value))) => {
                 // A value that is not a record was not written by this protocol, and is overwritten.
                 self.record = serde_json::from_str(&value.text()).unwrap_or_default();
-                self.written = Some(value);
+                self.stored = Some(value);
             }
-            (Question::Read, Err(Rejection { code: ErrorCode::KeyDoesNotExist, .. })) => {
-                (self.record, self.written) = (Record::default(), None);
+            (LogKvRequest::Read, Err(Rejection { code: ErrorCode::KeyDoesNotExist, .. })) => {
+                (self.record, self.stored) = (Record::default(), None);
             }
             // Another node changed the log first, or the outcome is unknown. Read the log again.
             _ => {
@@ -253,38 +252,38 @@ impl Topic {
         }
         self.is_stale = false;
         let record = &self.record;
-        self.waiting.extract_if(.., |(_, want)| record.has(want)).map(|(task, _)| (task, 0)).collect()
+        self.waiting.extract_if(.., |(_, op)| record.satisfies(op)).map(|(id, _)| (id, 0)).collect()
     }
 }
 
 impl Record {
     /// Applies an operation. Returns the offset of the last message afterwards.
-    fn take(&mut self, want: &Want) -> i64 {
-        match want {
-            Want::Look => {}
-            Want::Append(message) => self.messages.push(message.clone()),
-            Want::Commit(offset) => self.committed = self.committed.max(Some(*offset)),
+    fn apply(&mut self, op: &LogOp) -> i64 {
+        match op {
+            LogOp::Read => {}
+            LogOp::Append(message) => self.messages.push(message.clone()),
+            LogOp::Commit(offset) => self.committed = self.committed.max(Some(*offset)),
         }
         self.messages.len() as i64 - 1
     }
 
     /// Whether the operation needs no change of the record.
-    fn has(&self, want: &Want) -> bool {
-        match want {
-            Want::Look => true,
-            Want::Append(_) => false,
-            Want::Commit(offset) => self.committed >= Some(*offset),
+    fn satisfies(&self, op: &LogOp) -> bool {
+        match op {
+            LogOp::Read => true,
+            LogOp::Append(_) => false,
+            LogOp::Commit(offset) => self.committed >= Some(*offset),
         }
     }
 
     /// Returns the messages from this offset on.
-    fn from(&self, offset: i64) -> Entries {
+    fn entries_from(&self, offset: i64) -> Entries {
         let first = usize::try_from(offset).unwrap_or(0);
         (0..).zip(self.messages.iter().cloned()).skip(first).collect()
     }
 
     /// Serializes the record. Returns `None` if it is too long for a value, or if a message in it is nested too deeply.
-    fn value(&self) -> Option<Value> {
+    fn to_value(&self) -> Option<Value> {
         serde_json::to_string(self).ok().and_then(|text| Value::parse(&text).ok())
     }
 }
@@ -314,54 +313,54 @@ mod tests {
         Ok(Answer::Value(Value::parse(json).unwrap()))
     }
 
-    fn refused(code: ErrorCode) -> Result<Answer, Rejection> {
+    fn rejection(code: ErrorCode) -> Result<Answer, Rejection> {
         Err(Rejection { code, text: String::new() })
     }
 
-    fn shown(effects: &[EffectOf<Log>]) -> String {
+    fn render(effects: &[EffectOf<Log>]) -> String {
         effects.iter().map(|effect| format!("{effect:?}\n")).collect()
     }
 
     #[test]
-    fn what_waits_for_a_change_is_written_together() {
+    fn waiting_appends_are_written_together() {
         let mut node = node();
-        let mut told = vec![shown(&node.request(send(1))), shown(&node.request(send(2)))];
-        told.push(shown(&node.request(send(3))));
-        told.push(shown(&node.answer(0, Ok(Answer::Swapped))));
-        told.push(shown(&node.answer(0, Ok(Answer::Swapped))));
+        let mut output = vec![render(&node.request(send(1))), render(&node.request(send(2)))];
+        output.push(render(&node.request(send(3))));
+        output.push(render(&node.answer(0, Ok(Answer::Swapped))));
+        output.push(render(&node.answer(0, Ok(Answer::Swapped))));
         expect![[r#"
             Ask(LinKv, 0, Cas { key: "k", from: 0, to: {"messages": [1], "committed": null}, create: true })
             Reply(Call(0), SendOk { offset: 0 })
             Ask(LinKv, 0, Cas { key: "k", from: {"messages": [1], "committed": null}, to: {"messages": [1, 2, 3], "committed": null}, create: false })
             Reply(Call(1), SendOk { offset: 1 })
             Reply(Call(2), SendOk { offset: 2 })
-        "#]].assert_eq(&told.concat());
+        "#]].assert_eq(&output.concat());
     }
 
     #[test]
-    fn who_was_slower_reads_and_tries_again() {
+    fn a_failed_cas_is_retried_after_a_read() {
         let mut node = node();
-        let mut told = vec![shown(&node.request(send(1)))];
-        told.push(shown(&node.answer(0, refused(ErrorCode::PreconditionFailed))));
-        told.push(shown(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
-        told.push(shown(&node.answer(0, Ok(Answer::Swapped))));
+        let mut output = vec![render(&node.request(send(1)))];
+        output.push(render(&node.answer(0, rejection(ErrorCode::PreconditionFailed))));
+        output.push(render(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
+        output.push(render(&node.answer(0, Ok(Answer::Swapped))));
         expect![[r#"
             Ask(LinKv, 0, Cas { key: "k", from: 0, to: {"messages": [1], "committed": null}, create: true })
             Ask(LinKv, 0, Read { key: "k" })
             Ask(LinKv, 0, Cas { key: "k", from: {"messages": [7, 8], "committed": null}, to: {"messages": [7, 8, 1], "committed": null}, create: false })
             Reply(Call(0), SendOk { offset: 2 })
-        "#]].assert_eq(&told.concat());
+        "#]].assert_eq(&output.concat());
     }
 
     #[test]
     fn polls_that_come_while_a_log_is_read_share_the_answer() {
         let mut node = node();
-        let mut told = vec![shown(&node.request(Request::Poll { offsets: Offsets::new() }))];
-        told.push(shown(&node.request(Request::Poll { offsets: offsets(0) })));
-        told.push(shown(&node.request(Request::Poll { offsets: offsets(1) })));
-        told.push(shown(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
-        told.push(shown(&node.request(Request::Poll { offsets: offsets(2) })));
-        told.push(shown(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
+        let mut output = vec![render(&node.request(Request::Poll { offsets: Offsets::new() }))];
+        output.push(render(&node.request(Request::Poll { offsets: offsets(0) })));
+        output.push(render(&node.request(Request::Poll { offsets: offsets(1) })));
+        output.push(render(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
+        output.push(render(&node.request(Request::Poll { offsets: offsets(2) })));
+        output.push(render(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
         expect![[r#"
             Reply(Call(0), PollOk { msgs: {} })
             Ask(LinKv, 0, Read { key: "k" })
@@ -370,18 +369,18 @@ mod tests {
             Ask(LinKv, 0, Read { key: "k" })
             Reply(Call(3), PollOk { msgs: {} })
         "#]]
-        .assert_eq(&told.concat());
+        .assert_eq(&output.concat());
     }
 
     #[test]
-    fn a_commit_never_goes_back() {
+    fn the_committed_offset_never_decreases() {
         let mut node = node();
-        let mut told = vec![shown(&node.request(Request::CommitOffsets { offsets: offsets(5) }))];
-        told.push(shown(&node.answer(0, Ok(Answer::Swapped))));
-        told.push(shown(&node.request(Request::CommitOffsets { offsets: offsets(3) })));
-        told.push(shown(&node.answer(0, value(r#"{ "messages": [], "committed": 5 }"#))));
-        told.push(shown(&node.request(Request::ListCommittedOffsets { keys: vec!["k".to_owned()] })));
-        told.push(shown(&node.answer(0, value(r#"{ "messages": [], "committed": 5 }"#))));
+        let mut output = vec![render(&node.request(Request::CommitOffsets { offsets: offsets(5) }))];
+        output.push(render(&node.answer(0, Ok(Answer::Swapped))));
+        output.push(render(&node.request(Request::CommitOffsets { offsets: offsets(3) })));
+        output.push(render(&node.answer(0, value(r#"{ "messages": [], "committed": 5 }"#))));
+        output.push(render(&node.request(Request::ListCommittedOffsets { keys: vec!["k".to_owned()] })));
+        output.push(render(&node.answer(0, value(r#"{ "messages": [], "committed": 5 }"#))));
         expect![[r#"
             Ask(LinKv, 0, Cas { key: "k", from: 0, to: {"messages": [], "committed": 5}, create: true })
             Reply(Call(0), CommitOffsetsOk)
@@ -390,23 +389,23 @@ mod tests {
             Ask(LinKv, 0, Read { key: "k" })
             Reply(Call(2), ListCommittedOffsetsOk { offsets: {"k": 5} })
         "#]]
-        .assert_eq(&told.concat());
+        .assert_eq(&output.concat());
     }
 
     #[test]
-    fn a_log_that_cannot_be_kept_is_full() {
+    fn unstorable_messages_and_keys_are_rejected() {
         let mut node = node();
         let deep = format!("{}{}", "[".repeat(100), "]".repeat(100));
         let request = Request::Send { key: "k".to_owned(), msg: Value::parse(&deep).unwrap() };
         expect![[r#"
             Reject(Call(0), Rejection { code: TemporarilyUnavailable, text: "the log of this key is full" })
         "#]]
-        .assert_eq(&shown(&node.request(request)));
+        .assert_eq(&render(&node.request(request)));
         let key = "x".repeat(crate::base::value::LONGEST);
         expect![[r#"
             Reject(Call(1), Rejection { code: MalformedRequest, text: "a key is longer than 1048576 bytes" })
         "#]]
-        .assert_eq(&shown(&node.request(Request::Send { key, msg: Value::from(1) })));
+        .assert_eq(&render(&node.request(Request::Send { key, msg: Value::from(1) })));
         assert_eq!(node.request(send(1)).len(), 1, "the node still accepts messages");
     }
 }

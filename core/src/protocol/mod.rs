@@ -63,7 +63,7 @@ pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> Compiled {
     Compiled { protocol: of::<N>(), schemas: settings_schemas::<N>, serve: serve::<N> }
 }
 
-/// Returns a built-in protocol as compiled in this package, which tests optimise.
+/// Returns a built-in protocol as compiled in this package, which is optimised even in test builds.
 ///
 /// # Panics
 /// If there is no built-in protocol with this name.

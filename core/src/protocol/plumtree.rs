@@ -23,7 +23,7 @@ use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
 pub mod view;
 
-use view::{Change, View, ViewMessage, Views};
+use view::{NeighbourChange, PartialView, ViewMessage, Views};
 
 /// Settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -59,21 +59,21 @@ pub enum Message {
     Gossip {
         /// The value.
         message: Value,
-        /// Number of messages that brought it here.
+        /// Number of hops from the origin, including this message.
         hops: u32,
     },
     /// The sender has this value.
     IHave {
         /// The fingerprint of the value.
         print: u64,
-        /// Number of messages that would bring it from the first node over the sender.
+        /// Hop count that the value would have if the sender forwarded it.
         hops: u32,
     },
     /// Asks for a value, and for all later ones.
     Graft {
         /// The fingerprint of the value.
         print: u64,
-        /// The number of the announcement.
+        /// The hop count from the announcement.
         hops: u32,
     },
     /// Asks for announcements only.
@@ -97,7 +97,7 @@ pub enum Timer {
     Missing(u64),
     /// Time to compare values with a random peer.
     AntiEntropy,
-    /// Time to look after the neighbours.
+    /// Time for HyParView's periodic maintenance.
     View,
 }
 
@@ -107,11 +107,11 @@ pub struct Plumtree {
     seen: ValueSet,
     eager: BTreeSet<NodeId>,
     lazy: BTreeSet<NodeId>,
-    /// Values that were announced and have not arrived, each with the nodes that have it and the hops over them.
+    /// Announced values that have not arrived, by fingerprint, each with the announcing nodes and their hop counts.
     missing: BTreeMap<u64, VecDeque<(NodeId, u32)>>,
-    view: View,
-    /// Fingerprints of the values that a comparison brought before the tree did.
-    early: BTreeSet<u64>,
+    view: PartialView,
+    /// Fingerprints of the values that arrived by anti-entropy before they arrived over the tree.
+    repaired_early: BTreeSet<u64>,
 }
 
 impl Node for Plumtree {
@@ -129,18 +129,18 @@ impl Node for Plumtree {
             eager,
             lazy,
             missing: BTreeMap::new(),
-            view: View::default(),
-            early: BTreeSet::new(),
+            view: PartialView::default(),
+            repaired_early: BTreeSet::new(),
         };
         if let Some(interval) = config.anti_entropy {
-            let first = ctx.rng().span(Span::from_nanos(1), interval);
-            ctx.set_timer(Timer::AntiEntropy, first);
+            let delay = ctx.rng().span(Span::from_nanos(1), interval);
+            ctx.set_timer(Timer::AntiEntropy, delay);
         }
         match &config.hyparview {
             Some(views) => {
                 node.view.join(views, ctx);
-                let first = ctx.rng().span(Span::from_nanos(1), views.period);
-                ctx.set_timer(Timer::View, first);
+                let delay = ctx.rng().span(Span::from_nanos(1), views.period);
+                ctx.set_timer(Timer::View, delay);
             }
             None => node.on_topology(ctx),
         }
@@ -158,7 +158,7 @@ impl Node for Plumtree {
         match request {
             Request::Broadcast { message } => {
                 if self.seen.learn(&message).1 {
-                    self.pass_on(message, 0, None, ctx);
+                    self.deliver(message, 0, None, ctx);
                 }
                 ctx.reply(call, Response::BroadcastOk);
             }
@@ -168,14 +168,14 @@ impl Node for Plumtree {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
-        self.view.heard(from, ctx.now());
+        self.view.record_contact(from, ctx.now());
         match message {
             Message::Gossip { message, hops } => {
                 if self.seen.learn(&message).1 {
                     self.make_eager(from);
-                    self.pass_on(message, hops, Some(from), ctx);
-                } else if self.early.remove(&fingerprint(&message)) {
-                    // The link belongs to the tree, although a comparison was faster this time.
+                    self.deliver(message, hops, Some(from), ctx);
+                } else if self.repaired_early.remove(&fingerprint(&message)) {
+                    // Anti-entropy delivered the value first, but the link still belongs to the tree.
                     self.make_eager(from);
                     self.forward(&message, hops, Some(from), ctx);
                     ctx.emit(Event::Redundant { value: message });
@@ -210,12 +210,12 @@ impl Node for Plumtree {
             }
             Message::Compare { step } => {
                 let mut learned = Vec::new();
-                let reply = step.next(&mut self.seen, |value, is_new| learned.push((value, is_new)));
+                let reply = step.reply(&mut self.seen, |value, is_new| learned.push((value, is_new)));
                 for (value, is_new) in learned {
-                    let print = fingerprint(&value);
-                    self.found(print, ctx);
+                    let hash = fingerprint(&value);
+                    self.cancel_graft(hash, ctx);
                     if is_new {
-                        self.early.insert(print);
+                        self.repaired_early.insert(hash);
                     }
                     ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
                 }
@@ -234,19 +234,19 @@ impl Node for Plumtree {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
-            Timer::Missing(print) => {
-                let Some(holders) = self.missing.get_mut(&print) else { return };
+            Timer::Missing(hash) => {
+                let Some(holders) = self.missing.get_mut(&hash) else { return };
                 match holders.pop_front() {
                     Some((holder, hops)) => {
                         self.make_eager(holder);
-                        ctx.send(holder, Message::Graft { print, hops });
-                        ctx.set_timer(Timer::Missing(print), ctx.config().graft_after);
+                        ctx.send(holder, Message::Graft { print: hash, hops });
+                        ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
                     }
-                    None => _ = self.missing.remove(&print),
+                    None => _ = self.missing.remove(&hash),
                 }
             }
             Timer::AntiEntropy => {
-                ctx.send_to_peers(1, None, Message::Compare { step: Step::first(&mut self.seen) });
+                ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
                 if let Some(interval) = ctx.config().anti_entropy {
                     ctx.set_timer(Timer::AntiEntropy, interval);
                 }
@@ -278,11 +278,11 @@ impl Plumtree {
     }
 
     /// Adapts the tree to changed neighbours. New ones are eager, as in the paper.
-    fn apply(&mut self, changes: &[Change]) {
+    fn apply(&mut self, changes: &[NeighbourChange]) {
         for change in changes {
             match change {
-                Change::Up(node) => _ = self.eager.insert(*node),
-                Change::Down(node) => {
+                NeighbourChange::Up(node) => _ = self.eager.insert(*node),
+                NeighbourChange::Down(node) => {
                     self.eager.remove(node);
                     self.lazy.remove(node);
                 }
@@ -291,26 +291,26 @@ impl Plumtree {
     }
 
     /// Sends a new value to the eager neighbours, and announces it to the lazy ones.
-    fn pass_on(&mut self, value: Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
+    fn deliver(&mut self, value: Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         self.forward(&value, hops, from, ctx);
         ctx.emit(Event::Delivered { value, hops });
     }
 
     fn forward(&mut self, value: &Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
-        let print = fingerprint(value);
-        self.found(print, ctx);
-        let next = hops.saturating_add(1);
+        let hash = fingerprint(value);
+        self.cancel_graft(hash, ctx);
+        let next_hops = hops.saturating_add(1);
         for peer in self.eager.iter().filter(|peer| Some(**peer) != from) {
-            ctx.send(*peer, Message::Gossip { message: value.clone(), hops: next });
+            ctx.send(*peer, Message::Gossip { message: value.clone(), hops: next_hops });
         }
         for peer in self.lazy.iter().filter(|peer| Some(**peer) != from) {
-            ctx.send(*peer, Message::IHave { print, hops: next });
+            ctx.send(*peer, Message::IHave { print: hash, hops: next_hops });
         }
     }
 
-    fn found(&mut self, print: u64, ctx: &mut Context<'_, Self>) {
-        if self.missing.remove(&print).is_some() {
-            ctx.cancel_timer(Timer::Missing(print));
+    fn cancel_graft(&mut self, hash: u64, ctx: &mut Context<'_, Self>) {
+        if self.missing.remove(&hash).is_some() {
+            ctx.cancel_timer(Timer::Missing(hash));
         }
     }
 }
@@ -323,7 +323,7 @@ mod tests {
     use crate::workload::Verdict;
 
     /// Sends values one after another, so that the tree can form before the next.
-    fn messages_per_value(config: &Config, nodes: u32) -> f64 {
+    fn redundancy_of(config: &Config, nodes: u32) -> f64 {
         let config = Config { anti_entropy: None, ..config.clone() };
         let mut cluster = Cluster::<Plumtree>::new(nodes).config(&config).latency(ms(10)).start();
         cluster.run_for(secs(5));
@@ -341,10 +341,10 @@ mod tests {
 
     #[test]
     fn a_stable_tree_has_no_redundant_messages() {
-        let first_values = messages_per_value(&Config::default(), 16);
-        assert!(first_values < 0.1, "{first_values}");
-        let over_views = Config { hyparview: Some(Views::default()), ..Config::default() };
-        assert!(messages_per_value(&over_views, 60) < 0.3);
+        let redundancy = redundancy_of(&Config::default(), 16);
+        assert!(redundancy < 0.1, "{redundancy}");
+        let with_hyparview = Config { hyparview: Some(Views::default()), ..Config::default() };
+        assert!(redundancy_of(&with_hyparview, 60) < 0.3);
     }
 
     #[test]

@@ -46,7 +46,7 @@ pub struct Rumour {
     pub value: Value,
     /// The level at the sender, from 1.
     pub level: u32,
-    /// Number of messages that brought it to the receiver.
+    /// Number of hops from the origin, including this message.
     pub hops: u32,
 }
 
@@ -54,7 +54,7 @@ pub struct Rumour {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message {
-    /// The news of the sender, which waits for those of the receiver.
+    /// Pushes the sender's rumours, and pulls those of the receiver.
     Exchange {
         /// The news.
         news: Vec<Rumour>,
@@ -84,7 +84,7 @@ pub enum Timer {
 
 /// A value that is still sent.
 #[derive(Clone, Debug)]
-struct Hot {
+struct HotRumour {
     value: Value,
     hops: u32,
     level: u32,
@@ -96,7 +96,7 @@ struct Hot {
 #[derive(Clone, Debug)]
 pub struct PushPull {
     seen: ValueSet,
-    hot: BTreeMap<u64, Hot>,
+    hot: BTreeMap<u64, HotRumour>,
 }
 
 impl Node for PushPull {
@@ -109,11 +109,11 @@ impl Node for PushPull {
     type Durable = ValueSet;
 
     fn start(config: &Config, seen: ValueSet, ctx: &mut Context<'_, Self>) -> Self {
-        let first = ctx.rng().span(Span::from_nanos(1), config.period);
-        ctx.set_timer(Timer::Call, first);
+        let delay = ctx.rng().span(Span::from_nanos(1), config.period);
+        ctx.set_timer(Timer::Call, delay);
         if let Some(interval) = config.anti_entropy {
-            let first = ctx.rng().span(Span::from_nanos(1), interval);
-            ctx.set_timer(Timer::AntiEntropy, first);
+            let delay = ctx.rng().span(Span::from_nanos(1), interval);
+            ctx.set_timer(Timer::AntiEntropy, delay);
         }
         PushPull { seen, hot: BTreeMap::new() }
     }
@@ -132,25 +132,25 @@ impl Node for PushPull {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Exchange { news } => {
-                let reply = self.news();
+                let reply = self.hot_rumours();
                 let missed = self.receive(news, ctx);
                 ctx.send(from, Message::News { news: reply, missed });
             }
             Message::News { news, missed } => {
-                let listed: Vec<u64> = news.iter().map(|rumour| fingerprint(&rumour.value)).collect();
+                let peer_hot: Vec<u64> = news.iter().map(|rumour| fingerprint(&rumour.value)).collect();
                 self.receive(news, ctx);
-                // The partner no longer sends the others, or lacked them.
-                for (print, hot) in &mut self.hot {
-                    if missed.contains(print) {
+                // A partner that lacked a value counts as a lower level. One that has stopped sending it counts as a higher level.
+                for (hash, hot) in &mut self.hot {
+                    if missed.contains(hash) {
                         hot.balance -= 1;
-                    } else if !listed.contains(print) {
+                    } else if !peer_hot.contains(hash) {
                         hot.balance += 1;
                     }
                 }
             }
             Message::Compare { step } => {
                 let mut learned = Vec::new();
-                let reply = step.next(&mut self.seen, |value, is_new| learned.push((value, is_new)));
+                let reply = step.reply(&mut self.seen, |value, is_new| learned.push((value, is_new)));
                 for (value, is_new) in learned {
                     ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
                 }
@@ -164,20 +164,20 @@ impl Node for PushPull {
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
             Timer::Call => {
-                let last = ctx.config().levels;
+                let max_level = ctx.config().levels;
                 self.hot.retain(|_, hot| {
                     // Above the last level, a value rises in each period.
-                    if hot.level > last || hot.balance > 0 {
+                    if hot.level > max_level || hot.balance > 0 {
                         hot.level += 1;
                     }
                     hot.balance = 0;
-                    hot.level <= last.saturating_mul(2)
+                    hot.level <= max_level.saturating_mul(2)
                 });
-                ctx.send_to_peers(1, None, Message::Exchange { news: self.news() });
+                ctx.send_to_peers(1, None, Message::Exchange { news: self.hot_rumours() });
                 ctx.set_timer(Timer::Call, ctx.config().period);
             }
             Timer::AntiEntropy => {
-                ctx.send_to_peers(1, None, Message::Compare { step: Step::first(&mut self.seen) });
+                ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
                 if let Some(interval) = ctx.config().anti_entropy {
                     ctx.set_timer(Timer::AntiEntropy, interval);
                 }
@@ -199,7 +199,7 @@ impl PushPull {
     fn learn(&mut self, value: Value, hops: u32, ctx: &mut Context<'_, Self>) -> bool {
         let is_new = self.seen.learn(&value).1;
         if is_new {
-            let hot = Hot { value: value.clone(), hops, level: 1, balance: 0 };
+            let hot = HotRumour { value: value.clone(), hops, level: 1, balance: 0 };
             self.hot.insert(fingerprint(&value), hot);
             ctx.emit(Event::Delivered { value, hops });
         }
@@ -207,8 +207,8 @@ impl PushPull {
     }
 
     /// Returns the values that the node still sends.
-    fn news(&self) -> Vec<Rumour> {
-        let rumour = |hot: &Hot| Rumour {
+    fn hot_rumours(&self) -> Vec<Rumour> {
+        let rumour = |hot: &HotRumour| Rumour {
             value: hot.value.clone(),
             level: hot.level,
             hops: hot.hops.saturating_add(1),
@@ -216,21 +216,21 @@ impl PushPull {
         self.hot.values().map(rumour).collect()
     }
 
-    /// Adds the news of a partner. Returns the fingerprints of those that were missing.
-    fn receive(&mut self, news: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
-        let last = ctx.config().levels;
+    /// Merges a partner's rumours. Returns the fingerprints of the new ones.
+    fn receive(&mut self, rumours: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
+        let max_level = ctx.config().levels;
         let mut missed = Vec::new();
-        for Rumour { value, level, hops } in news {
-            let print = fingerprint(&value);
+        for Rumour { value, level, hops } in rumours {
+            let hash = fingerprint(&value);
             if self.learn(value.clone(), hops, ctx) {
-                missed.push(print);
+                missed.push(hash);
                 continue;
             }
             ctx.emit(Event::Redundant { value });
-            if let Some(hot) = self.hot.get_mut(&print) {
+            if let Some(hot) = self.hot.get_mut(&hash) {
                 hot.balance += if level >= hot.level { 1 } else { -1 };
-                if level > last {
-                    hot.level = hot.level.max(last.saturating_add(1));
+                if level > max_level {
+                    hot.level = hot.level.max(max_level.saturating_add(1));
                 }
             }
         }
@@ -266,7 +266,7 @@ mod tests {
         let [small, large] = [16, 512].map(|nodes| redundancy(nodes, 2));
         assert_eq!((small.1, large.1), (Verdict::Pass, Verdict::Pass));
         assert!(large.0 < 12.0 && large.0 < 1.3 * small.0, "{small:?} {large:?}");
-        let more = redundancy(16, 4);
-        assert!(more.0 > 1.3 * small.0, "{small:?} {more:?}");
+        let more_levels = redundancy(16, 4);
+        assert!(more_levels.0 > 1.3 * small.0, "{small:?} {more_levels:?}");
     }
 }

@@ -49,11 +49,11 @@ pub use disk::Durable;
 use disk::{Novelty, OutOfOrderBatches};
 pub use message::{Batch, Message, Relayed};
 use missing_values::Pull;
-use peer::Peer;
-use schedule::Pace;
-use stream::ByPlace;
+use peer::RelayPeer;
+use schedule::FlushSchedule;
+use stream::ByStreamId;
 pub use stream::Stream;
-use vector::Vector;
+use vector::VersionVector;
 
 /// Settings of relay.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -138,9 +138,9 @@ pub enum Timer {
     FollowUp,
 }
 
-/// What `Timer::Up` waits for.
+/// What `Timer::HubSendWait` waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Up {
+enum HubSendWait {
     /// This instant. A message sent then arrives just before the hub's next flush.
     InSlot(Time),
     /// The arrival of the hub's next flush, or the time when that flush is overdue. A message sent now would arrive too late for that
@@ -155,32 +155,32 @@ pub struct Relay {
     durable: Durable,
     /// The nonce that identifies this node's disk.
     disk: u64,
-    early: OutOfOrderBatches,
+    out_of_order: OutOfOrderBatches,
     /// For each stream, the hop count that its values have when they arrive at the next node.
-    hops: ByPlace<NonZeroU32>,
+    hops: ByStreamId<NonZeroU32>,
     /// The streams that this node forwards to its hub.
-    pushed: ByPlace<()>,
+    forwarded: ByStreamId<()>,
     /// For each stream, how many values have probably reached all nodes: those that the sender of a received flush had.
-    base: Vector,
-    peers: BTreeMap<NodeId, Peer>,
+    disseminated: VersionVector,
+    peers: BTreeMap<NodeId, RelayPeer>,
     /// The hub that this node follows; the node itself if it has no hub.
     hub: NodeId,
-    pace: Pace,
-    /// What `Timer::Up` waits for; `None` if the timer is not set.
-    up: Option<Up>,
+    schedule: FlushSchedule,
+    /// What `Timer::HubSendWait` waits for; `None` if the timer is not set.
+    hub_send: Option<HubSendWait>,
     /// Whether the next flush has values or acknowledgements to send.
-    news: bool,
+    needs_flush: bool,
     /// Whether less than a period has passed since the last flush.
     is_within_period: bool,
     /// Time of this node's last flush.
-    flushed: Time,
+    flushed_at: Time,
     /// Time of the last follow-up flush (an additional flush for late values), or of this node's start. Right after the start, nodes do not
     /// know yet when to send to the hub. So most values arrive late then, and justify no follow-up.
-    followed_up: Time,
+    followed_up_at: Time,
     pull: Option<Pull>,
     /// The next timeout for a message from the hub, or from any node if this node has no hub.
-    silence: Span,
-    next_number: u64,
+    silence_timeout: Span,
+    next_query_id: u64,
     broadcasts_received: u64,
     messages_sent: u64,
 }
@@ -195,34 +195,34 @@ impl Node for Relay {
 
     fn start(config: &Config, mut durable: Durable, ctx: &mut Context<'_, Relay>) -> Relay {
         // The nonce and all query ids stay below 2^53, because JSON readers that use floats would round larger numbers.
-        let (nonce, next_number) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
+        let (nonce, next_query_id) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
         let disk = *durable.disk.get_or_insert(nonce);
         let mut node = Relay {
             config: config.clone(),
             durable,
             disk,
-            early: OutOfOrderBatches::default(),
-            hops: ByPlace::default(),
-            pushed: ByPlace::default(),
-            base: Vector::default(),
+            out_of_order: OutOfOrderBatches::default(),
+            hops: ByStreamId::default(),
+            forwarded: ByStreamId::default(),
+            disseminated: VersionVector::default(),
             peers: BTreeMap::new(),
             hub: ctx.nodes().iter().next().unwrap_or(ctx.me()),
-            pace: Pace::default(),
-            up: None,
-            news: false,
+            schedule: FlushSchedule::default(),
+            hub_send: None,
+            needs_flush: false,
             is_within_period: false,
-            flushed: ctx.now(),
-            followed_up: ctx.now(),
+            flushed_at: ctx.now(),
+            followed_up_at: ctx.now(),
             pull: None,
-            silence: Span::ZERO,
-            next_number,
+            silence_timeout: Span::ZERO,
+            next_query_id,
             broadcasts_received: 0,
             messages_sent: 0,
         };
-        let own = node.durable.place(Stream { node: ctx.me(), disk });
-        node.hops.insert(own, one_more(0));
-        node.pushed.insert(own, ());
-        node.begin(ctx);
+        let own_stream = node.durable.intern(Stream { node: ctx.me(), disk });
+        node.hops.insert(own_stream, next_hop_count(0));
+        node.forwarded.insert(own_stream, ());
+        node.start_silence_timeout(ctx);
         node
     }
 
@@ -231,11 +231,11 @@ impl Node for Relay {
             Request::Broadcast { message: value } => {
                 self.broadcasts_received += 1;
                 if !self.durable.values().contains(&value) {
-                    let own = self.durable.place(Stream { node: ctx.me(), disk: self.disk });
-                    let novelty = self.durable.append(own, &value);
+                    let own_stream = self.durable.intern(Stream { node: ctx.me(), disk: self.disk });
+                    let novelty = self.durable.append(own_stream, &value);
                     debug_assert_eq!(novelty, Novelty::New);
                     ctx.emit(Event::Delivered { value, hops: 0 });
-                    self.news = true;
+                    self.needs_flush = true;
                     self.react_to_changes(ctx);
                 }
                 ctx.reply(call, Response::BroadcastOk);
@@ -248,11 +248,11 @@ impl Node for Relay {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Relay>) {
-        let Message::Relay(heard) = message;
-        self.handle_message(from, *heard, ctx);
+        let Message::Relay(relayed) = message;
+        self.handle_message(from, *relayed, ctx);
         self.react_to_changes(ctx);
         debug_assert!(
-            self.is_sound(from, ctx),
+            self.invariants_hold(from, ctx),
             "this node has all values that it reported to {from}, and has set a timeout for the values that it sent to this peer"
         );
     }
@@ -286,7 +286,7 @@ impl Relay {
     /// Chooses the hub, flushes and sends values to the hub, as the current state requires. Runs after every event.
     fn react_to_changes(&mut self, ctx: &mut Context<'_, Relay>) {
         self.choose_hub(ctx);
-        if self.news && !self.is_within_period {
+        if self.needs_flush && !self.is_within_period {
             self.flush(ctx);
         }
         self.schedule_message_to_hub(ctx);
@@ -303,7 +303,7 @@ impl Relay {
 }
 
 /// Returns `hops + 1`.
-fn one_more(hops: u32) -> NonZeroU32 {
+fn next_hop_count(hops: u32) -> NonZeroU32 {
     NonZeroU32::MIN.saturating_add(hops)
 }
 

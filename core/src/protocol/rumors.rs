@@ -70,14 +70,14 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 pub(super) struct Rumors {
     /// In order of arrival. A value is on disk before the client receives an acknowledgement.
     seen: ValueSet,
-    sent: u64,
+    sent_count: u64,
 }
 
 impl Rumors {
     /// Starts with the values on disk, and sets the first timer.
     pub(super) fn start<N: Spreads>(seen: ValueSet, ctx: &mut Context<'_, N>) -> Rumors {
-        ctx.config().begin(ctx);
-        Rumors { seen, sent: 0 }
+        ctx.config().set_first_timer(ctx);
+        Rumors { seen, sent_count: 0 }
     }
 
     /// Returns the values in order of arrival.
@@ -91,8 +91,8 @@ impl Rumors {
     }
 
     /// Returns the number of rumours sent since the node started.
-    pub(super) fn sent(&self) -> u64 {
-        self.sent
+    pub(super) fn sent_count(&self) -> u64 {
+        self.sent_count
     }
 
     /// Adds a value from a client, and sends it on if it is new.
@@ -141,7 +141,7 @@ impl Rumors {
                     let is_new = self.seen.learn(&value).1;
                     ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
                 }
-                if let Some(repair) = exchange::wanted(&mut self.seen, &repair.want) {
+                if let Some(repair) = exchange::requested_values(&mut self.seen, &repair.want) {
                     ctx.send(from, Message::Repair(Box::new(repair)));
                 }
             }
@@ -152,7 +152,7 @@ impl Rumors {
     pub(super) fn on_timer<N: Spreads>(&mut self, timer: Timer, ctx: &mut Context<'_, N>) {
         let Timer::AntiEntropy = timer;
         let sums = exchange::sums(&mut self.seen).into();
-        ctx.config().exchange(Message::Digest { sums }, ctx);
+        ctx.config().start_exchange(Message::Digest { sums }, ctx);
     }
 }
 
@@ -167,7 +167,7 @@ impl Rumors {
         ctx: &mut Context<'_, N>,
     ) {
         let rumour = Message::Rumor { message: value.clone(), hops: hops.saturating_add(1) };
-        self.sent += ctx.send_to_peers(ctx.config().fanout as usize, from, rumour) as u64;
+        self.sent_count += ctx.send_to_peers(ctx.config().fanout as usize, from, rumour) as u64;
         ctx.emit(Event::Delivered { value, hops });
     }
 }
@@ -183,20 +183,20 @@ mod tests {
         Value::parse(text).unwrap()
     }
 
-    fn calm() -> Config {
+    fn without_anti_entropy() -> Config {
         Config { anti_entropy: None, ..Config::default() }
     }
 
     /// Returns the values of a gossip node.
     fn rumors(node: &Solo<Gossip>) -> Rumors {
-        Rumors { seen: node.node().durable().clone(), sent: 0 }
+        Rumors { seen: node.node().durable().clone(), sent_count: 0 }
     }
 
     /// Two nodes with overlapping sets end with equal sets, and exchange only the missing values.
     #[test]
-    fn an_exchange_mends_both_sides_and_sends_only_what_is_missing() {
-        let mut nodes =
-            [0, 1].map(|me| Solo::<Gossip>::new(Config { fanout: 0, ..calm() }, NodeId(me), 2, 7));
+    fn an_exchange_repairs_both_sides_and_sends_only_missing_values() {
+        let mut nodes = [0, 1]
+            .map(|me| Solo::<Gossip>::new(Config { fanout: 0, ..without_anti_entropy() }, NodeId(me), 2, 7));
         for number in 0..200 {
             for (me, node) in nodes.iter_mut().enumerate() {
                 if number % 10 != me as i64 {
@@ -206,15 +206,15 @@ mod tests {
         }
         let mut first = rumors(&nodes[0]);
         let digest = Message::Digest { sums: exchange::sums(&mut first.seen).into() };
-        let mut on_the_way = vec![(1, digest)];
+        let mut in_flight = vec![(1, digest)];
         let mut repaired = 0;
-        while let Some((to, message)) = on_the_way.pop() {
+        while let Some((to, message)) = in_flight.pop() {
             if let Message::Repair(repair) = &message {
                 repaired += repair.messages.len();
             }
             for effect in nodes[to].message(NodeId(1 - to as u32), message) {
                 if let crate::node::Effect::Send(_, message) = effect {
-                    on_the_way.push((1 - to, message));
+                    in_flight.push((1 - to, message));
                 }
             }
         }
@@ -234,8 +234,8 @@ mod tests {
     }
 
     #[test]
-    fn strange_messages_do_no_harm() {
-        let mut node = Solo::<Gossip>::new(calm(), NodeId(0), 2, 7);
+    fn malformed_messages_do_no_harm() {
+        let mut node = Solo::<Gossip>::new(without_anti_entropy(), NodeId(0), 2, 7);
         node.request(Request::Broadcast { message: value("1") });
         for message in [
             Message::Digest { sums: Box::default() },

@@ -27,9 +27,9 @@ mod table;
 pub use config::Config;
 pub use table::{News, Status};
 
-use gossip::Gossip;
-use probing::{ForwardedProbes, Probe, Round};
-use table::{Entry, FIRST, Table};
+use gossip::PiggybackQueue;
+use probing::{ForwardedProbes, Probe, ProbeRound};
+use table::{FIRST_INCARNATION, MemberEntry, MemberTable};
 
 /// A message between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -106,20 +106,20 @@ pub struct Disk {
 struct Suspicion {
     since: Time,
     /// The nodes that suspect the member.
-    by: BTreeSet<NodeId>,
+    accusers: BTreeSet<NodeId>,
 }
 
 /// A node.
 #[derive(Clone, Debug)]
 pub struct Swim {
-    table: Table,
-    gossip: Gossip,
+    table: MemberTable,
+    gossip: PiggybackQueue,
     suspicions: BTreeMap<NodeId, Suspicion>,
-    round: Round,
+    round: ProbeRound,
     probe: Option<Probe>,
     forwarded: ForwardedProbes,
     /// Number of the last probe.
-    last: u64,
+    last_probe: u64,
     /// Lifeguard: how slow this node seems to be, from 0 to `slowdown`.
     slowness: u32,
     /// Number of probes since the start, and of those that got no answer.
@@ -139,29 +139,29 @@ impl Node for Swim {
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
         let disk = Disk { incarnation: disk.incarnation + 1, ..disk };
         let everybody = config.seeds.is_none();
-        let mut table = Table::new(ctx.nodes().count(), everybody);
+        let mut table = MemberTable::new(ctx.nodes().count(), everybody);
         let absent = (0..ctx.nodes().count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node));
-        absent.for_each(|node| table.set(node, Entry { status: Status::Left, incarnation: u32::MAX }));
+        absent.for_each(|node| table.set(node, MemberEntry { status: Status::Left, incarnation: u32::MAX }));
         let mut node = Swim {
             table,
-            gossip: Gossip::default(),
+            gossip: PiggybackQueue::default(),
             suspicions: BTreeMap::new(),
-            round: Round::new(ctx),
+            round: ProbeRound::new(ctx),
             probe: None,
             forwarded: ForwardedProbes::default(),
-            last: 0,
+            last_probe: 0,
             slowness: 0,
             probes: (0, 0),
             disk,
         };
         if !node.disk.has_left {
             ctx.emit(Event::Began { everybody });
-            if node.disk.incarnation > FIRST || !everybody {
+            if node.disk.incarnation > FIRST_INCARNATION || !everybody {
                 node.gossip.add(node.news_of_self(ctx.me(), Status::Alive));
             }
             // Nodes that start together do not probe at the same instants.
-            let first = ctx.rng().span(Span::ZERO, config.period);
-            ctx.set_timer(Timer::Period, first);
+            let delay = ctx.rng().span(Span::ZERO, config.period);
+            ctx.set_timer(Timer::Period, delay);
             ctx.set_timer(Timer::Reconnect, config.reconnect);
         }
         node
@@ -182,9 +182,9 @@ impl Node for Swim {
             }
             Request::Leave => {
                 self.disk.has_left = true;
-                // The members that hear it pass it on.
+                // The receivers gossip the departure to the other members.
                 let news = vec![self.news_of_self(ctx.me(), Status::Left)];
-                for peer in self.pick(ctx.config().repeats as usize + 2, None, ctx) {
+                for peer in self.pick_members(ctx.config().repeats as usize + 2, None, ctx) {
                     let (number, incarnation) = (0, self.disk.incarnation);
                     ctx.send(peer, Message::Ack { number, incarnation, news: news.clone() });
                 }
@@ -203,29 +203,32 @@ impl Node for Swim {
         }
         match message {
             Message::Ping { number, incarnation, news } => {
-                // What the sender may not know about itself is told before its message changes it.
+                // Look up the sender's status before its ping changes it, so that the sender can refute a suspicion.
                 let about_sender = self.news_of(from).filter(|news| news.status != Status::Alive);
-                self.hear(from, incarnation, news, ctx);
+                self.handle_gossip(from, incarnation, news, ctx);
                 let mut news = self.news_for(from, ctx);
-                news.extend(about_sender.filter(|it| it.incarnation >= incarnation));
+                news.extend(about_sender.filter(|update| update.incarnation >= incarnation));
                 ctx.send(from, Message::Ack { number, incarnation: self.disk.incarnation, news });
             }
             Message::PingFor { number, member, news } => {
                 self.learn_all(news, ctx);
-                self.last += 1;
-                self.forwarded.insert(self.last, from, number);
-                self.ping(member, self.last, ctx);
+                self.last_probe += 1;
+                self.forwarded.insert(self.last_probe, from, number);
+                self.ping(member, self.last_probe, ctx);
                 if ctx.config().slowdown > 0 {
-                    let patience = Span::from_nanos(ctx.config().patience().as_nanos() / 5 * 4);
-                    ctx.set_timer(Timer::NoAnswerFor(self.last), patience);
+                    let timeout = Span::from_nanos(ctx.config().ping_timeout().as_nanos() / 5 * 4);
+                    ctx.set_timer(Timer::NoAnswerFor(self.last_probe), timeout);
                 }
             }
             Message::Ack { number, incarnation, news } => {
-                self.hear(from, incarnation, news, ctx);
-                if let Some((asker, asked)) = self.forwarded.remove(number) {
+                self.handle_gossip(from, incarnation, news, ctx);
+                if let Some((requester, their_seq)) = self.forwarded.remove(number) {
                     ctx.cancel_timer(Timer::NoAnswerFor(number));
-                    let news = self.news_for(asker, ctx);
-                    ctx.send(asker, Message::Ack { number: asked, incarnation: self.disk.incarnation, news });
+                    let news = self.news_for(requester, ctx);
+                    ctx.send(
+                        requester,
+                        Message::Ack { number: their_seq, incarnation: self.disk.incarnation, news },
+                    );
                 } else if let Some(probe) = self.probe.as_mut().filter(|probe| probe.number == number) {
                     probe.is_answered = true;
                 }
@@ -235,7 +238,9 @@ impl Node for Swim {
                     probe.missing_nacks = probe.missing_nacks.saturating_sub(1);
                 }
             }
-            Message::State { everybody, entries, asks } => self.merge(from, everybody, &entries, asks, ctx),
+            Message::State { everybody, entries, asks } => {
+                self.merge_state(from, everybody, &entries, asks, ctx)
+            }
         }
     }
 
@@ -247,14 +252,14 @@ impl Node for Swim {
             Timer::Period => self.begin_period(ctx),
             Timer::NoAnswer => self.ask_helpers(ctx),
             Timer::Suspected(node) => {
-                let Some(Entry { status: Status::Suspect, incarnation }) = self.table.get(node) else {
+                let Some(MemberEntry { status: Status::Suspect, incarnation }) = self.table.get(node) else {
                     return;
                 };
                 self.learn(News { node, status: Status::Dead, incarnation, by: ctx.me() }, ctx);
             }
             Timer::NoAnswerFor(number) => {
-                if let Some((asker, number)) = self.forwarded.get(number) {
-                    ctx.send(asker, Message::Nack { number });
+                if let Some((requester, number)) = self.forwarded.get(number) {
+                    ctx.send(requester, Message::Nack { number });
                 }
             }
             Timer::Reconnect => {
@@ -289,33 +294,39 @@ impl Swim {
 
     /// Returns what this node knows about another.
     fn news_of(&self, node: NodeId) -> Option<News> {
-        let Entry { status, incarnation } = self.table.get(node)?;
+        let MemberEntry { status, incarnation } = self.table.get(node)?;
         Some(News { node, status, incarnation, by: node })
     }
 
-    /// Returns the news for a message to `to`.
+    /// Returns the updates to piggyback on a message to `to`.
     fn news_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
         let Config { news, warns, .. } = ctx.config();
-        let repeats = ctx.config().repeats_in(self.table.listed() + 1);
-        let mut all = self.gossip.take(*news as usize, repeats);
+        let repeats = ctx.config().retransmit_limit(self.table.peer_count() + 1);
+        let mut updates = self.gossip.take(*news as usize, repeats);
         let suspicion = self.news_of(to).filter(|news| *warns && news.status == Status::Suspect);
         if let Some(suspicion) =
-            suspicion.filter(|suspicion| !all.iter().any(|news| news.node == suspicion.node))
+            suspicion.filter(|suspicion| !updates.iter().any(|news| news.node == suspicion.node))
         {
-            all.insert(0, News { by: ctx.me(), ..suspicion });
+            updates.insert(0, News { by: ctx.me(), ..suspicion });
         }
-        all
+        updates
     }
 
     /// Processes what a message says about its sender and about others.
-    fn hear(&mut self, from: NodeId, incarnation: u32, news: Vec<News>, ctx: &mut Context<'_, Self>) {
-        let was_gone = !self.table.lists(from);
+    fn handle_gossip(
+        &mut self,
+        from: NodeId,
+        incarnation: u32,
+        news: Vec<News>,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        let was_absent = !self.table.is_member(from);
         // A node that has left says so in its news.
         if !news.iter().any(|news| news.node == from && news.status == Status::Left) {
             self.learn(News { node: from, status: Status::Alive, incarnation, by: from }, ctx);
         }
         self.learn_all(news, ctx);
-        if was_gone && self.table.lists(from) {
+        if was_absent && self.table.is_member(from) {
             self.send_state(from, true, ctx);
         }
     }
@@ -347,30 +358,30 @@ impl Swim {
             }
         };
         if !is_newer {
-            if status == Status::Suspect && known == Some(Entry { status, incarnation }) {
-                self.confirm(node, by, news, ctx);
+            if status == Status::Suspect && known == Some(MemberEntry { status, incarnation }) {
+                self.confirm_suspicion(node, by, news, ctx);
             }
             return;
         }
-        self.table.set(node, Entry { status, incarnation });
-        self.announce(node, known.map(|entry| entry.status), status, ctx);
+        self.table.set(node, MemberEntry { status, incarnation });
+        self.emit_change(node, known.map(|entry| entry.status), status, ctx);
         if status == Status::Suspect {
-            self.suspicions.insert(node, Suspicion { since: ctx.now(), by: BTreeSet::from([by]) });
-            let lasts = ctx.config().suspicion_lasts(self.table.listed() + 1, 0);
-            ctx.set_timer(Timer::Suspected(node), lasts);
+            self.suspicions.insert(node, Suspicion { since: ctx.now(), accusers: BTreeSet::from([by]) });
+            let timeout = ctx.config().suspicion_timeout(self.table.peer_count() + 1, 0);
+            ctx.set_timer(Timer::Suspected(node), timeout);
         } else if self.suspicions.remove(&node).is_some() {
             ctx.cancel_timer(Timer::Suspected(node));
         }
         self.spread(news, ctx);
     }
 
-    /// Reports a change of the list.
-    fn announce(&self, peer: NodeId, before: Option<Status>, now: Status, ctx: &mut Context<'_, Self>) {
-        let was_listed = before.is_some_and(|status| status <= Status::Suspect);
-        match (was_listed, now) {
+    /// Emits the events for a change of a member's status.
+    fn emit_change(&self, peer: NodeId, old: Option<Status>, new: Status, ctx: &mut Context<'_, Self>) {
+        let was_listed = old.is_some_and(|status| status <= Status::Suspect);
+        match (was_listed, new) {
             (false, Status::Alive) => ctx.emit(Event::Joined { peer }),
-            (true, Status::Alive) if before == Some(Status::Suspect) => ctx.emit(Event::Refuted { peer }),
-            (true, Status::Suspect) if before == Some(Status::Alive) => ctx.emit(Event::Suspected { peer }),
+            (true, Status::Alive) if old == Some(Status::Suspect) => ctx.emit(Event::Refuted { peer }),
+            (true, Status::Suspect) if old == Some(Status::Alive) => ctx.emit(Event::Suspected { peer }),
             (false, Status::Suspect) => {
                 ctx.emit(Event::Joined { peer });
                 ctx.emit(Event::Suspected { peer });
@@ -388,59 +399,61 @@ impl Swim {
         if news.by != ctx.me() {
             return;
         }
-        let listed = (0..self.table.nodes).map(NodeId).filter(|node| self.table.lists(*node));
-        for peer in listed.filter(|node| *node != ctx.me()).collect::<Vec<_>>() {
+        let members = (0..self.table.nodes).map(NodeId).filter(|node| self.table.is_member(*node));
+        for peer in members.filter(|node| *node != ctx.me()).collect::<Vec<_>>() {
             ctx.send(peer, Message::Ack { number: 0, incarnation: self.disk.incarnation, news: vec![news] });
         }
     }
 
     /// Lifeguard: another node suspects a member that is suspected already, so the suspicion ends sooner.
-    fn confirm(&mut self, node: NodeId, by: NodeId, news: News, ctx: &mut Context<'_, Self>) {
-        let Some(Suspicion { since, by: all }) = self.suspicions.get_mut(&node) else { return };
-        if ctx.config().confirmations == 0 || all.len() as u32 > ctx.config().confirmations || !all.insert(by)
+    fn confirm_suspicion(&mut self, node: NodeId, accuser: NodeId, news: News, ctx: &mut Context<'_, Self>) {
+        let Some(Suspicion { since, accusers }) = self.suspicions.get_mut(&node) else { return };
+        if ctx.config().confirmations == 0
+            || accusers.len() as u32 > ctx.config().confirmations
+            || !accusers.insert(accuser)
         {
             return;
         }
-        let lasts = ctx.config().suspicion_lasts(self.table.listed() + 1, all.len() as u32 - 1);
-        let left = (*since + lasts).since(ctx.now());
-        ctx.set_timer(Timer::Suspected(node), left.max(Span::from_nanos(1)));
+        let timeout = ctx.config().suspicion_timeout(self.table.peer_count() + 1, accusers.len() as u32 - 1);
+        let remaining = (*since + timeout).since(ctx.now());
+        ctx.set_timer(Timer::Suspected(node), remaining.max(Span::from_nanos(1)));
         self.gossip.add(news);
     }
 
     /// Sends the whole table.
-    fn send_state(&self, to: NodeId, asks: bool, ctx: &mut Context<'_, Self>) {
+    fn send_state(&self, to: NodeId, wants_reply: bool, ctx: &mut Context<'_, Self>) {
         let entries = self.table.entries().filter(|(_, entry)| entry.incarnation < u32::MAX);
         let by = ctx.me();
         let entries =
-            entries.map(|(node, Entry { status, incarnation })| News { node, status, incarnation, by });
+            entries.map(|(node, MemberEntry { status, incarnation })| News { node, status, incarnation, by });
         let entries = entries.chain([self.news_of_self(ctx.me(), Status::Alive)]).collect();
-        ctx.send(to, Message::State { everybody: self.table.everybody, entries, asks });
+        ctx.send(to, Message::State { everybody: self.table.assumes_alive, entries, asks: wants_reply });
     }
 
     /// Processes the table of another node.
-    fn merge(
+    fn merge_state(
         &mut self,
         from: NodeId,
-        everybody: bool,
+        assumes_alive: bool,
         entries: &[News],
-        asks: bool,
+        wants_reply: bool,
         ctx: &mut Context<'_, Self>,
     ) {
-        if everybody && !self.table.everybody {
-            let named: BTreeSet<NodeId> = entries.iter().map(|news| news.node).collect();
-            let others = ctx.nodes().iter().filter(|node| *node != ctx.me() && !named.contains(node));
+        if assumes_alive && !self.table.assumes_alive {
+            let mentioned: BTreeSet<NodeId> = entries.iter().map(|news| news.node).collect();
+            let others = ctx.nodes().iter().filter(|node| *node != ctx.me() && !mentioned.contains(node));
             for node in others.filter(|node| self.table.get(*node).is_none()).collect::<Vec<_>>() {
-                self.table.set(node, Entry { status: Status::Alive, incarnation: FIRST });
+                self.table.set(node, MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION });
                 ctx.emit(Event::Joined { peer: node });
             }
         }
         for news in entries {
-            // Another node may have removed members that it could not reach. Those can refute a suspicion.
-            let is_doubtful = news.status == Status::Dead && self.table.lists(news.node);
+            // The sender may have removed members only because it could not reach them. Suspect them instead, so that they can refute it.
+            let is_doubtful = news.status == Status::Dead && self.table.is_member(news.node);
             let status = if is_doubtful { Status::Suspect } else { news.status };
             self.learn(News { status, by: from, ..*news }, ctx);
         }
-        if asks {
+        if wants_reply {
             self.send_state(from, false, ctx);
         }
     }

@@ -55,10 +55,10 @@ pub struct Job<S: Store> {
 }
 
 /// The unique id of a transaction.
-type Id = (NodeId, u64, u64);
+type JobId = (NodeId, u64, u64);
 
 impl<S: Store> Job<S> {
-    fn id(&self) -> Id {
+    fn id(&self) -> JobId {
         (self.node, self.life, self.number)
     }
 }
@@ -66,7 +66,7 @@ impl<S: Store> Job<S> {
 /// An entry of the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
-struct Entry<S: Store> {
+struct TxnLogEntry<S: Store> {
     /// The scribe: the node that is to append the next entries for all nodes.
     scribe: NodeId,
     jobs: Vec<Job<S>>,
@@ -96,50 +96,50 @@ pub enum Timer {
 }
 
 /// Maximum number of transactions in an entry. This limit keeps entries below the maximum length of a value.
-const MOST_JOBS: usize = 1_000;
+const MAX_JOBS_PER_ENTRY: usize = 1_000;
 
-/// Number of log entries in the first read. Each further read covers twice as many, up to [`LONGEST_STRIDE`].
+/// Number of log entries in the first read. Each further read covers twice as many, up to [`MAX_STRIDE`].
 const FIRST_STRIDE: u64 = 2;
-const LONGEST_STRIDE: u64 = 512;
+const MAX_STRIDE: u64 = 512;
 
 /// A node that executes transactions from the shared log.
 #[derive(Debug)]
 pub struct Logger<S: Store> {
     /// A random number for this incarnation.
-    life: u64,
-    /// The state of the database after all entries before `next`.
+    incarnation: u64,
+    /// The state of the database after all entries before `next_index`.
     store: Serial<S>,
     /// The first entry that this node has not executed.
-    next: u64,
+    next_index: u64,
     /// The ids of all executed transactions.
-    done: BTreeSet<Id>,
+    executed: BTreeSet<JobId>,
     scribe: Option<NodeId>,
     /// Unanswered client requests, by sequence number.
     calls: BTreeMap<u64, (Call, Job<S>)>,
-    asked: u64,
+    next_seq: u64,
     /// Transactions that this node is to append.
     jobs: Vec<Job<S>>,
     /// Number of log entries that this node failed to create because another node was faster. After the first failure, the node sends its
     /// transactions to the scribe, if it knows one. After further failures it tries again itself. A scribe that does not answer in time
     /// counts as the first failure. The count starts again at 0 when the node has nothing to append.
-    lost: u32,
-    task: Task<S>,
+    conflicts: u32,
+    in_flight: LogAccess<S>,
 }
 
 /// The request to lin-kv in flight.
 #[derive(Debug)]
-enum Task<S: Store> {
-    Nothing,
+enum LogAccess<S: Store> {
+    Idle,
     /// Creating this entry.
-    Write(Entry<S>),
+    Write(TxnLogEntry<S>),
     /// Reading several entries.
     Read {
         /// Number of entries requested.
         stride: u64,
         /// Number of replies still missing.
-        open: u64,
+        outstanding: u64,
         /// The entries received so far. `None` is a value that is not a valid entry; it is skipped.
-        found: BTreeMap<u64, Option<Entry<S>>>,
+        entries: BTreeMap<u64, Option<TxnLogEntry<S>>>,
     },
 }
 
@@ -155,24 +155,24 @@ impl<S: Store> Node for Logger<S> {
     fn start(_: &Config, (): (), ctx: &mut Context<'_, Logger<S>>) -> Logger<S> {
         Logger {
             // 53 bits, so that JSON readers that use floats do not round it.
-            life: ctx.rng().word() >> 11,
+            incarnation: ctx.rng().word() >> 11,
             store: Serial::default(),
-            next: 0,
-            done: BTreeSet::new(),
+            next_index: 0,
+            executed: BTreeSet::new(),
             scribe: None,
             calls: BTreeMap::new(),
-            asked: 0,
+            next_seq: 0,
             jobs: Vec::new(),
-            lost: 0,
-            task: Task::Nothing,
+            conflicts: 0,
+            in_flight: LogAccess::Idle,
         }
     }
 
     fn on_request(&mut self, request: Request<S>, call: Call, ctx: &mut Context<'_, Logger<S>>) {
         let Request::Txn { txn } = request;
-        let job = Job { node: ctx.me(), life: self.life, number: self.asked, txn };
-        self.calls.insert(self.asked, (call, job.clone()));
-        self.asked += 1;
+        let job = Job { node: ctx.me(), life: self.incarnation, number: self.next_seq, txn };
+        self.calls.insert(self.next_seq, (call, job.clone()));
+        self.next_seq += 1;
         match self.remote_scribe(ctx) {
             Some(scribe) => self.send_to_scribe(scribe, vec![job], ctx),
             None => self.jobs.push(job),
@@ -184,47 +184,47 @@ impl<S: Store> Node for Logger<S> {
         match message {
             Message::Hand { jobs } => {
                 for job in jobs {
-                    if !self.done.contains(&job.id()) && !self.jobs.contains(&job) {
+                    if !self.executed.contains(&job.id()) && !self.jobs.contains(&job) {
                         self.jobs.push(job);
                     }
                 }
             }
-            Message::Done { jobs } => jobs.into_iter().for_each(|job| self.answer(job, ctx)),
+            Message::Done { jobs } => jobs.into_iter().for_each(|job| self.reply(job, ctx)),
         }
         self.append_waiting(ctx);
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Logger<S>>) {
-        let Timer::Patience(number) = timer;
-        if let Some((_, job)) = self.calls.get(&number) {
+        let Timer::Patience(seq) = timer;
+        if let Some((_, job)) = self.calls.get(&seq) {
             if !self.jobs.contains(job) {
                 self.jobs.push(job.clone());
             }
-            (self.scribe, self.lost) = (None, self.lost.max(1));
+            (self.scribe, self.conflicts) = (None, self.conflicts.max(1));
         }
         self.append_waiting(ctx);
     }
 
-    fn on_answer(&mut self, place: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Logger<S>>) {
-        match (std::mem::replace(&mut self.task, Task::Nothing), answer) {
-            (Task::Nothing, _) => {}
-            (Task::Write(entry), Ok(_)) if place == self.next => self.written(entry, ctx),
+    fn on_answer(&mut self, index: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Logger<S>>) {
+        match (std::mem::replace(&mut self.in_flight, LogAccess::Idle), answer) {
+            (LogAccess::Idle, _) => {}
+            (LogAccess::Write(entry), Ok(_)) if index == self.next_index => self.handle_append(entry, ctx),
             // The entry is ahead of the log's end, so its transactions are not executed yet.
-            (Task::Write(_), Ok(_)) => {
-                self.lost = 2;
+            (LogAccess::Write(_), Ok(_)) => {
+                self.conflicts = 2;
                 self.read(FIRST_STRIDE, ctx);
             }
-            (Task::Write(_), Err(_)) => {
-                self.lost += 1;
+            (LogAccess::Write(_), Err(_)) => {
+                self.conflicts += 1;
                 self.read(FIRST_STRIDE, ctx);
             }
-            (Task::Read { stride, open, mut found }, answer) => {
+            (LogAccess::Read { stride, outstanding, mut entries }, answer) => {
                 if let Ok(Answer::Value(value)) = answer {
-                    found.insert(place, serde_json::from_str(&value.text()).ok());
+                    entries.insert(index, serde_json::from_str(&value.text()).ok());
                 }
-                match open - 1 {
-                    0 => self.execute_entries(stride, found, ctx),
-                    open => self.task = Task::Read { stride, open, found },
+                match outstanding - 1 {
+                    0 => self.execute_entries(stride, entries, ctx),
+                    outstanding => self.in_flight = LogAccess::Read { stride, outstanding, entries },
                 }
             }
         }
@@ -239,17 +239,17 @@ impl<S: Store> Node for Logger<S> {
 impl<S: Store> Logger<S> {
     /// Appends the waiting transactions, or sends them to the scribe, unless a request to lin-kv is in flight.
     fn append_waiting(&mut self, ctx: &mut Context<'_, Logger<S>>) {
-        if !matches!(self.task, Task::Nothing) {
+        if !matches!(self.in_flight, LogAccess::Idle) {
             return;
         }
-        match (self.remote_scribe(ctx), self.lost) {
-            _ if self.jobs.is_empty() => self.lost = 0,
+        match (self.remote_scribe(ctx), self.conflicts) {
+            _ if self.jobs.is_empty() => self.conflicts = 0,
             (Some(scribe), 1) => {
                 let jobs = std::mem::take(&mut self.jobs);
                 self.send_to_scribe(scribe, jobs, ctx);
-                self.lost = 0;
+                self.conflicts = 0;
             }
-            (_, lost) => self.write(lost, ctx),
+            (_, conflicts) => self.write(conflicts, ctx),
         }
     }
 
@@ -268,51 +268,52 @@ impl<S: Store> Logger<S> {
 
     /// Tries to create the next entry. If other nodes were faster more than twice, the node writes an entry some places after the end of
     /// the log, which the others have not reached yet.
-    fn write(&mut self, lost: u32, ctx: &mut Context<'_, Logger<S>>) {
-        let ahead = if lost > 2 { 1 << (lost - 3).min(8) } else { 0 };
-        let scribe = self.scribe.filter(|_| ahead > 0).unwrap_or(ctx.me());
-        let entry = Entry { scribe, jobs: self.jobs.iter().take(MOST_JOBS).cloned().collect() };
+    fn write(&mut self, conflicts: u32, ctx: &mut Context<'_, Logger<S>>) {
+        let gap = if conflicts > 2 { 1 << (conflicts - 3).min(8) } else { 0 };
+        let scribe = self.scribe.filter(|_| gap > 0).unwrap_or(ctx.me());
+        let entry =
+            TxnLogEntry { scribe, jobs: self.jobs.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
         let text = serde_json::to_string(&entry).expect("an entry can be written as JSON");
         let to = Value::parse(&text).expect("an entry does not exceed the maximum length of a value");
-        let place = self.next + ahead;
-        let (key, from) = (Value::from(place as i64), Value::parse("null").expect("null is a value"));
-        ctx.ask(Service::LinKv, place, Ask::Cas { key, from, to, create: true });
-        self.task = Task::Write(entry);
+        let index = self.next_index + gap;
+        let (key, from) = (Value::from(index as i64), Value::parse("null").expect("null is a value"));
+        ctx.ask(Service::LinKv, index, Ask::Cas { key, from, to, create: true });
+        self.in_flight = LogAccess::Write(entry);
     }
 
     /// Reads the next `stride` entries.
     fn read(&mut self, stride: u64, ctx: &mut Context<'_, Logger<S>>) {
-        for place in self.next..self.next + stride {
-            ctx.ask(Service::LinKv, place, Ask::Read { key: Value::from(place as i64) });
+        for index in self.next_index..self.next_index + stride {
+            ctx.ask(Service::LinKv, index, Ask::Read { key: Value::from(index as i64) });
         }
-        self.task = Task::Read { stride, open: stride, found: BTreeMap::new() };
+        self.in_flight = LogAccess::Read { stride, outstanding: stride, entries: BTreeMap::new() };
     }
 
     /// Executes the entries that were read. If all of them existed there may be more, and the next read covers twice as many.
     fn execute_entries(
         &mut self,
         stride: u64,
-        mut found: BTreeMap<u64, Option<Entry<S>>>,
+        mut entries: BTreeMap<u64, Option<TxnLogEntry<S>>>,
         ctx: &mut Context<'_, Logger<S>>,
     ) {
-        let end = self.next + stride;
-        while let Some(entry) = found.remove(&self.next) {
+        let end = self.next_index + stride;
+        while let Some(entry) = entries.remove(&self.next_index) {
             match entry {
                 Some(entry) => _ = self.apply(entry, ctx),
-                None => self.next += 1,
+                None => self.next_index += 1,
             }
         }
-        if self.next == end {
-            self.read((2 * stride).min(LONGEST_STRIDE), ctx);
+        if self.next_index == end {
+            self.read((2 * stride).min(MAX_STRIDE), ctx);
         }
     }
 
     /// Handles the successful creation of an entry at the log's end: executes it, and returns the results to the nodes that submitted its
     /// transactions.
-    fn written(&mut self, entry: Entry<S>, ctx: &mut Context<'_, Logger<S>>) {
-        let mut done = self.apply(entry, ctx);
-        done.sort_by_key(|job| job.node);
-        for jobs in done.chunk_by(|one, other| one.node == other.node) {
+    fn handle_append(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) {
+        let mut executed = self.apply(entry, ctx);
+        executed.sort_by_key(|job| job.node);
+        for jobs in executed.chunk_by(|a, b| a.node == b.node) {
             if ctx.nodes().contains(jobs[0].node) {
                 ctx.send(jobs[0].node, Message::Done { jobs: jobs.to_vec() });
             }
@@ -320,25 +321,25 @@ impl<S: Store> Logger<S> {
     }
 
     /// Executes the next entry and answers this node's clients. Returns the executed transactions of other nodes.
-    fn apply(&mut self, entry: Entry<S>, ctx: &mut Context<'_, Logger<S>>) -> Vec<Job<S>> {
-        self.next += 1;
+    fn apply(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) -> Vec<Job<S>> {
+        self.next_index += 1;
         self.scribe = Some(entry.scribe);
-        let mut others = Vec::new();
+        let mut remote_jobs = Vec::new();
         for mut job in entry.jobs {
-            if self.done.insert(job.id()) {
+            if self.executed.insert(job.id()) {
                 job.txn = self.store.run(&job.txn);
-                if job.node == ctx.me() { self.answer(job, ctx) } else { others.push(job) }
+                if job.node == ctx.me() { self.reply(job, ctx) } else { remote_jobs.push(job) }
             }
         }
-        let done = &self.done;
-        self.jobs.retain(|job| !done.contains(&job.id()));
-        others
+        let executed = &self.executed;
+        self.jobs.retain(|job| !executed.contains(&job.id()));
+        remote_jobs
     }
 
     /// Answers the client of an executed transaction, if it was submitted by this incarnation of the node.
-    fn answer(&mut self, job: Job<S>, ctx: &mut Context<'_, Logger<S>>) {
+    fn reply(&mut self, job: Job<S>, ctx: &mut Context<'_, Logger<S>>) {
         let id = job.id();
-        if job.life != self.life {
+        if job.life != self.incarnation {
             return;
         }
         if let Some((call, _)) = self.calls.remove(&job.number) {

@@ -60,18 +60,18 @@ type Simulation<N> = Sim<'static, N, <<N as Node>::Workload as Workload>::Witnes
 
 /// A running cluster. See the [module](self).
 ///
-/// Requests and faults take effect in an instant of their own, 1 ns later or after the next event. So a scenario file can repeat them in the same
-/// order.
+/// Each request and fault takes effect at an instant without other events, at least 1 ns from now, so that a scenario file can repeat them in the
+/// same order.
 pub struct Cluster<N: Node<Workload: Workload>> {
     sim: Simulation<N>,
     scenario: Scenario,
     now: Time,
-    /// Faults that the test began and did not end.
-    open: Vec<usize>,
+    /// Indices of the faults that the test began and did not end.
+    active_faults: Vec<usize>,
     triggers: Vec<Trigger<N>>,
     invariants: Invariants<N>,
     /// Whether the run itself fails, and not only the test: an invariant is broken, or the judge found a problem.
-    fails: Cell<bool>,
+    run_failed: Cell<bool>,
 }
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;
@@ -155,11 +155,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Processes the next event, whenever it is due. Returns `false` if none is left.
     #[track_caller]
     pub fn step(&mut self) -> bool {
-        let is_event = self.sim.process_next(Time::from_nanos(u64::MAX - 1));
-        if is_event {
+        let has_event = self.sim.process_next(Time::from_nanos(u64::MAX - 1));
+        if has_event {
             self.after_event();
         }
-        is_event
+        has_event
     }
 
     /// Runs until a condition holds, and returns the time at which it does. The condition is checked after each event.
@@ -177,10 +177,10 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if condition(self) { Ok(self.now) } else { Err(ConditionNotMet { limit, at: self.now }) }
     }
 
-    /// Runs the cluster up to and including `end`, or until `goes_on` returns `false`.
+    /// Runs the cluster up to and including `end`, or until `keep_going` returns `false`.
     #[track_caller]
-    fn run_while(&mut self, end: Time, goes_on: impl Fn(&Cluster<N>) -> bool) {
-        while goes_on(self) {
+    fn run_while(&mut self, end: Time, keep_going: impl Fn(&Cluster<N>) -> bool) {
+        while keep_going(self) {
             if !self.sim.process_next(end) {
                 self.now = self.now.max(end);
                 return;
@@ -195,11 +195,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if !self.invariants.is_empty()
             && let Some(name) = self.invariants.check(&self.sim)
         {
-            self.fails.set(true);
+            self.run_failed.set(true);
             panic!("the invariant \"{name}\" does not hold after the event at {}", self.now);
         }
-        if let Some(at) = self.triggers.iter().position(|trigger| (trigger.condition)(self)) {
-            let Trigger { action, .. } = self.triggers.remove(at);
+        if let Some(index) = self.triggers.iter().position(|trigger| (trigger.condition)(self)) {
+            let Trigger { action, .. } = self.triggers.remove(index);
             action(self);
         }
     }
@@ -224,7 +224,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let client = ClientId(node % self.scenario.clients());
         let operation =
             |at| Operation { at, client, node: NodeId(node), request, effect, phase: Phase::Storm };
-        Sent(self.act(|sim, at| sim.add_operation(operation(at))))
+        Sent(self.inject(|sim, time| sim.add_operation(operation(time))))
     }
 
     /// Returns the outcome of a request, or `None` if the client still waits.
@@ -239,13 +239,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Takes a node down. Its disk stays.
     #[track_caller]
     pub fn crash(&mut self, node: u32) {
-        self.begin(FaultKind::Crash(one(node)));
+        self.begin(FaultKind::Crash(singleton(node)));
     }
 
     /// Takes a node down and erases its disk.
     #[track_caller]
     pub fn wipe(&mut self, node: u32) {
-        self.begin(FaultKind::Wipe(one(node)));
+        self.begin(FaultKind::Wipe(singleton(node)));
     }
 
     /// Starts a node again that this test has taken down or paused.
@@ -255,14 +255,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     pub fn restart(&mut self, node: u32) {
         self.assert_member(node);
-        self.end(|fault| {
+        self.end_faults(|fault| {
             matches!(
                 fault,
                 FaultKind::Crash(nodes)
                 | FaultKind::Wipe(nodes)
                 | FaultKind::Kill(nodes)
                 | FaultKind::Pause(nodes)
-                | FaultKind::Suspend(nodes) if *nodes == one(node)
+                | FaultKind::Suspend(nodes) if *nodes == singleton(node)
             )
         });
         assert!(
@@ -274,16 +274,16 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Pauses a node. Its messages wait until it resumes.
     #[track_caller]
     pub fn pause(&mut self, node: u32) {
-        self.begin(FaultKind::Pause(one(node)));
+        self.begin(FaultKind::Pause(singleton(node)));
     }
 
     /// Resumes a node that this test has paused, suspended or slowed down.
     #[track_caller]
     pub fn resume(&mut self, node: u32) {
         self.assert_member(node);
-        self.end(|fault| match fault {
-            FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => *nodes == one(node),
-            FaultKind::Busy(busy) => busy.nodes == one(node),
+        self.end_faults(|fault| match fault {
+            FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => *nodes == singleton(node),
+            FaultKind::Busy(busy) => busy.nodes == singleton(node),
             _ => false,
         });
     }
@@ -316,7 +316,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Ends all partitions, cuts and changes of links that the test began.
     #[track_caller]
     pub fn heal(&mut self) {
-        self.end(|fault| {
+        self.end_faults(|fault| {
             matches!(fault, FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_))
         });
     }
@@ -333,18 +333,19 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if let Some((_, text)) = problem {
             panic!("{}: {text}", fault.name());
         }
-        let number = self.act(|sim, at| sim.add_fault(at, fault));
-        self.open.push(number);
+        let index = self.inject(|sim, time| sim.add_fault(time, fault));
+        self.active_faults.push(index);
     }
 
-    /// Ends all faults of the test for which `ends` returns `true`.
+    /// Ends all faults of the test for which `should_end` returns `true`.
     #[track_caller]
-    fn end(&mut self, ends: impl Fn(&FaultKind) -> bool) {
-        let (ending, open) = self.open.iter().partition(|fault| ends(&self.sim.faults()[**fault].fault));
-        let ending: Vec<usize> = ending;
-        self.open = open;
-        if !ending.is_empty() {
-            self.act(|sim, at| ending.iter().for_each(|fault| sim.end_fault_at(*fault, at)));
+    fn end_faults(&mut self, should_end: impl Fn(&FaultKind) -> bool) {
+        let (to_end, remaining) =
+            self.active_faults.iter().partition(|fault| should_end(&self.sim.faults()[**fault].fault));
+        let to_end: Vec<usize> = to_end;
+        self.active_faults = remaining;
+        if !to_end.is_empty() {
+            self.inject(|sim, time| to_end.iter().for_each(|fault| sim.end_fault_at(*fault, time)));
         }
     }
 
@@ -367,24 +368,24 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.triggers.push(Trigger { condition: Box::new(condition), action: Box::new(action) });
     }
 
-    /// Adds something to the simulation at an instant without other events, and processes this instant.
+    /// Advances to the next instant without events, calls `add` to schedule a request or fault there, and processes it.
     #[track_caller]
-    fn act<T>(&mut self, add: impl FnOnce(&mut Simulation<N>, Time) -> T) -> T {
-        let at = loop {
-            let at = self.now + NANOSECOND;
-            if !self.sim.process_next(at) {
-                break at;
+    fn inject<T>(&mut self, add: impl FnOnce(&mut Simulation<N>, Time) -> T) -> T {
+        let time = loop {
+            let time = self.now + NANOSECOND;
+            if !self.sim.process_next(time) {
+                break time;
             }
             self.after_event();
-            self.run_while(at, |_| true);
+            self.run_while(time, |_| true);
         };
-        let added = add(&mut self.sim, at);
-        self.run_while(at, |_| true);
-        added
+        let result = add(&mut self.sim, time);
+        self.run_while(time, |_| true);
+        result
     }
 }
 
-fn one(node: u32) -> NodeSet {
+fn singleton(node: u32) -> NodeSet {
     NodeSet::of([NodeId(node)])
 }
 
@@ -398,8 +399,8 @@ fn type_name<N>() -> &'static str {
 /// Converts a type name to the usual form of protocol names: `MyNode` to `my-node`.
 pub fn kebab(name: &str) -> String {
     let mut text = String::new();
-    for (at, letter) in name.char_indices() {
-        if at > 0 && letter.is_uppercase() {
+    for (index, letter) in name.char_indices() {
+        if index > 0 && letter.is_uppercase() {
             text.push('-');
         }
         text.extend(letter.to_lowercase());
@@ -436,51 +437,51 @@ mod tests {
     use crate::workload::Verdict;
     use crate::workload::broadcast::{Request, Response};
 
-    fn has(node: &Gossip) -> bool {
+    fn has_value(node: &Gossip) -> bool {
         node.durable().contains(&Value::from(42))
     }
 
-    fn tell() -> Request {
+    fn broadcast() -> Request {
         Request::Broadcast { message: 42.into() }
     }
 
     /// Collects the events up to an instant.
-    struct Events(Time, Vec<String>);
+    struct EventsUntil(Time, Vec<String>);
 
-    impl Observer for Events {
-        fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
-            if at <= self.0 && !matches!(event, TraceEvent::FaultBegins(..) | TraceEvent::FaultEnds(..)) {
-                self.1.push(format!("{at} {event:?}"));
+    impl Observer for EventsUntil {
+        fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
+            if time <= self.0 && !matches!(event, TraceEvent::FaultBegins(..) | TraceEvent::FaultEnds(..)) {
+                self.1.push(format!("{time} {event:?}"));
             }
         }
     }
 
-    fn stormy() -> Cluster<Gossip> {
+    fn cluster_after_faults() -> Cluster<Gossip> {
         let mut cluster = Cluster::<Gossip>::new(5).seed(7).latency(ms(20)).loss(0.1).start();
         cluster.partition([&[0, 1][..], &[2, 3, 4]]);
-        assert_eq!(cluster.call(0, tell()), Ok(Response::BroadcastOk));
+        assert_eq!(cluster.call(0, broadcast()), Ok(Response::BroadcastOk));
         cluster.run_for(secs(2));
-        assert!(has(cluster.node(1)) && !has(cluster.node(4)));
+        assert!(has_value(cluster.node(1)) && !has_value(cluster.node(4)));
         cluster.crash(1);
         cluster.pause(2);
         cluster.heal();
         cluster.run_for(ms(500));
-        assert!(!cluster.is_up(1) && !has(cluster.node(2)));
+        assert!(!cluster.is_up(1) && !has_value(cluster.node(2)));
         cluster.restart(1);
         cluster.resume(2);
-        cluster.run_until(secs(10), |cluster| cluster.nodes().all(has)).unwrap();
+        cluster.run_until(secs(10), |cluster| cluster.nodes().all(has_value)).unwrap();
         cluster
     }
 
     #[test]
-    fn a_scenario_repeats_a_run_by_hand_event_by_event() {
-        let cluster = stormy();
+    fn the_recorded_scenario_replays_a_manual_run() {
+        let cluster = cluster_after_faults();
         let scenario = read(of::<Gossip>(), "written", &cluster.scenario().concise()).unwrap();
         // Run the same schedule from its scenario, in which all events are known from the start.
-        let mut again = Cluster::<Gossip>::from_scenario(&scenario.concise()).start();
-        again.run_for(cluster.now().since(Time::ZERO));
-        assert_eq!(again.digest(), cluster.digest());
-        let mut events = Events(cluster.now(), Vec::new());
+        let mut replay = Cluster::<Gossip>::from_scenario(&scenario.concise()).start();
+        replay.run_for(cluster.now().since(Time::ZERO));
+        assert_eq!(replay.digest(), cluster.digest());
+        let mut events = EventsUntil(cluster.now(), Vec::new());
         let summary = of::<Gossip>().run(&scenario, None, Some(&mut events));
         assert!(summary.verdict == Verdict::Pass && events.1.len() > 50, "{:?}", summary.problems);
         assert_eq!(summary.verdict, cluster.judge().verdict);
@@ -491,70 +492,70 @@ mod tests {
         let mut cluster = Cluster::<Gossip>::new(3).latency(ms(10)).start();
         let timers = cluster.timers(0);
         assert!(timers.len() == 1 && timers[0].0 > cluster.now(), "{timers:?}");
-        cluster.call(0, tell()).unwrap();
-        let on_the_way: Vec<_> = cluster.in_flight().iter().map(|it| (it.from, it.to)).collect();
-        assert_eq!(on_the_way, [(0, 1), (0, 2)]);
+        cluster.call(0, broadcast()).unwrap();
+        let in_flight: Vec<_> = cluster.in_flight().iter().map(|sent| (sent.from, sent.to)).collect();
+        assert_eq!(in_flight, [(0, 1), (0, 2)]);
         cluster.lose(0, 1);
-        assert!(!has(cluster.node(1)) && has(cluster.node(2)));
+        assert!(!has_value(cluster.node(1)) && has_value(cluster.node(2)));
         // n2 passes the value on.
         cluster.deliver(2, 1);
-        assert!(has(cluster.node(1)));
-        let mut again = Cluster::<Gossip>::from_scenario(&cluster.scenario().concise()).start();
-        again.run_for(cluster.now().since(Time::ZERO));
-        assert_eq!(again.digest(), cluster.digest());
+        assert!(has_value(cluster.node(1)));
+        let mut replay = Cluster::<Gossip>::from_scenario(&cluster.scenario().concise()).start();
+        replay.run_for(cluster.now().since(Time::ZERO));
+        assert_eq!(replay.digest(), cluster.digest());
     }
 
     #[test]
-    fn a_condition_acts_at_its_first_event() {
+    fn a_trigger_fires_as_soon_as_its_condition_holds() {
         let mut cluster = Cluster::<Gossip>::new(3).latency(ms(10)).start();
-        cluster.when(|cluster| has(cluster.node(0)), |cluster| cluster.crash(0));
-        let sent = cluster.send(0, tell());
+        cluster.when(|cluster| has_value(cluster.node(0)), |cluster| cluster.crash(0));
+        let sent = cluster.send(0, broadcast());
         assert!(!cluster.is_up(0) && cluster.outcome(&sent) == Some(Ok(Response::BroadcastOk)));
         assert_eq!(cluster.in_flight().len(), 2);
         cluster.run_for(ms(10));
-        assert!(cluster.nodes().all(has) && cluster.nodes().count() == 2);
+        assert!(cluster.nodes().all(has_value) && cluster.nodes().count() == 2);
     }
 
     #[test]
     fn events_just_before_a_request_are_checked_too() {
         let mut cluster = Cluster::<Gossip>::new(2).latency(NANOSECOND).start();
-        cluster.when(|cluster| has(cluster.node(1)), |cluster| cluster.crash(1));
-        cluster.send(0, tell());
+        cluster.when(|cluster| has_value(cluster.node(1)), |cluster| cluster.crash(1));
+        cluster.send(0, broadcast());
         cluster.send(0, Request::Read);
         assert!(!cluster.is_up(1));
     }
 
     #[test]
-    fn a_load_runs_beside_the_test() {
+    fn generated_load_and_manual_requests_can_be_mixed() {
         let mut cluster = Cluster::<Gossip>::new(3).latency(ms(5)).load(20.0, secs(1)).start();
         cluster.run_for(ms(500));
-        cluster.call(2, tell()).unwrap();
+        cluster.call(2, broadcast()).unwrap();
         cluster.run_for(secs(1));
-        let written = cluster.scenario();
-        assert!(written.operations.as_ref().is_some_and(|operations| operations.len() > 15));
+        let scenario = cluster.scenario();
+        assert!(scenario.operations.as_ref().is_some_and(|operations| operations.len() > 15));
         assert_eq!(cluster.judge().verdict, Verdict::Pass);
     }
 
     #[test]
     fn a_condition_that_never_holds_is_an_error() {
         let mut cluster = Cluster::<Gossip>::new(2).start();
-        let error = cluster.run_until(secs(3), |cluster| cluster.nodes().all(has)).unwrap_err();
+        let error = cluster.run_until(secs(3), |cluster| cluster.nodes().all(has_value)).unwrap_err();
         assert_eq!(error.to_string(), "the condition did not hold within 3s, and the time is 3.000s");
     }
 
     #[test]
-    fn a_restart_ends_every_fault_that_holds_the_node() {
+    fn a_restart_ends_every_fault_of_the_node() {
         let mut cluster = Cluster::<Gossip>::new(3).latency(ms(10)).start();
         cluster.pause(1);
         cluster.crash(1);
         cluster.restart(1);
-        cluster.begin(FaultKind::Kill(one(2)));
+        cluster.begin(FaultKind::Kill(singleton(2)));
         cluster.restart(2);
-        cluster.begin(FaultKind::Suspend(one(0)));
+        cluster.begin(FaultKind::Suspend(singleton(0)));
         cluster.resume(0);
-        cluster.call(0, tell()).unwrap();
+        cluster.call(0, broadcast()).unwrap();
         cluster.run_for(secs(5));
-        assert!(cluster.nodes().count() == 3 && cluster.nodes().all(has));
+        assert!(cluster.nodes().count() == 3 && cluster.nodes().all(has_value));
     }
 
     #[test]

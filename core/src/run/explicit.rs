@@ -12,26 +12,27 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let Drawn { mut operations, faults, when_busy, turns } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
         // Only a run shows which client sends each request, and when.
-        let mut asked = Asked { is_asked: vec![false; operations.len()], turns, operations: Vec::new() };
-        protocol.run(scenario, None, Some(&mut asked));
-        operations = asked.operations;
+        let mut recorder =
+            RequestRecorder { is_invoked: vec![false; operations.len()], turns, operations: Vec::new() };
+        protocol.run(scenario, None, Some(&mut recorder));
+        operations = recorder.operations;
     }
     Scenario { operations: Some(operations), faults, nemesis: None, ..scenario.clone() }
 }
 
 /// Records the requests of clients during a run.
-struct Asked {
+struct RequestRecorder {
     /// For each scheduled operation, whether it has begun. Later operations are final reads and are not recorded.
-    is_asked: Vec<bool>,
+    is_invoked: Vec<bool>,
     turns: Option<u32>,
     operations: Vec<ExplicitOperation>,
 }
 
-impl Observer for Asked {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
-        if let TraceEvent::Invoke(place, ClientId(client), node, request, _) = *record
-            && let Some(is_asked) = self.is_asked.get_mut(place)
-            && !std::mem::replace(is_asked, true)
+impl Observer for RequestRecorder {
+    fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
+        if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
+            && let Some(is_invoked) = self.is_invoked.get_mut(index)
+            && !std::mem::replace(is_invoked, true)
         {
             let client = self.turns.map_or(client, |turns| client % turns);
             self.operations.push(ExplicitOperation { at, client, node, request: Raw(request.body()) });

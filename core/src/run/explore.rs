@@ -32,6 +32,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::id::NodeSet;
 use crate::base::thread_pool::run_scoped;
 use crate::base::time::{Span, Time};
+pub use crate::former_names::explore::*;
 use crate::run::{Judgement, Protocol, RepeatedRuns, no_disk_left};
 use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
@@ -47,10 +48,6 @@ pub use results::{Class, Empty, Failure, Found, Level, OfShard, Part};
 pub use size::Size;
 
 use candidates::enumerate_injections;
-
-/// Names in earlier versions.
-#[doc(hidden)]
-pub use self::SearchOrder as First;
 
 /// Number of partitions of the runs with the same number of deviations.
 ///
@@ -153,7 +150,7 @@ pub fn explore(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) ->
     explore_while(protocol, scenario, bounds, &|| true)
 }
 
-/// Explores like [`explore`], but calls `goes_on` before each run and stops once it returns `false`.
+/// Explores like [`explore`], but calls `keep_going` before each run and stops once it returns `false`.
 ///
 /// # Panics
 /// Panics as [`explore`] does.
@@ -161,27 +158,28 @@ pub fn explore_while(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     bounds: &Bounds,
-    has_time_left: &(dyn Fn() -> bool + Sync),
+    keep_going: &(dyn Fn() -> bool + Sync),
 ) -> Found {
     let scenario = base(protocol, scenario);
     let explorer = Explorer::new(protocol, &scenario, bounds.clone());
-    let mut found = Found::default();
+    let mut results = Found::default();
     let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for deviations in 0..=bounds.most {
         let next = AtomicU64::new(0);
         let work = |_| {
-            let mine =
-                std::iter::from_fn(|| Some(next.fetch_add(1, Ordering::Relaxed)).filter(|it| *it < PARTS));
-            mine.map(|part| (part, explorer.part(deviations, part, has_time_left))).collect::<Vec<_>>()
+            let claimed = std::iter::from_fn(|| {
+                Some(next.fetch_add(1, Ordering::Relaxed)).filter(|part| *part < PARTS)
+            });
+            claimed.map(|part| (part, explorer.part(deviations, part, keep_going))).collect::<Vec<_>>()
         };
         let mut parts: Vec<(u64, Part)> = run_scoped(0..jobs, work).into_iter().flatten().collect();
         parts.sort_by_key(|(part, _)| *part);
-        parts.into_iter().for_each(|(_, part)| found.add(deviations, part));
-        if found.is_over() || !found.0[&deviations].is_whole() {
+        parts.into_iter().for_each(|(_, part)| results.add(deviations, part));
+        if results.is_over() || !results.0[&deviations].is_whole() {
             break;
         }
     }
-    found
+    results
 }
 
 /// Explores the runs of a scenario, one partition at a time.
@@ -190,16 +188,16 @@ pub struct Explorer<'a> {
     protocol: &'a dyn Protocol,
     scenario: &'a Scenario,
     bounds: Bounds,
-    within: Range<Time>,
+    window: Range<Time>,
     storm_end: Time,
     /// All deviations that are possible in the run without deviations.
-    firsts: Vec<Candidate>,
+    roots: Vec<Candidate>,
 }
 
 /// A possible deviation.
 #[derive(Clone, Copy, Debug)]
 struct Candidate {
-    it: Deviation,
+    deviation: Deviation,
     /// Whether the message or input at which the run deviates changed what its node stores.
     changes_state: bool,
 }
@@ -208,7 +206,7 @@ struct Candidate {
 struct SearchState<'a, 'b> {
     /// Runs the scenario with given deviations. Created on first use, because many partitions of a small scenario are empty.
     trials: Option<Box<dyn RepeatedRuns + 'a>>,
-    has_time_left: &'b dyn Fn() -> bool,
+    keep_going: &'b dyn Fn() -> bool,
     /// Whether this partition holds only the sets in which every deviation hits a message or input that changed what a node stores. If not,
     /// it holds only the other sets.
     only_state_changes: bool,
@@ -224,90 +222,95 @@ impl<'a> Explorer<'a> {
     pub fn new(protocol: &'a dyn Protocol, scenario: &'a Scenario, bounds: Bounds) -> Explorer<'a> {
         let storm_end = protocol.run(scenario, None, None).storm_end;
         let until = bounds.until.map_or(storm_end, |until| until.min(storm_end));
-        let within = bounds.from..until;
-        let mut explorer = Explorer { protocol, scenario, bounds, within, storm_end, firsts: Vec::new() };
-        explorer.firsts = explorer.candidates(&mut *protocol.trials(scenario), &[]);
+        let window = bounds.from..until;
+        let mut explorer = Explorer { protocol, scenario, bounds, window, storm_end, roots: Vec::new() };
+        explorer.roots = explorer.candidates(&mut *protocol.trials(scenario), &[]);
         explorer
     }
 
     /// Returns the number of runs with exactly one deviation.
     pub fn ways(&self) -> usize {
-        self.firsts.len()
+        self.roots.len()
     }
 
-    /// Runs one partition of the runs with this number of deviations. Calls `goes_on` before each run, and stops once it returns `false`.
+    /// Runs one partition of the runs with this number of deviations. Calls `keep_going` before each run, and stops once it returns `false`.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`] does.
-    pub fn part(&self, deviations: u32, part: u64, goes_on: &dyn Fn() -> bool) -> Part {
-        let halves = PARTS / 2;
-        let mut dive = SearchState {
+    pub fn part(&self, deviations: u32, part: u64, keep_going: &dyn Fn() -> bool) -> Part {
+        let half = PARTS / 2;
+        let mut search = SearchState {
             trials: None,
-            has_time_left: goes_on,
-            only_state_changes: part < halves,
+            keep_going,
+            only_state_changes: part < half,
             set: Vec::new(),
             part: Part::default(),
         };
         if deviations == 0 {
             if part == 0 {
-                self.judge(&mut dive);
+                self.judge(&mut search);
             }
-            return dive.part;
+            return search.part;
         }
-        let mine =
-            self.firsts.iter().enumerate().filter(|(place, _)| *place as u64 % halves == part % halves);
-        for (_, first) in mine {
-            self.run_extensions(&mut dive, *first, deviations - 1, true);
+        let roots = self.roots.iter().enumerate().filter(|(index, _)| *index as u64 % half == part % half);
+        for (_, root) in roots {
+            self.run_extensions(&mut search, *root, deviations - 1, true);
         }
-        dive.part
+        search.part
     }
 
-    /// Runs all sets of deviations that extend the current set by `next` and then by `more` further deviations.
-    fn run_extensions(&self, dive: &mut SearchState<'a, '_>, next: Candidate, more: u32, bears_so_far: bool) {
-        let bears = bears_so_far && next.changes_state && self.bounds.first == SearchOrder::Lineage;
+    /// Runs all sets of deviations that extend the current set by `next` and then by `remaining` further deviations.
+    fn run_extensions(
+        &self,
+        search: &mut SearchState<'a, '_>,
+        next: Candidate,
+        remaining: u32,
+        on_lineage: bool,
+    ) {
+        let on_lineage = on_lineage && next.changes_state && self.bounds.first == SearchOrder::Lineage;
         // There are two kinds of partitions: those for sets in which every deviation hits a state change, and those for all other sets.
         // Skip the sets of the other kind.
-        if !dive.part.is_whole()
-            || (dive.only_state_changes && !bears)
-            || (more == 0 && dive.only_state_changes != bears)
+        if !search.part.is_whole()
+            || (search.only_state_changes && !on_lineage)
+            || (remaining == 0 && search.only_state_changes != on_lineage)
         {
             return;
         }
-        dive.set.push(next.it);
-        if more == 0 {
-            self.judge(dive);
+        search.set.push(next.deviation);
+        if remaining == 0 {
+            self.judge(search);
         } else {
-            let trials = dive.trials.get_or_insert_with(|| self.protocol.trials(self.scenario));
-            for next in self.candidates(&mut **trials, &dive.set) {
-                self.run_extensions(dive, next, more - 1, bears);
+            let trials = search.trials.get_or_insert_with(|| self.protocol.trials(self.scenario));
+            for next in self.candidates(&mut **trials, &search.set) {
+                self.run_extensions(search, next, remaining - 1, on_lineage);
             }
         }
-        dive.set.pop();
+        search.set.pop();
     }
 
     fn candidates(&self, trials: &mut dyn RepeatedRuns, set: &[Deviation]) -> Vec<Candidate> {
-        enumerate_injections(&trials.decisions(set, &self.within), &self.bounds, self.storm_end)
+        enumerate_injections(&trials.decisions(set, &self.window), &self.bounds, self.storm_end)
     }
 
-    fn judge(&self, dive: &mut SearchState<'a, '_>) {
-        if !(dive.has_time_left)() {
-            return dive.part.cut_off();
+    fn judge(&self, search: &mut SearchState<'a, '_>) {
+        if !(search.keep_going)() {
+            return search.part.cut_off();
         }
-        let trials = dive.trials.get_or_insert_with(|| self.protocol.trials(self.scenario));
-        let judgement = trials.judge(&dive.set);
-        let failure = |class, fingerprint| Failure { class, fingerprint, deviations: dive.set.clone() };
+        let trials = search.trials.get_or_insert_with(|| self.protocol.trials(self.scenario));
+        let judgement = trials.judge(&search.set);
+        let failure = |class, fingerprint| Failure { class, fingerprint, deviations: search.set.clone() };
         let failure = match &judgement.fails {
             // A deviation is missed if its message or input does not occur. It did occur in the earlier run that proposed the deviation, so
             // the nodes are not deterministic.
             _ if judgement.missed > 0 => Some(failure(Class::Broken, NOT_DETERMINISTIC.to_owned())),
             None => None,
-            Some(fingerprint) => Some(failure(self.class(&judgement, &dive.set), fingerprint.clone())),
+            Some(fingerprint) => Some(failure(self.classify(&judgement, &search.set), fingerprint.clone())),
         };
-        dive.part.add(failure);
+        search.part.add(failure);
     }
 
     /// Classifies a failing run: whether a better protocol could have passed it.
-    fn class(&self, judgement: &Judgement, set: &[Deviation]) -> Class {
+    fn classify(&self, judgement: &Judgement, set: &[Deviation]) -> Class {
         let scenario = || Scenario { deviations: set.to_vec(), ..self.scenario.clone() };
         match judgement.verdict {
             Verdict::Unknown => Class::Unknown,

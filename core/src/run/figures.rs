@@ -5,7 +5,7 @@ use crate::base::figure::{Figure, Metric};
 use crate::base::ratio::Quotient;
 use crate::base::time::Time;
 use crate::sim::Counters;
-use crate::watch::traffic::Bytes;
+use crate::watch::traffic::ByteTotals;
 #[cfg(all(unix, feature = "cli"))]
 use crate::{
     scenario::{Scenario, regions::Regions},
@@ -13,10 +13,10 @@ use crate::{
 };
 
 /// Computes a figure from the counters and the operation statistics.
-pub(super) type Taken = fn(&Counters, &Stats) -> Metric;
+pub(super) type MetricFn = fn(&Counters, &Stats) -> Metric;
 
 /// The figures of every run, in addition to those of its workload.
-pub(super) const FIGURES: [(Figure, Taken); 27] = [
+pub(super) const FIGURES: [(Figure, MetricFn); 27] = [
     (
         Figure::number(
             "msgs_per_value",
@@ -24,9 +24,9 @@ pub(super) const FIGURES: [(Figure, Taken); 27] = [
              those after the storm",
         )
         .headline(),
-        |it, stats| match stats.changes {
+        |counts, stats| match stats.changes {
             0 => Metric::None,
-            changes => Metric::Number(Quotient::of(it.sent, changes).as_f64()),
+            changes => Metric::Number(Quotient::of(counts.sent, changes).as_f64()),
         },
     ),
     (
@@ -34,53 +34,53 @@ pub(super) const FIGURES: [(Figure, Taken); 27] = [
             "msgs_per_op",
             "messages between nodes for each operation, reads included (Maelstrom's msgs-per-op of servers)",
         ),
-        |it, _| Metric::Number(Quotient::of(it.sent, it.invocations).as_f64()),
+        |counts, _| Metric::Number(Quotient::of(counts.sent, counts.invocations).as_f64()),
     ),
-    (Figure::count("server_messages", "messages between nodes, and between nodes and services"), |it, _| {
-        Metric::Count(it.sent)
+    (Figure::count("server_messages", "messages between nodes, and between nodes and services"), |counts, _| {
+        Metric::Count(counts.sent)
     }),
-    (Figure::count("delivered", "messages that were delivered, duplicates included"), |it, _| {
-        Metric::Count(it.delivered)
+    (Figure::count("delivered", "messages that were delivered, duplicates included"), |counts, _| {
+        Metric::Count(counts.delivered)
     }),
-    (Figure::count("duplicates", "duplicates of messages that the network created"), |it, _| {
-        Metric::Count(it.duplicated)
+    (Figure::count("duplicates", "duplicates of messages that the network created"), |counts, _| {
+        Metric::Count(counts.duplicated)
     }),
-    (Figure::count("dropped_by_loss", "messages lost at random"), |it, _| {
-        Metric::Count(it.lost - it.overflows)
+    (Figure::count("dropped_by_loss", "messages lost at random"), |counts, _| {
+        Metric::Count(counts.lost - counts.overflows)
     }),
     (
         Figure::count(
             "dropped_by_queue",
             "messages dropped because they would have waited too long for bandwidth",
         ),
-        |it, _| Metric::Count(it.overflows),
+        |counts, _| Metric::Count(counts.overflows),
     ),
     (
         Figure::count("dropped_by_cut", "messages dropped because a partition or a cut separated the nodes"),
-        |it, _| Metric::Count(it.cut),
+        |counts, _| Metric::Count(counts.cut),
     ),
-    (Figure::count("dropped_by_down", "messages dropped because the receiver was down or absent"), |it, _| {
-        Metric::Count(it.down)
+    (Figure::count("dropped_by_down", "messages dropped because the receiver was down or absent"), |counts, _| {
+        Metric::Count(counts.down)
     }),
-    (Figure::count("requests_dropped", "client requests that were dropped because the node was down"), |it, _| {
-        Metric::Count(it.requests_dropped)
+    (Figure::count("requests_dropped", "client requests that were dropped because the node was down"), |counts, _| {
+        Metric::Count(counts.requests_dropped)
     }),
-    (Figure::count("held", "messages, requests and timers that waited for a paused node"), |it, _| {
-        Metric::Count(it.held)
+    (Figure::count("held", "messages, requests and timers that waited for a paused node"), |counts, _| {
+        Metric::Count(counts.held)
     }),
-    (Figure::count("crashes", "times that a node went down"), |it, _| Metric::Count(it.crashes)),
-    (Figure::count("wipes", "disks that were lost"), |it, _| Metric::Count(it.wipes)),
-    (Figure::count("pauses", "times that a node was paused"), |it, _| Metric::Count(it.pauses)),
-    (Figure::count("restarts", "times that a node restarted"), |it, _| Metric::Count(it.restarts)),
-    (Figure::count("late", "responses that arrived after the client's timeout"), |it, _| {
-        Metric::Count(it.late)
+    (Figure::count("crashes", "times that a node went down"), |counts, _| Metric::Count(counts.crashes)),
+    (Figure::count("wipes", "disks that were lost"), |counts, _| Metric::Count(counts.wipes)),
+    (Figure::count("pauses", "times that a node was paused"), |counts, _| Metric::Count(counts.pauses)),
+    (Figure::count("restarts", "times that a node restarted"), |counts, _| Metric::Count(counts.restarts)),
+    (Figure::count("late", "responses that arrived after the client's timeout"), |counts, _| {
+        Metric::Count(counts.late)
     }),
     (
         Figure::count(
             "stand_ins",
             "operations that an extra client began, because the scheduled client still waited for a response",
         ),
-        |it, _| Metric::Count(it.stand_ins),
+        |counts, _| Metric::Count(counts.stand_ins),
     ),
     (
         Figure::number(
@@ -88,11 +88,11 @@ pub(super) const FIGURES: [(Figure, Taken); 27] = [
             "requests per second that clients sent during the load. Lower than the configured rate if all clients had to wait for \
              responses. There is no value in the profile ideal",
         ),
-        |it, _| it.pace.map_or(Metric::None, |pace| Metric::Number(pace.rate())),
+        |counts, _| counts.pace.map_or(Metric::None, |pace| Metric::Number(pace.rate())),
     ),
-    (Figure::count("events", "events of the simulation"), |it, _| Metric::Count(it.events)),
+    (Figure::count("events", "events of the simulation"), |counts, _| Metric::Count(counts.events)),
     (Figure::share("availability", "the share of operations that were ok"), |_, stats| {
-        if stats.are_none() { Metric::None } else { Metric::Number(stats.availability().as_f64()) }
+        if stats.is_empty() { Metric::None } else { Metric::Number(stats.availability().as_f64()) }
     }),
     (Figure::gain("ok", "operations that succeeded"), |_, stats| Metric::Count(stats.outcomes()[0])),
     (Figure::count("fail", "operations that certainly had no effect"), |_, stats| {
@@ -137,12 +137,12 @@ pub(super) const ALL_WARNINGS: Figure = Figure::count(
 
 /// All figures of every run, in addition to those of its workload.
 pub const METRICS: &[Figure] = &{
-    let (mut figures, mut at) = ([WARNINGS; FIGURES.len() + 2], 0);
-    while at < FIGURES.len() {
-        figures[at] = FIGURES[at].0;
-        at += 1;
+    let (mut figures, mut index) = ([WARNINGS; FIGURES.len() + 2], 0);
+    while index < FIGURES.len() {
+        figures[index] = FIGURES[index].0;
+        index += 1;
     }
-    figures[at + 1] = ALL_WARNINGS;
+    figures[index + 1] = ALL_WARNINGS;
     figures
 };
 
@@ -160,7 +160,7 @@ impl Summary {
     /// Sets the figures of bytes, and adds a row to the report.
     ///
     /// `regions` are the names of the regions, if there are any.
-    pub(super) fn with_bytes(mut self, bytes: Bytes, regions: &[&str]) -> Summary {
+    pub(super) fn with_bytes(mut self, bytes: ByteTotals, regions: &[&str]) -> Summary {
         let has_regions = !regions.is_empty();
         let seconds = self.ended.since(Time::ZERO).as_secs_f64().max(1e-9);
         let nodes = self.nodes.max(1);
@@ -180,45 +180,45 @@ impl Summary {
             self.metrics
                 .iter_mut()
                 .filter(|(figure, _)| figure.name == name)
-                .for_each(|(_, it)| *it = metric);
+                .for_each(|(_, value)| *value = metric);
         }
         let size = |bytes: f64| match bytes {
             ..1e3 => format!("{bytes:.0} B"),
             1e3..1e6 => format!("{:.1} kB", bytes / 1e3),
             _ => format!("{:.1} MB", bytes / 1e6),
         };
-        let mut told = match per_value {
+        let mut row = match per_value {
             Metric::Number(bytes) => format!("{} per value; ", size(bytes)),
             _ => String::new(),
         };
-        told += &format!(
+        row += &format!(
             "{}/s per node, {}/s in and out at the busiest",
             size(per_second(bytes.sent) / f64::from(nodes)),
             size(per_second(bytes.busiest))
         );
         if has_regions {
-            told += &format!("; {}/s between regions", size(per_second(bytes.between_regions)));
+            row += &format!("; {}/s between regions", size(per_second(bytes.between_regions)));
         }
-        if let Some(((from, to), most)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
-            told += &format!(
+        if let Some(((from, to), max_bytes)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
+            row += &format!(
                 ", most of it from {} to {}: {}/s",
                 regions[from],
                 regions[to],
-                size(per_second(most))
+                size(per_second(max_bytes))
             );
         }
-        let kinds = bytes.kinds.iter().take(4).map(|(kind, count, all)| {
+        let kinds = bytes.kinds.iter().take(4).map(|(kind, count, total)| {
             format!(
                 "{kind} {:.0} % ({} each)",
-                100.0 * *all as f64 / bytes.sent as f64,
-                size(*all as f64 / *count as f64)
+                100.0 * *total as f64 / bytes.sent as f64,
+                size(*total as f64 / *count as f64)
             )
         });
         let kinds: Vec<String> = kinds.collect();
         if !kinds.is_empty() {
-            told += &format!("; of them {}", kinds.join(", "));
+            row += &format!("; of them {}", kinds.join(", "));
         }
-        self.rows.push(("bytes", told));
+        self.rows.push(("bytes", row));
         self
     }
 }

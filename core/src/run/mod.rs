@@ -4,6 +4,7 @@
 //! is compiled once for each node type; everything above it is compiled only once.
 
 use crate::base::value::Value;
+pub use crate::former_names::run::*;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::sim::Observer;
@@ -44,14 +45,10 @@ pub use stats::{Stats, Tallies};
 pub use summary::{Summary, summarize};
 pub use type_erasure::of;
 #[doc(hidden)]
-pub use type_erasure::{RanToEnd, run_to_end};
-
-/// Names in earlier versions.
-#[doc(hidden)]
-pub use self::RepeatedRuns as Trials;
+pub use type_erasure::{FinishedRun, run_to_end};
 
 /// Maximum number of lost values whose histories are reported.
-pub const MOST_STORIES: usize = 50;
+pub const MAX_TRACED_VALUES: usize = 50;
 
 /// Parses and checks a scenario for a protocol, even if the text names another protocol. Errors refer to the text as `name`.
 ///
@@ -66,16 +63,16 @@ pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario,
 pub fn run_with_stories(
     protocol: &dyn Protocol,
     scenario: &Scenario,
-    onlooker: Option<&mut dyn Observer>,
+    observer: Option<&mut dyn Observer>,
 ) -> Summary {
-    let summary = protocol.run(scenario, None, onlooker);
+    let summary = protocol.run(scenario, None, observer);
     let lost: Vec<Value> =
-        summary.problems.iter().filter_map(|problem| problem.value.clone()).take(MOST_STORIES).collect();
+        summary.problems.iter().filter_map(|problem| problem.value.clone()).take(MAX_TRACED_VALUES).collect();
     if lost.is_empty() || protocol.tells_stories() {
         return summary;
     }
     let members = scenario.members();
-    let mut stories = LostValueTraces::new(&lost, &members, summary.settled);
-    protocol.run(scenario, None, Some(&mut stories));
-    Summary { stories: stories.explain_losses(&summary.faults), ..summary }
+    let mut traces = LostValueTraces::new(&lost, &members, summary.settled);
+    protocol.run(scenario, None, Some(&mut traces));
+    Summary { stories: traces.explain_losses(&summary.faults), ..summary }
 }

@@ -26,17 +26,17 @@ impl RunEnd {
     pub(super) fn into_problem(self) -> Option<Problem> {
         match self.outcome {
             Ok(RunOutcome::Done) => None,
-            Ok(RunOutcome::Livelock(at)) => Some(problem(
+            Ok(RunOutcome::Livelock(time)) => Some(problem(
                 "livelock",
                 format!(
-                    "livelock: at {at}, events cause each other without end, so the virtual time does not advance. Look for messages or \
+                    "livelock: at {time}, events cause each other without end, so the virtual time does not advance. Look for messages or \
                      timers without delay that are repeated forever"
                 ),
             )),
-            Ok(RunOutcome::MaxEvents(at)) => {
-                let most = self.max_events;
+            Ok(RunOutcome::MaxEvents(time)) => {
+                let limit = self.max_events;
                 let text = format!(
-                    "the run was stopped at {at}, after max_events = {most} events. If the run needs more, increase max_events"
+                    "the run was stopped at {time}, after max_events = {limit} events. If the run needs more, increase max_events"
                 );
                 Some(problem("max_events", text))
             }
@@ -44,10 +44,10 @@ impl RunEnd {
             Err(panic) => {
                 let handling = self
                     .handling
-                    .map_or_else(String::new, |(node, what)| format!("{node} handling {what}, "));
-                let words = panic_message(&*panic);
-                let kind = format!("{PANIC}{}", without_numbers(&words));
-                Some(problem(kind, format!("panic: {words} ({handling}at {})", self.now)))
+                    .map_or_else(String::new, |(node, input)| format!("{node} handling {input}, "));
+                let message = panic_message(&*panic);
+                let kind = format!("{PANIC}{}", without_numbers(&message));
+                Some(problem(kind, format!("panic: {message} ({handling}at {})", self.now)))
             }
         }
     }
@@ -58,8 +58,8 @@ fn problem(kind: impl Into<Cow<'static, str>>, text: String) -> Problem {
 }
 
 /// Replaces the numbers in a message, because they differ between runs that fail in the same way.
-fn without_numbers(words: &str) -> String {
-    words.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
+fn without_numbers(message: &str) -> String {
+    message.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
 }
 
 fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
@@ -67,7 +67,7 @@ fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
     let text = text.unwrap_or_else(|| "without a message".to_owned());
     match PANICKED_AT.with_borrow_mut(Option::take) {
-        Some(place) => format!("{text}, at {place}"),
+        Some(location) => format!("{text}, at {location}"),
         None => text,
     }
 }
@@ -82,9 +82,9 @@ thread_local! {
 /// Runs code that calls nodes, and catches their panics.
 pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     RUNS_A_NODE.set(true);
-    let done = catch_unwind(AssertUnwindSafe(work));
+    let result = catch_unwind(AssertUnwindSafe(work));
     RUNS_A_NODE.set(false);
-    done
+    result
 }
 
 /// A guard. While it exists, panics of nodes are not printed, because reports contain them. Only their locations are stored. Other panics
@@ -95,13 +95,13 @@ pub struct QuietPanics(());
 impl QuietPanics {
     /// Installs the panic hook.
     pub fn begin() -> QuietPanics {
-        let usual = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
             if !RUNS_A_NODE.get() {
-                return usual(info);
+                return previous_hook(info);
             }
-            let place = info.location().map(ToString::to_string);
-            PANICKED_AT.with_borrow_mut(|kept| *kept = place);
+            let location = info.location().map(ToString::to_string);
+            PANICKED_AT.with_borrow_mut(|slot| *slot = location);
         }));
         QuietPanics(())
     }

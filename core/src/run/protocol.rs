@@ -24,8 +24,8 @@ pub trait Protocol: Sync {
     /// As [`run`](Protocol::run) does.
     fn drawn(&self, scenario: &Scenario) -> Drawn;
 
-    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed. All records of the run are
-    /// reported to the onlooker.
+    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed. All events of the run are reported to the
+    /// observer.
     ///
     /// # Panics
     /// If the scenario was not checked with [`in_full`](Protocol::in_full).
@@ -33,7 +33,7 @@ pub trait Protocol: Sync {
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
-        onlooker: Option<&mut dyn Observer>,
+        observer: Option<&mut dyn Observer>,
     ) -> Summary;
 
     /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then

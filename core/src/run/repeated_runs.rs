@@ -21,7 +21,7 @@ pub trait RepeatedRuns {
 
     /// Runs the scenario with these deviations. Returns the places in this time range, after the last of these deviations, at which another
     /// fault could be injected.
-    fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint>;
+    fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint>;
 
     /// Runs the scenario with another seed from a given time on. Returns the reason of a failure, as [`Summary::fingerprint`] does, or `None`
     /// if the run passes.

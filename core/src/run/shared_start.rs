@@ -11,54 +11,55 @@ use crate::sim::{RunOutcome, Sim};
 use crate::workload::EventCollector;
 
 /// A cluster that has run up to a time.
-type Start<N, W> = (Time, Box<Sim<'static, N, W>>);
+type SimSnapshot<N, W> = (Time, Box<Sim<'static, N, W>>);
 
 /// The two latest clusters that have run up to a time.
 pub(super) struct SharedStarts<N: Node, W> {
-    earlier: Option<Start<N, W>>,
-    latest: Option<Start<N, W>>,
+    earlier: Option<SimSnapshot<N, W>>,
+    latest: Option<SimSnapshot<N, W>>,
     /// The run cannot be copied at this time or later.
-    ends: Time,
+    no_copy_from: Time,
 }
 
 impl<N: Node, W> Default for SharedStarts<N, W> {
     fn default() -> Self {
-        SharedStarts { earlier: None, latest: None, ends: Time::MAX }
+        SharedStarts { earlier: None, latest: None, no_copy_from: Time::MAX }
     }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
-    /// Returns a copy of the cluster just before `at`. `fresh` creates a cluster that has not started.
-    pub(super) fn before(
+    /// Returns a copy of the cluster just before `time`. `new_sim` creates a cluster that has not started.
+    pub(super) fn snapshot_before(
         &mut self,
-        at: Time,
-        fresh: impl FnOnce() -> Sim<'static, N, W>,
+        time: Time,
+        new_sim: impl FnOnce() -> Sim<'static, N, W>,
     ) -> Result<Sim<'static, N, W>, NotCopied> {
-        if at >= self.ends {
+        if time >= self.no_copy_from {
             return Err(NotCopied);
         }
-        if let Some((_, sim)) = [&self.latest, &self.earlier].into_iter().flatten().find(|kept| kept.0 == at)
+        if let Some((_, sim)) =
+            [&self.latest, &self.earlier].into_iter().flatten().find(|start| start.0 == time)
         {
             return sim.snapshot().ok_or(NotCopied);
         }
         // Keep the last cluster before this time, and drop those after it.
-        if let Some(latest) = self.latest.take_if(|kept| kept.0 < at) {
+        if let Some(latest) = self.latest.take_if(|start| start.0 < time) {
             self.earlier = Some(latest);
         }
         self.latest = None;
-        self.earlier.take_if(|kept| kept.0 > at);
-        let begun = match &self.earlier {
+        self.earlier.take_if(|start| start.0 > time);
+        let base = match &self.earlier {
             Some((_, sim)) => sim.snapshot(),
-            None => Some(fresh()),
+            None => Some(new_sim()),
         };
-        let copy = begun.and_then(|mut sim| {
-            let outcome = catch_node_panic(|| sim.run_before(at));
+        let copy = base.and_then(|mut sim| {
+            let outcome = catch_node_panic(|| sim.run_before(time));
             let copy = matches!(outcome, Ok(RunOutcome::Done)).then(|| sim.snapshot()).flatten()?;
-            self.latest = Some((at, Box::new(sim)));
+            self.latest = Some((time, Box::new(sim)));
             Some(copy)
         });
         if copy.is_none() {
-            self.ends = at;
+            self.no_copy_from = time;
         }
         copy.ok_or(NotCopied)
     }
@@ -88,14 +89,14 @@ mod tests {
         let setup = scenario.setup::<N>();
         let mut starts = SharedStarts::default();
         let mut digests = Vec::new();
-        for (number, millis) in [0, 1_000, 1_000, 4_000, 2_500, 3_100, 6_999].into_iter().enumerate() {
-            let reseed = Reseed { from: Time::ZERO + Span::from_millis(millis), seed: number as u64 };
-            let mut copy = starts.before(reseed.from, || Sim::new(setup.clone(), ())).unwrap();
+        for (index, millis) in [0, 1_000, 1_000, 4_000, 2_500, 3_100, 6_999].into_iter().enumerate() {
+            let reseed = Reseed { from: Time::ZERO + Span::from_millis(millis), seed: index as u64 };
+            let mut copy = starts.snapshot_before(reseed.from, || Sim::new(setup.clone(), ())).unwrap();
             copy.reseed(reseed);
-            let mut whole = Sim::new(Setup { reseed: Some(reseed), ..setup.clone() }, ());
-            assert_eq!((copy.run(), copy.now()), (whole.run(), whole.now()));
-            assert_eq!(copy.sealed(), whole.sealed(), "{protocol}, {profile}, changed at {millis} ms");
-            digests.push(whole.sealed());
+            let mut full_run = Sim::new(Setup { reseed: Some(reseed), ..setup.clone() }, ());
+            assert_eq!((copy.run(), copy.now()), (full_run.run(), full_run.now()));
+            assert_eq!(copy.sealed(), full_run.sealed(), "{protocol}, {profile}, changed at {millis} ms");
+            digests.push(full_run.sealed());
         }
         assert!(digests[1] != digests[2], "another seed leads to another run");
         assert_same_reasons(&scenario, of::<N>());

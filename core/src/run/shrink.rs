@@ -32,7 +32,7 @@ use sites::ShrinkStep;
 pub struct Shrinker {
     /// The smallest failing scenario found so far.
     current: Scenario,
-    stage: Stage,
+    pass: ShrinkPass,
     /// Whether the current round has changed anything.
     changed: bool,
     /// The proposed scenario, until it is accepted or rejected.
@@ -43,12 +43,12 @@ pub struct Shrinker {
 
 /// Position of the search within a round.
 #[derive(Clone, Debug)]
-enum Stage {
-    /// Tries to remove the entries `at..at + run` of a list.
-    List { list: List, run: usize, at: usize },
-    /// Tries simpler values of a site (a value outside the lists). `simpler` holds the scenarios that are still to be tried, the simplest
+enum ShrinkPass {
+    /// Tries to remove the entries `start..start + chunk` of a list.
+    List { list: List, chunk: usize, start: usize },
+    /// Tries simpler values of a site (a value outside the lists). `candidates` holds the scenarios that are still to be tried, the simplest
     /// first.
-    Site { site: ShrinkStep, simpler: std::vec::IntoIter<Scenario> },
+    Site { site: ShrinkStep, candidates: std::vec::IntoIter<Scenario> },
     /// The fixed point is reached.
     Done,
 }
@@ -63,8 +63,8 @@ impl Shrinker {
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
         );
-        let stage = Stage::list(List::FIRST, &failing);
-        let mut shrinker = Shrinker { current: failing, stage, changed: false, candidate: None, decided: 0 };
+        let pass = ShrinkPass::list(List::FIRST, &failing);
+        let mut shrinker = Shrinker { current: failing, pass, changed: false, candidate: None, decided: 0 };
         shrinker.propose();
         shrinker
     }
@@ -93,13 +93,13 @@ impl Shrinker {
         self.decided += 1;
         self.current = smaller;
         self.changed = true;
-        match &mut self.stage {
+        match &mut self.pass {
             // Stay at this index: the entries after the removed range have moved here.
-            Stage::List { .. } => {}
-            Stage::Site { site, simpler } => {
-                *simpler = site.simpler(&self.current).into_iter();
+            ShrinkPass::List { .. } => {}
+            ShrinkPass::Site { site, candidates } => {
+                *candidates = site.candidates(&self.current).into_iter();
             }
-            Stage::Done => unreachable!("there is no candidate after the end of the search"),
+            ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
         self.propose();
     }
@@ -111,63 +111,63 @@ impl Shrinker {
     pub fn reject(&mut self) {
         assert!(self.candidate.take().is_some(), "there is no candidate to reject");
         self.decided += 1;
-        if let Stage::List { run, at, .. } = &mut self.stage {
-            *at += *run;
+        if let ShrinkPass::List { chunk, start, .. } = &mut self.pass {
+            *start += *chunk;
         }
         self.propose();
     }
 
-    /// Advances through the stages until there is a new candidate or the search is done.
+    /// Advances through the passes until there is a new candidate or the search is done.
     fn propose(&mut self) {
-        while self.candidate.is_none() && !matches!(self.stage, Stage::Done) {
-            match &mut self.stage {
-                Stage::List { list, run, at } => {
+        while self.candidate.is_none() && !matches!(self.pass, ShrinkPass::Done) {
+            match &mut self.pass {
+                ShrinkPass::List { list, chunk, start } => {
                     let length = list.length(&self.current);
-                    if *at < length {
-                        let range = *at..(*at + *run).min(length);
+                    if *start < length {
+                        let range = *start..(*start + *chunk).min(length);
                         self.candidate = list.without(&self.current, range);
-                        *at += if self.candidate.is_none() { *run } else { 0 };
-                    } else if *run > 1 {
-                        (*run, *at) = (run.div_ceil(2).min(length.max(1)), 0);
+                        *start += if self.candidate.is_none() { *chunk } else { 0 };
+                    } else if *chunk > 1 {
+                        (*chunk, *start) = (chunk.div_ceil(2).min(length.max(1)), 0);
                     } else {
-                        self.next_stage();
+                        self.next_pass();
                     }
                 }
-                Stage::Site { simpler, .. } => match simpler.next() {
+                ShrinkPass::Site { candidates, .. } => match candidates.next() {
                     Some(candidate) => self.candidate = Some(candidate),
-                    None => self.next_stage(),
+                    None => self.next_pass(),
                 },
-                Stage::Done => {}
+                ShrinkPass::Done => {}
             }
         }
     }
 
-    fn next_stage(&mut self) {
-        let next_list = match &self.stage {
-            Stage::List { list, .. } => list.next(),
-            Stage::Site { .. } | Stage::Done => None,
+    fn next_pass(&mut self) {
+        let next_list = match &self.pass {
+            ShrinkPass::List { list, .. } => list.next(),
+            ShrinkPass::Site { .. } | ShrinkPass::Done => None,
         };
-        let next_site = match &self.stage {
-            Stage::List { .. } => Some(ShrinkStep::first()),
-            Stage::Site { site, .. } => site.next(&self.current),
-            Stage::Done => None,
+        let next_site = match &self.pass {
+            ShrinkPass::List { .. } => Some(ShrinkStep::first()),
+            ShrinkPass::Site { site, .. } => site.next(&self.current),
+            ShrinkPass::Done => None,
         };
-        self.stage = match (next_list, next_site) {
-            (Some(list), _) => Stage::list(list, &self.current),
+        self.pass = match (next_list, next_site) {
+            (Some(list), _) => ShrinkPass::list(list, &self.current),
             (None, Some(site)) => {
-                let simpler = site.simpler(&self.current).into_iter();
-                Stage::Site { site, simpler }
+                let candidates = site.candidates(&self.current).into_iter();
+                ShrinkPass::Site { site, candidates }
             }
-            (None, None) if std::mem::take(&mut self.changed) => Stage::list(List::FIRST, &self.current),
-            (None, None) => Stage::Done,
+            (None, None) if std::mem::take(&mut self.changed) => ShrinkPass::list(List::FIRST, &self.current),
+            (None, None) => ShrinkPass::Done,
         };
     }
 }
 
-impl Stage {
+impl ShrinkPass {
     /// Starts a pass over a list by trying to remove all entries at once.
-    fn list(list: List, scenario: &Scenario) -> Stage {
-        Stage::List { list, run: list.length(scenario).max(1), at: 0 }
+    fn list(list: List, scenario: &Scenario) -> ShrinkPass {
+        ShrinkPass::List { list, chunk: list.length(scenario).max(1), start: 0 }
     }
 }
 
@@ -182,49 +182,49 @@ pub enum End {
 
 /// Runs the search on `jobs` threads.
 ///
-/// `fails` returns whether a scenario fails for the same reason. `goes_on` is called with the smallest scenario so far before each batch
+/// `fails` returns whether a scenario fails for the same reason. `keep_going` is called with the smallest scenario so far before each batch
 /// of candidates, and stops the search by returning `false`. Unless the search is stopped, the result does not depend on the number of
 /// threads.
 pub fn shrink(
     shrinker: &mut Shrinker,
     jobs: usize,
     fails: impl Fn(&Scenario) -> bool + Sync,
-    mut goes_on: impl FnMut(&Scenario) -> bool,
+    mut keep_going: impl FnMut(&Scenario) -> bool,
 ) -> End {
     while shrinker.candidate().is_some() {
-        if !goes_on(shrinker.smallest()) {
+        if !keep_going(shrinker.smallest()) {
             return End::Stopped;
         }
         // Speculate that all candidates are rejected, to get a batch that can be tested in parallel.
-        let mut ahead = shrinker.clone();
+        let mut lookahead = shrinker.clone();
         let mut candidates = Vec::with_capacity(jobs.max(1));
         while candidates.len() < jobs.max(1)
-            && let Some(candidate) = ahead.candidate().cloned()
+            && let Some(candidate) = lookahead.candidate().cloned()
         {
             candidates.push(candidate);
-            ahead.reject();
+            lookahead.reject();
         }
-        match first_of(&candidates, &fails) {
+        match first_failing(&candidates, &fails) {
             Some(first) => {
                 (0..first).for_each(|_| shrinker.reject());
                 shrinker.accept();
             }
-            None => *shrinker = ahead,
+            None => *shrinker = lookahead,
         }
     }
     End::FixedPoint
 }
 
 /// Tests the candidates in parallel, and returns the index of the first that fails.
-fn first_of(candidates: &[Scenario], fails: &(impl Fn(&Scenario) -> bool + Sync)) -> Option<usize> {
+fn first_failing(candidates: &[Scenario], fails: &(impl Fn(&Scenario) -> bool + Sync)) -> Option<usize> {
     let next = AtomicUsize::new(0);
     let failing = run_scoped(0..candidates.len(), |_| {
-        let mut mine = std::iter::from_fn(|| {
-            let place = next.fetch_add(1, Ordering::Relaxed);
-            candidates.get(place).map(|candidate| (place, candidate))
+        let mut claimed = std::iter::from_fn(|| {
+            let index = next.fetch_add(1, Ordering::Relaxed);
+            candidates.get(index).map(|candidate| (index, candidate))
         });
         // Each thread takes its candidates in order, so it can stop at its first failing one.
-        mine.find_map(|(place, candidate)| fails(candidate).then_some(place))
+        claimed.find_map(|(index, candidate)| fails(candidate).then_some(index))
     });
     failing.into_iter().flatten().min()
 }
@@ -247,13 +247,13 @@ pub fn calm(scenario: &Scenario) -> Scenario {
     }
 }
 
-/// Returns the scenario with the topology in which all nodes are neighbours. There any node can be removed without separating others. So it is
-/// a better start of a search whose scenarios must [stay connected](Reason::keeps_connected), if it fails for the same reason.
+/// Returns the scenario with a full mesh as its topology, where removing a node never disconnects the others. If it fails for the same reason, it is
+/// a better start for a search that must [stay connected](Reason::keeps_connected).
 pub fn with_total_topology(scenario: &Scenario) -> Scenario {
     Scenario { topology: Topology::Total, edges: None, ..scenario.clone() }
 }
 
 /// Returns a list without a range of its entries.
-fn cut<T: Clone>(list: &[T], range: Range<usize>) -> Vec<T> {
+fn without_range<T: Clone>(list: &[T], range: Range<usize>) -> Vec<T> {
     list[..range.start].iter().chain(&list[range.end..]).cloned().collect()
 }

@@ -10,7 +10,7 @@ use crate::workload::{EntryOf, Outcome, Phase, Reason, Verdict, Workload};
 /// Number of operations by outcome, as in Jepsen's stats checker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Tallies {
-    /// Whether any operation was ok. In the tallies of all operations: whether some operation of each kind was ok.
+    /// Whether any operation was ok. In the total over all kinds: whether some operation of each kind was ok.
     valid: bool,
     count: u64,
     ok_count: u64,
@@ -46,25 +46,25 @@ pub struct Stats {
     failed: u64,
     /// Requests and results during the load. Counts only operations that may change state, or all if there are none.
     #[serde(skip)]
-    pub(super) heard: Heard,
+    pub(super) heard: ResponseCounts,
 }
 
 /// Number of operations, and how many of them had a result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Heard {
-    pub(super) asked: u64,
+pub(super) struct ResponseCounts {
+    pub(super) invoked: u64,
     pub(super) answered: u64,
 }
 
-impl Heard {
-    fn of<'a, W: Workload>(entries: impl Iterator<Item = &'a EntryOf<W>>) -> Heard {
-        entries.fold(Heard::default(), |Heard { asked, answered }, entry| {
+impl ResponseCounts {
+    fn from_entries<'a, W: Workload>(entries: impl Iterator<Item = &'a EntryOf<W>>) -> ResponseCounts {
+        entries.fold(ResponseCounts::default(), |ResponseCounts { invoked, answered }, entry| {
             let is_answered = match &entry.outcome {
                 Outcome::Ok(_) => true,
                 Outcome::Fail(reason) | Outcome::Info(reason) => is_informative(reason),
                 Outcome::Open => false,
             };
-            Heard { asked: asked + 1, answered: answered + u64::from(is_answered) }
+            ResponseCounts { invoked: invoked + 1, answered: answered + u64::from(is_answered) }
         })
     }
 }
@@ -72,12 +72,12 @@ impl Heard {
 /// Returns whether a rejection carries information about the state, such as that of a `cas` that finds another value.
 fn is_informative(reason: &Reason) -> bool {
     use ErrorCode::{KeyAlreadyExists, KeyDoesNotExist, PreconditionFailed, TxnConflict};
-    let said = [KeyDoesNotExist, KeyAlreadyExists, PreconditionFailed, TxnConflict];
-    matches!(reason, Reason::Rejected(rejection) if said.contains(&rejection.code))
+    let codes = [KeyDoesNotExist, KeyAlreadyExists, PreconditionFailed, TxnConflict];
+    matches!(reason, Reason::Rejected(rejection) if codes.contains(&rejection.code))
 }
 
 impl Stats {
-    pub(super) fn of<W: Workload>(history: &[EntryOf<W>]) -> Stats {
+    pub(super) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> Stats {
         let mut stats = Stats::default();
         for entry in history {
             stats.all.add::<W>(&entry.outcome);
@@ -86,9 +86,9 @@ impl Stats {
             stats.by_f.entry(W::function(&entry.request)).or_default().add::<W>(&entry.outcome);
         }
         let storm = || history.iter().filter(|entry| entry.phase == Phase::Storm);
-        let changes = Heard::of::<W>(storm().filter(|entry| !W::is_read(&entry.request)));
-        stats.heard = if changes.asked > 0 { changes } else { Heard::of::<W>(storm()) };
-        stats.all.valid = stats.by_f.values().all(|tallies| tallies.valid);
+        let changes = ResponseCounts::from_entries::<W>(storm().filter(|entry| !W::is_read(&entry.request)));
+        stats.heard = if changes.invoked > 0 { changes } else { ResponseCounts::from_entries::<W>(storm()) };
+        stats.all.valid = stats.by_f.values().all(|counts| counts.valid);
         stats.by_f.sort_unstable_keys();
         stats
     }
@@ -105,7 +105,7 @@ impl Stats {
     }
 
     /// Returns whether there were no operations.
-    pub(super) fn are_none(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.all.count == 0
     }
 
@@ -116,17 +116,17 @@ impl Stats {
 
     /// Returns the statistics as one line for the report.
     pub fn line(&self) -> String {
-        if self.are_none() {
+        if self.is_empty() {
             return "none".to_owned();
         }
-        let kinds = self.by_f.iter().map(|(name, tallies)| {
+        let kinds = self.by_f.iter().map(|(name, counts)| {
             let part =
                 |count: u64, word: &str| if count > 0 { format!(", {count} {word}") } else { String::new() };
             format!(
                 "{name} {} ok{}{}",
-                tallies.ok_count,
-                part(tallies.fail_count, "fail"),
-                part(tallies.info_count, "info")
+                counts.ok_count,
+                part(counts.fail_count, "fail"),
+                part(counts.info_count, "info")
             )
         });
         format!("{} (availability {:.3})", kinds.collect::<Vec<_>>().join("; "), self.availability().as_f64())
@@ -140,7 +140,7 @@ mod tests {
     use crate::workload::g_set::GSet;
 
     #[test]
-    fn errors_are_unknown_outcomes_where_maelstrom_takes_them_for_such() {
+    fn errors_count_as_info_only_where_they_do_in_maelstrom() {
         let (mut set, mut broadcast) = (Tallies::default(), Tallies::default());
         set.add::<GSet>(&Outcome::Fail(Reason::TimedOut));
         broadcast.add::<Broadcast>(&Outcome::Fail(Reason::TimedOut));

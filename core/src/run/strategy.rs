@@ -54,7 +54,7 @@ pub struct Storms {
 /// If the text is not a valid scenario for the node. The message contains the error with its position, as from `rumormill check`.
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let protocol = of::<N>();
-    let scenario = read(protocol, "the scenario", scenario).unwrap_or_else(|misfit| panic!("{misfit}"));
+    let scenario = read(protocol, "the scenario", scenario).unwrap_or_else(|error| panic!("{error}"));
     Storms { scenario, protocol }
 }
 
@@ -99,43 +99,43 @@ impl Strategy for Storms {
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let scenario = Scenario { seed: runner.rng().random(), ..self.scenario.clone() };
-        let drawn = explicit(self.protocol, &scenario);
-        Ok(StormTree { drawn, protocol: self.protocol, search: Search::NotBegun })
+        let original = explicit(self.protocol, &scenario);
+        Ok(StormTree { original, protocol: self.protocol, search: StormSearch::NotStarted })
     }
 }
 
 /// A storm, and the search for a smaller one after it has failed.
 #[doc(hidden)]
 pub struct StormTree {
-    drawn: Scenario,
+    original: Scenario,
     protocol: &'static dyn Protocol,
-    search: Search,
+    search: StormSearch,
 }
 
-enum Search {
+enum StormSearch {
     /// The search has not begun. The current storm is the original one.
-    NotBegun,
+    NotStarted,
     /// The judge fails the original storm. This is the smallest storm that the judge fails for the same reason.
-    ByTheJudge(Box<Scenario>),
+    ByJudge(Box<Scenario>),
     /// The judge passes the original storm. Only the property decides whether a candidate fails.
-    ByTheProperty(Box<Shrinker>),
+    ByProperty(Box<Shrinker>),
 }
 
 impl fmt::Debug for StormTree {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a storm of {}", self.drawn.name)
+        write!(f, "a storm of {}", self.original.name)
     }
 }
 
 impl StormTree {
     /// Begins the search. If the judge fails the storm, shrinks it completely at once, because the judge decides without running the property of the test.
-    fn begun(&self) -> Search {
-        let mut shrinker = Shrinker::new(self.drawn.clone());
-        match Reason::of(self.protocol, &self.drawn) {
-            None => Search::ByTheProperty(Box::new(shrinker)),
+    fn start_search(&self) -> StormSearch {
+        let mut shrinker = Shrinker::new(self.original.clone());
+        match Reason::of(self.protocol, &self.original) {
+            None => StormSearch::ByProperty(Box::new(shrinker)),
             Some((reason, _)) => {
                 shrink(&mut shrinker, 1, |candidate| reason.holds(self.protocol, candidate), |_| true);
-                Search::ByTheJudge(Box::new(shrinker.smallest().clone()))
+                StormSearch::ByJudge(Box::new(shrinker.smallest().clone()))
             }
         }
     }
@@ -146,9 +146,9 @@ impl ValueTree for StormTree {
 
     fn current(&self) -> Storm {
         let scenario = match &self.search {
-            Search::NotBegun => self.drawn.clone(),
-            Search::ByTheJudge(smallest) => (**smallest).clone(),
-            Search::ByTheProperty(shrinker) => {
+            StormSearch::NotStarted => self.original.clone(),
+            StormSearch::ByJudge(smallest) => (**smallest).clone(),
+            StormSearch::ByProperty(shrinker) => {
                 shrinker.candidate().unwrap_or_else(|| shrinker.smallest()).clone()
             }
         };
@@ -158,13 +158,13 @@ impl ValueTree for StormTree {
     /// Called when the property fails for the current storm.
     fn simplify(&mut self) -> bool {
         match &mut self.search {
-            Search::NotBegun => {
-                self.search = self.begun();
+            StormSearch::NotStarted => {
+                self.search = self.start_search();
                 true
             }
-            Search::ByTheJudge(_) => false,
-            Search::ByTheProperty(shrinker) if shrinker.candidate().is_none() => false,
-            Search::ByTheProperty(shrinker) => {
+            StormSearch::ByJudge(_) => false,
+            StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,
+            StormSearch::ByProperty(shrinker) => {
                 shrinker.accept();
                 shrinker.candidate().is_some()
             }
@@ -174,14 +174,14 @@ impl ValueTree for StormTree {
     /// Called when the property holds for the current storm.
     fn complicate(&mut self) -> bool {
         match &mut self.search {
-            Search::NotBegun => false,
+            StormSearch::NotStarted => false,
             // The judge fails this storm, but the property holds for it. So start again, and let the property decide.
-            Search::ByTheJudge(_) => {
-                self.search = Search::ByTheProperty(Box::new(Shrinker::new(self.drawn.clone())));
+            StormSearch::ByJudge(_) => {
+                self.search = StormSearch::ByProperty(Box::new(Shrinker::new(self.original.clone())));
                 true
             }
-            Search::ByTheProperty(shrinker) if shrinker.candidate().is_none() => false,
-            Search::ByTheProperty(shrinker) => {
+            StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,
+            StormSearch::ByProperty(shrinker) => {
                 shrinker.reject();
                 shrinker.candidate().is_some()
             }
@@ -212,15 +212,15 @@ mod tests {
         ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() }
     }
 
-    fn failure(anti_entropy: &str) -> Option<(String, Storm)> {
+    fn find_failure(anti_entropy: &str) -> Option<(String, Storm)> {
         let config = ProptestConfig { cases: 30, ..config() };
-        let ran = TestRunner::new(config).run(&storms::<Gossip>(&scenario(anti_entropy)), |storm| {
-            let ran = storm.run();
-            prop_assert_eq!(ran.verdict, Verdict::Pass, "{:?}", ran.problems);
+        let result = TestRunner::new(config).run(&storms::<Gossip>(&scenario(anti_entropy)), |storm| {
+            let summary = storm.run();
+            prop_assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
             Ok(())
         });
-        match ran {
-            Err(TestError::Fail(why, storm)) => Some((why.to_string(), storm)),
+        match result {
+            Err(TestError::Fail(reason, storm)) => Some((reason.to_string(), storm)),
             Ok(()) => None,
             Err(error @ TestError::Abort(_)) => panic!("{error}"),
         }
@@ -228,17 +228,17 @@ mod tests {
 
     #[test]
     fn a_property_that_holds_passes() {
-        assert!(failure("\"1s\"").is_none());
+        assert!(find_failure("\"1s\"").is_none());
     }
 
     #[test]
     fn a_failing_storm_shrinks_and_prints_a_scenario_file() {
-        let (why, storm) = failure("null").expect("without repair some storm fails");
-        assert!(why.contains("never arrived there"), "{why}");
+        let (reason, storm) = find_failure("null").expect("without repair some storm fails");
+        assert!(reason.contains("never arrived there"), "{reason}");
         assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 1, "{storm:?}");
         assert!(storm.scenario().faults.len() <= 1, "{storm:?}");
-        let shown = format!("{storm:?}");
-        let file = &shown[shown.find('{').unwrap()..];
+        let output = format!("{storm:?}");
+        let file = &output[output.find('{').unwrap()..];
         assert_eq!(read(of::<Gossip>(), "what is shown", file).unwrap().seed, storm.scenario().seed);
     }
 
@@ -246,13 +246,13 @@ mod tests {
     fn a_storm_that_only_the_property_fails_shrinks() {
         let config = ProptestConfig { max_shrink_iters: 5_000, ..config() };
         let storms = storms::<Gossip>(&scenario("\"1s\""));
-        let ran = TestRunner::new(config).run(&storms, |storm| {
-            let asked =
-                storm.scenario().operations.iter().flatten().filter(|it| it.node == NodeId(3)).count();
-            prop_assert!(asked < 2, "n3 is asked {asked} times");
+        let result = TestRunner::new(config).run(&storms, |storm| {
+            let requests =
+                storm.scenario().operations.iter().flatten().filter(|op| op.node == NodeId(3)).count();
+            prop_assert!(requests < 2, "n3 is asked {requests} times");
             Ok(())
         });
-        let Err(TestError::Fail(_, storm)) = ran else { panic!("n3 is asked again and again") };
+        let Err(TestError::Fail(_, storm)) = result else { panic!("n3 is asked again and again") };
         assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 2, "{storm:?}");
         assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present()), (0, 1));
     }
@@ -272,13 +272,13 @@ mod tests {
         let saved = std::fs::read_to_string(FILE).unwrap();
         let failure_persistence = Some(Box::new(FileFailurePersistence::Direct(FILE)) as Box<_>);
         let config = ProptestConfig { cases: 1, source_file: Some("x"), failure_persistence, ..config() };
-        let drawn = std::cell::RefCell::new(Vec::new());
-        let ran = TestRunner::new(config).run(&storms::<Gossip>(RELEASED), |storm| {
-            drawn.borrow_mut().push(storm.scenario().concise());
+        let scenarios = std::cell::RefCell::new(Vec::new());
+        let result = TestRunner::new(config).run(&storms::<Gossip>(RELEASED), |storm| {
+            scenarios.borrow_mut().push(storm.scenario().concise());
             Ok(())
         });
-        let drawn = drawn.into_inner();
-        assert!(ran.is_ok() && drawn.len() == 2, "the saved one, and one more: {drawn:?}");
-        assert!(saved.contains(&drawn[0].trim_end().replace('\n', " ")), "{}", drawn[0]);
+        let scenarios = scenarios.into_inner();
+        assert!(result.is_ok() && scenarios.len() == 2, "the saved one, and one more: {scenarios:?}");
+        assert!(saved.contains(&scenarios[0].trim_end().replace('\n', " ")), "{}", scenarios[0]);
     }
 }

@@ -13,7 +13,7 @@ use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
-use crate::scenario::expect::{Bound, good};
+use crate::scenario::expect::{Bound, valid_bounds};
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest};
 use crate::watch::descriptions::kind_of;
@@ -84,21 +84,21 @@ impl Summary {
     /// expected failure.
     pub fn fingerprint(&self, scenario: &Scenario) -> Option<String> {
         let judge = &scenario.workload.name;
-        let missed = || {
+        let violated_bound = || {
             let bounds = scenario.expect.bounds.iter();
             let holds = |name: &str, bound: &Bound| bound.holds(self.metric(name).unwrap_or(Metric::None));
-            let mut missed =
+            let mut violations =
                 bounds.filter(|(name, bound)| bound.as_ref().is_ok_and(|bound| !holds(name, bound)));
-            missed.next().map(|(name, _)| format!("bound: {name}"))
+            violations.next().map(|(name, _)| format!("bound: {name}"))
         };
         match (self.verdict, self.problems.first()) {
             (Verdict::Pass, _) if self.passes_unexpectedly(scenario) => None,
-            (Verdict::Pass, _) => missed(),
+            (Verdict::Pass, _) => violated_bound(),
             (Verdict::Unknown, Some(problem)) => Some(format!("{judge}: unknown, {}", problem.kind)),
             (Verdict::Unknown, None) => {
                 let [_, fail, info] = self.stats.outcomes();
-                let why = if fail + info == 0 { "nothing was asked" } else { "nothing was answered" };
-                Some(format!("{judge}: unknown, {why}"))
+                let reason = if fail + info == 0 { "nothing was asked" } else { "nothing was answered" };
+                Some(format!("{judge}: unknown, {reason}"))
             }
             (Verdict::Fail, None) => Some(format!("{judge}: fail")),
             (Verdict::Fail, Some(problem)) => Some(format!("{judge}: {}", problem.kind)),
@@ -107,17 +107,18 @@ impl Summary {
 
     /// Returns whether the run passes although the scenario expects another verdict.
     pub fn passes_unexpectedly(&self, scenario: &Scenario) -> bool {
-        self.verdict == Verdict::Pass && scenario.expect.verdict.is_some_and(|it| it != Verdict::Pass)
+        self.verdict == Verdict::Pass
+            && scenario.expect.verdict.is_some_and(|verdict| verdict != Verdict::Pass)
     }
 
-    /// Returns all figures by their JSON keys. Figures whose names contain a limit are included if the scenario bounds them or if `asked`
+    /// Returns all figures by their JSON keys. Figures whose names contain a limit are included if the scenario bounds them or if `requested`
     /// names them.
     pub fn by_key<'a>(
         &self,
         scenario: &'a Scenario,
-        asked: impl Iterator<Item = &'a str>,
+        requested: impl Iterator<Item = &'a str>,
     ) -> IndexMap<String, Metric, BuildWordHasher> {
-        let with_limit = asked.chain(good(&scenario.expect.bounds).map(|(name, _)| name));
+        let with_limit = requested.chain(valid_bounds(&scenario.expect.bounds).map(|(name, _)| name));
         let with_limit = with_limit.filter_map(|name| {
             let metric = self.times.iter().find_map(|times| times.named(name))?;
             Some((name.to_owned(), metric))
@@ -133,25 +134,28 @@ impl Summary {
     }
 }
 
-/// Judges a history. The fields of the summary that describe the run itself are filled in by the caller. If only some figures are `asked` for,
-/// other parts of the result may be missing.
+/// Judges a history. The caller fills in the fields that describe the run itself. If only some figures are `requested`, other parts of the result may
+/// be missing.
 pub fn summarize<W: Workload>(
     config: &W::Config,
     history: &[EntryOf<W>],
-    witness: &W::Witness,
-    facts: &RunContext<'_>,
+    collector: &W::Witness,
+    run_context: &RunContext<'_>,
     counters: Counters,
-    asked: Option<&[&str]>,
+    requested: Option<&[&str]>,
 ) -> Summary {
-    let wrong = wrong_answers::<W>(history);
-    let history =
-        if wrong.is_empty() { Cow::Borrowed(history) } else { Cow::Owned(without_them::<W>(history)) };
-    let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match asked {
-        None => W::judge_by(config, &history, witness, facts),
-        Some(asked) => W::judge_for(config, &history, witness, facts, asked),
+    let mismatches = wrong_answers::<W>(history);
+    let history = if mismatches.is_empty() {
+        Cow::Borrowed(history)
+    } else {
+        Cow::Owned(mask_wrong_answers::<W>(history))
+    };
+    let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match requested {
+        None => W::judge_by(config, &history, collector, run_context),
+        Some(requested) => W::judge_for(config, &history, collector, run_context, requested),
     };
     let rows = match rows.is_empty() {
-        true => metrics.iter().map(|(name, metric)| (*name, shown(*metric))).collect(),
+        true => metrics.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect(),
         false => rows,
     };
     let unknown = metrics.iter().find(|(name, _)| Figure::find(W::METRICS, name).is_none());
@@ -162,38 +166,38 @@ pub fn summarize<W: Workload>(
         )
     };
     let warnings: Vec<String> = unknown.map(warning).into_iter().collect();
-    let stats = Stats::of::<W>(&history);
-    let of_workload = W::METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| {
-        let shown = metrics.iter().find(|(name, _)| *name == figure.name);
-        (*figure, shown.map_or(Metric::None, |(_, metric)| *metric))
+    let stats = Stats::from_history::<W>(&history);
+    let workload_metrics = W::METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| {
+        let entry = metrics.iter().find(|(name, _)| *name == figure.name);
+        (*figure, entry.map_or(Metric::None, |(_, metric)| *metric))
     });
     let sent = counters.sent.saturating_sub(counters.services);
-    let idle = witness.last_news().map(|(since, by_then)| Idle {
+    let idle = collector.last_news().map(|(since, sent_before)| Idle {
         since,
-        messages: sent.saturating_sub(by_then),
+        messages: sent.saturating_sub(sent_before),
         is_endless: false,
     });
-    let of_every_run = FIGURES.iter().map(|(figure, taken)| (*figure, taken(&counters, &stats)));
+    let common_metrics = FIGURES.iter().map(|(figure, compute)| (*figure, compute(&counters, &stats)));
     Summary {
-        verdict: if wrong.is_empty() { strict } else { Verdict::Fail },
+        verdict: if mismatches.is_empty() { strict } else { Verdict::Fail },
         maelstrom,
-        nodes: facts.members.present(),
+        nodes: run_context.members.present(),
         is_in_maelstrom: W::IS_IN_MAELSTROM,
         aborts: false,
         mutes: false,
-        problems: wrong.into_iter().chain(problems).collect(),
+        problems: mismatches.into_iter().chain(problems).collect(),
         stories: Vec::new(),
         warnings,
-        metrics: of_workload.chain(of_every_run).collect(),
+        metrics: workload_metrics.chain(common_metrics).collect(),
         times,
         reached: Vec::new(),
         rows,
-        workload: match asked {
+        workload: match requested {
             None => serde_json::to_string(&figures).expect("figures can be written as JSON"),
             Some(_) => String::new(),
         },
         stats,
-        greetings: u64::from(facts.members.present()) * W::GREETINGS,
+        greetings: u64::from(run_context.members.present()) * W::GREETINGS,
         counters,
         idle,
         faults: Vec::new(),
@@ -207,7 +211,7 @@ pub fn summarize<W: Workload>(
 }
 
 /// Returns a figure for the report. Durations are in milliseconds.
-fn shown(metric: Metric) -> String {
+fn format_metric(metric: Metric) -> String {
     match metric {
         Metric::Span(span) => format!("{:.1} ms", span.as_nanos() as f64 / 1e6),
         other => other.to_string(),
@@ -218,37 +222,38 @@ fn shown(metric: Metric) -> String {
 pub(super) fn passes<W: Workload>(
     config: &W::Config,
     history: &[EntryOf<W>],
-    witness: &W::Witness,
-    facts: &RunContext<'_>,
+    collector: &W::Witness,
+    run_context: &RunContext<'_>,
 ) -> bool {
-    !history.iter().any(is_wrong::<W>) && W::verdict(config, history, witness, facts) == Verdict::Pass
+    !history.iter().any(has_wrong_answer::<W>)
+        && W::verdict(config, history, collector, run_context) == Verdict::Pass
 }
 
-fn is_wrong<W: Workload>(entry: &EntryOf<W>) -> bool {
+fn has_wrong_answer<W: Workload>(entry: &EntryOf<W>) -> bool {
     matches!(&entry.outcome, Outcome::Ok(response) if !W::answers(&entry.request, response))
 }
 
 /// Returns a problem for each node that sent responses of the wrong type, with the number of such responses.
 fn wrong_answers<W: Workload>(history: &[EntryOf<W>]) -> Vec<Problem> {
-    let mut wrong: BTreeMap<(NodeId, &str, String), u64> = BTreeMap::new();
-    for entry in history.iter().filter(|entry| is_wrong::<W>(entry)) {
+    let mut counts: BTreeMap<(NodeId, &str, String), u64> = BTreeMap::new();
+    for entry in history.iter().filter(|entry| has_wrong_answer::<W>(entry)) {
         let Outcome::Ok(response) = &entry.outcome else { continue };
-        *wrong.entry((entry.node, W::function(&entry.request), kind_of(response))).or_default() += 1;
+        *counts.entry((entry.node, W::function(&entry.request), kind_of(response))).or_default() += 1;
     }
-    let problem = |((node, asked, answer), count): ((NodeId, &str, String), u64)| {
+    let problem = |((node, request, answer), count): ((NodeId, &str, String), u64)| {
         let times = if count == 1 { "once".to_owned() } else { format!("{count} times") };
         let text = format!(
-            "{node} answered `{asked}` with `{answer}`, {times}: that is a response to another kind of request"
+            "{node} answered `{request}` with `{answer}`, {times}: that is a response to another kind of request"
         );
         Problem { kind: "wrong answer".into(), text, value: None }
     };
-    wrong.into_iter().map(problem).collect()
+    counts.into_iter().map(problem).collect()
 }
 
 /// Returns the history with unknown outcomes for operations that had a response of the wrong type, as in Maelstrom.
-fn without_them<W: Workload>(history: &[EntryOf<W>]) -> Vec<EntryOf<W>> {
+fn mask_wrong_answers<W: Workload>(history: &[EntryOf<W>]) -> Vec<EntryOf<W>> {
     let mut history = history.to_vec();
-    for entry in history.iter_mut().filter(|entry| is_wrong::<W>(entry)) {
+    for entry in history.iter_mut().filter(|entry| has_wrong_answer::<W>(entry)) {
         entry.outcome = Outcome::Info(Reason::NoAnswer);
     }
     history

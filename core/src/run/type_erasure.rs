@@ -13,7 +13,7 @@ use crate::base::typed::Typed;
 use crate::node::{EventOf, Node};
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::draw::written_out;
+use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory};
@@ -35,41 +35,41 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
     fn drawn(&self, scenario: &Scenario) -> Drawn {
         let Setup { operations, faults, when_busy, memory, workers, .. } = scenario.setup::<N>();
         let turns = if memory().is_some() { None } else { Some(workers) };
-        Drawn { operations: written_out(&operations), faults, when_busy, turns }
+        Drawn { operations: explicit_operations(&operations), faults, when_busy, turns }
     }
 
     fn run(
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
-        onlooker: Option<&mut dyn Observer>,
+        observer: Option<&mut dyn Observer>,
     ) -> Summary {
         let setup = Setup { reseed, ..scenario.setup::<N>() };
-        run_and_judge(scenario, setup, Wanted::Everything, onlooker)
+        run_and_judge(scenario, setup, Detail::Everything, observer)
     }
 
     fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        run_and_judge(scenario, scenario.setup::<N>(), Wanted::NoDigest, None)
+        run_and_judge(scenario, scenario.setup::<N>(), Detail::NoDigest, None)
     }
 
     fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
-        run_and_judge(scenario, scenario.setup::<N>(), Wanted::Figures(figures), None)
+        run_and_judge(scenario, scenario.setup::<N>(), Detail::Figures(figures), None)
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-        Box::new(Repeated::<N> {
+        Box::new(TypedRuns::<N> {
             scenario,
             setup: scenario.setup::<N>(),
-            load: scenario.workload_knobs::<N::Workload>(),
-            crossings: SerializationCheck::check_all(),
+            load: scenario.workload_config::<N::Workload>(),
+            serialization_check: SerializationCheck::check_all(),
             starts: SharedStarts::default(),
         })
     }
 }
 
-/// The parts of a summary that its receiver reads.
+/// The parts of a summary that the caller needs.
 #[derive(Clone, Copy)]
-enum Wanted<'a> {
+enum Detail<'a> {
     Everything,
     /// Everything except the digest.
     NoDigest,
@@ -77,14 +77,14 @@ enum Wanted<'a> {
     Figures(&'a [&'a str]),
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> Detail<'a> {
     fn has_digest(self) -> bool {
-        matches!(self, Wanted::Everything)
+        matches!(self, Detail::Everything)
     }
 
     /// Returns the only figures that are read, or `None` if all may be read.
     fn figures(self) -> Option<&'a [&'a str]> {
-        if let Wanted::Figures(figures) = self { Some(figures) } else { None }
+        if let Detail::Figures(figures) = self { Some(figures) } else { None }
     }
 }
 
@@ -92,88 +92,89 @@ impl<'a> Wanted<'a> {
 fn run_and_judge<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
-    wanted: Wanted<'_>,
-    onlooker: Option<&mut dyn Observer>,
+    detail: Detail<'_>,
+    observer: Option<&mut dyn Observer>,
 ) -> Summary {
-    let frame = Frame::of(&setup);
+    let plan = RunPlan::from_setup(&setup);
     if !scenario.measures_bytes() {
-        let sim = cluster(scenario, setup, wanted.has_digest());
-        return summary_of::<N>(scenario, frame, run_to_end(sim, scenario.max_events, onlooker), wanted);
+        let sim = build_sim(scenario, setup, detail.has_digest());
+        return summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, observer), detail);
     }
     let regions = setup.network.regions.clone();
-    let sim = cluster(scenario, setup, wanted.has_digest());
-    let mut traffic = Traffic::new(scenario.nodes, regions, onlooker);
-    let ran = run_to_end(sim, scenario.max_events, Some(&mut traffic));
-    let summary = summary_of::<N>(scenario, frame, ran, wanted);
+    let sim = build_sim(scenario, setup, detail.has_digest());
+    let mut traffic = Traffic::new(scenario.nodes, regions, observer);
+    let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
+    let summary = summarize_run::<N>(scenario, plan, run, detail);
     let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
     summary.with_bytes(traffic.finish(), &names)
 }
 
 /// Creates the simulated cluster of a scenario.
-fn cluster<'a, N: Node<Workload: Workload>>(
+fn build_sim<'a, N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
     has_digest: bool,
-) -> Judged<'a, N> {
-    let witness = witness::<N>(scenario, &setup.members);
-    let sim = Sim::new(setup, witness).on_the_wire();
+) -> JudgedSim<'a, N> {
+    let collector = new_collector::<N>(scenario, &setup.members);
+    let sim = Sim::new(setup, collector).on_the_wire();
     if has_digest { sim } else { sim.without_digest() }
 }
 
-/// Creates the witness for a run of this scenario.
-fn witness<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Members) -> WitnessOf<N> {
-    let mut witness = N::Workload::witness(members);
-    let gone = scenario.gone();
-    if !gone.is_empty() {
-        witness.leave_out(&gone);
+/// Creates the event collector for a run of this scenario.
+fn new_collector<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Members) -> CollectorOf<N> {
+    let mut collector = N::Workload::witness(members);
+    let removed = scenario.gone();
+    if !removed.is_empty() {
+        collector.leave_out(&removed);
     }
     if let Some(regions) = &scenario.regions {
-        witness.divide(&regions.with_nodes(&|node| members.contains(node) && !gone.contains(node)));
+        collector.divide(&regions.with_nodes(&|node| members.contains(node) && !removed.contains(node)));
     }
-    witness
+    collector
 }
 
 /// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop sending.
 const MAX_EVENTS_AFTER_END: u64 = 1_000_000;
 
-type WitnessOf<N> = <<N as Node>::Workload as Workload>::Witness;
-type Judged<'a, N> = Sim<'a, N, WitnessOf<N>>;
+type CollectorOf<N> = <<N as Node>::Workload as Workload>::Witness;
+type JudgedSim<'a, N> = Sim<'a, N, CollectorOf<N>>;
 
 /// The parts of a run's setup that its summary contains.
-struct Frame {
+struct RunPlan {
     members: Members,
     faults: Vec<Fault>,
     storm_end: Time,
     settled: Time,
 }
 
-impl Frame {
-    fn of<N: Node>(setup: &Setup<N>) -> Frame {
+impl RunPlan {
+    fn from_setup<N: Node>(setup: &Setup<N>) -> RunPlan {
         let Setup { members, faults, storm_end, end, .. } = setup;
-        Frame { members: members.clone(), faults: faults.clone(), storm_end: *storm_end, settled: *end }
+        RunPlan { members: members.clone(), faults: faults.clone(), storm_end: *storm_end, settled: *end }
     }
 
     /// Returns the summary of a run, whether or not it ended normally.
     fn summary<N: Node<Workload: Workload>>(
         self,
         load: &<N::Workload as Workload>::Config,
-        sim: &Judged<'_, N>,
-        trouble: Option<Problem>,
-        wanted: Wanted<'_>,
+        sim: &JudgedSim<'_, N>,
+        problem: Option<Problem>,
+        detail: Detail<'_>,
     ) -> Summary {
-        let Frame { members, faults, storm_end, settled } = self;
+        let RunPlan { members, faults, storm_end, settled } = self;
         let log = sim.fault_history();
-        let facts = context(sim, &members, &log);
-        let (history, witness, counters) = (sim.history(), sim.witness(), sim.counters());
-        let summary = summarize::<N::Workload>(load, history, witness, &facts, counters, wanted.figures());
-        let ended_well = trouble.is_none();
+        let run_context = context(sim, &members, &log);
+        let (history, collector, counters) = (sim.history(), sim.witness(), sim.counters());
+        let summary =
+            summarize::<N::Workload>(load, history, collector, &run_context, counters, detail.figures());
+        let ended_normally = problem.is_none();
         // For Maelstrom, a node that panics is a process that has exited.
-        let aborts = trouble.iter().any(|problem| problem.kind.starts_with(PANIC));
+        let aborts = problem.iter().any(|problem| problem.kind.starts_with(PANIC));
         Summary {
             aborts,
-            verdict: if ended_well { summary.verdict } else { Verdict::Fail },
+            verdict: if ended_normally { summary.verdict } else { Verdict::Fail },
             // If the run did not end normally, its other problems are consequences of that.
-            problems: if ended_well { summary.problems } else { trouble.into_iter().collect() },
+            problems: if ended_normally { summary.problems } else { problem.into_iter().collect() },
             // Faults that deviations added come last. They cut no links.
             cut_by: sim.cut_by()[..faults.len()].to_vec(),
             faults,
@@ -188,14 +189,14 @@ impl Frame {
 }
 
 /// Judges a run that has ended.
-fn summary_of<N: Node<Workload: Workload>>(
+fn summarize_run<N: Node<Workload: Workload>>(
     scenario: &Scenario,
-    frame: Frame,
-    ran: RanToEnd<'_, N, WitnessOf<N>>,
-    wanted: Wanted<'_>,
+    plan: RunPlan,
+    run: FinishedRun<'_, N, CollectorOf<N>>,
+    detail: Detail<'_>,
 ) -> Summary {
-    let RanToEnd { mut sim, trouble, reached } = ran;
-    let summary = frame.summary::<N>(&scenario.workload_knobs::<N::Workload>(), &sim, trouble, wanted);
+    let FinishedRun { mut sim, problem, reached } = run;
+    let summary = plan.summary::<N>(&scenario.workload_config::<N::Workload>(), &sim, problem, detail);
     with_reached(summary, reached)
         .check_endless_messages(|| sim.sends_forever(MAX_EVENTS_AFTER_END))
         .warned(scenario)
@@ -203,7 +204,7 @@ fn summary_of<N: Node<Workload: Workload>>(
 
 /// Returns what the judge learns about a run in addition to the history.
 fn context<'a, N: Node<Workload: Workload>>(
-    sim: &'a Judged<'_, N>,
+    sim: &'a JudgedSim<'_, N>,
     members: &'a Members,
     fault_log: &'a FaultHistory<'a>,
 ) -> RunContext<'a> {
@@ -222,48 +223,49 @@ fn context<'a, N: Node<Workload: Workload>>(
 
 /// Adds the conditions that should hold sometimes, if there are any.
 fn with_reached(mut summary: Summary, reached: Vec<(&'static str, bool)>) -> Summary {
-    let told =
+    let parts =
         reached.iter().map(|(name, has_held)| format!("{name}: {}", if *has_held { "yes" } else { "no" }));
-    let told: Vec<String> = told.collect();
-    if !told.is_empty() {
-        summary.rows.push(("sometimes", told.join("; ")));
+    let parts: Vec<String> = parts.collect();
+    if !parts.is_empty() {
+        summary.rows.push(("sometimes", parts.join("; ")));
     }
     Summary { reached, ..summary }
 }
 
 /// A scenario that is run repeatedly, each time with other deviations.
-struct Repeated<'a, N: Node<Workload: Workload>> {
+struct TypedRuns<'a, N: Node<Workload: Workload>> {
     scenario: &'a Scenario,
     setup: Setup<N>,
     load: <N::Workload as Workload>::Config,
     /// Payload variants that were checked for serialization in earlier runs.
-    crossings: SerializationCheck,
-    starts: SharedStarts<N, WitnessOf<N>>,
+    serialization_check: SerializationCheck,
+    starts: SharedStarts<N, CollectorOf<N>>,
 }
 
-impl<N: Node<Workload: Workload>> Repeated<'_, N> {
-    fn sim(&self, deviations: &[Deviation]) -> Judged<'static, N> {
+impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
+    fn sim(&self, deviations: &[Deviation]) -> JudgedSim<'static, N> {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        let witness = N::Workload::witness(&setup.members);
-        Sim::new(setup, witness).on_the_wire_with(self.crossings.clone()).without_digest()
+        let collector = N::Workload::witness(&setup.members);
+        Sim::new(setup, collector).with_serialization_check(self.serialization_check.clone()).without_digest()
     }
 }
 
-impl<N: Node<Workload: Workload>> RepeatedRuns for Repeated<'_, N> {
+impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
-        let RanToEnd { sim, trouble, .. } = run_to_end(self.sim(deviations), self.scenario.max_events, None);
-        self.crossings = sim.serialization_check();
+        let FinishedRun { sim, problem, .. } =
+            run_to_end(self.sim(deviations), self.scenario.max_events, None);
+        self.serialization_check = sim.serialization_check();
         let Setup { members, .. } = &self.setup;
         let log = sim.fault_history();
-        let facts = context(&sim, members, &log);
+        let run_context = context(&sim, members, &log);
         let missed = sim.missed().len();
-        let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.witness(), &facts);
+        let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.witness(), &run_context);
         // Most runs pass. Then no further details are needed.
-        if trouble.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
+        if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
             return Judgement { missed, ..Judgement::PASSES };
         }
-        let frame = Frame::of(&self.setup);
-        let summary = frame.summary::<N>(&self.load, &sim, trouble, Wanted::NoDigest);
+        let plan = RunPlan::from_setup(&self.setup);
+        let summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
         Judgement { missed, ..Judgement::of(&summary.warned(self.scenario), self.scenario) }
     }
 
@@ -276,35 +278,36 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for Repeated<'_, N> {
 
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, NotCopied> {
         /// Maximum number of nodes of a cluster that is copied. Each thread holds up to three copies.
-        const MOST_COPIED: u32 = 100_000;
+        const MAX_SNAPSHOT_NODES: u32 = 100_000;
         // Invariants and traffic are observed from the start of a run.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
-        if is_observed || self.scenario.nodes > MOST_COPIED {
+        if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(NotCopied);
         }
-        let Repeated { scenario, setup, load, starts, .. } = self;
-        let mut sim = starts.before(reseed.from, || cluster(scenario, setup.clone(), false))?;
+        let TypedRuns { scenario, setup, load, starts, .. } = self;
+        let mut sim = starts.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
         sim.reseed(reseed);
-        let ran = run_to_end(sim, scenario.max_events, None);
-        let log = ran.sim.fault_history();
-        let facts = context(&ran.sim, &setup.members, &log);
+        let run = run_to_end(sim, scenario.max_events, None);
+        let log = run.sim.fault_history();
+        let run_context = context(&run.sim, &setup.members, &log);
         // Most runs pass. Then no further details are needed.
-        if ran.trouble.is_none()
+        if run.problem.is_none()
             && scenario.expect.bounds.is_empty()
-            && passes::<N::Workload>(load, ran.sim.history(), ran.sim.witness(), &facts)
+            && passes::<N::Workload>(load, run.sim.history(), run.sim.witness(), &run_context)
         {
             return Ok(None);
         }
-        Ok(summary_of::<N>(scenario, Frame::of(setup), ran, Wanted::NoDigest).fingerprint(scenario))
+        Ok(summarize_run::<N>(scenario, RunPlan::from_setup(setup), run, Detail::NoDigest)
+            .fingerprint(scenario))
     }
 }
 
 /// A cluster after its run.
-pub struct RanToEnd<'a, N: Node, W> {
+pub struct FinishedRun<'a, N: Node, W> {
     /// The cluster.
     pub sim: Sim<'a, N, W>,
     /// The problem that ended the run early, or the broken invariant.
-    pub trouble: Option<Problem>,
+    pub problem: Option<Problem>,
     /// Conditions that should hold sometimes, and whether they did.
     pub reached: Vec<(&'static str, bool)>,
 }
@@ -321,15 +324,15 @@ fn broken_invariant(broken: Option<&str>, unmet: Option<&str>, now: Time) -> Opt
 pub fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: Sim<'a, N, W>,
     max_events: u64,
-    onlooker: Option<&'a mut dyn Observer>,
-) -> RanToEnd<'a, N, W> {
-    let mut sim = match onlooker {
-        Some(onlooker) => sim.watched_by(onlooker),
+    observer: Option<&'a mut dyn Observer>,
+) -> FinishedRun<'a, N, W> {
+    let mut sim = match observer {
+        Some(observer) => sim.watched_by(observer),
         None => sim,
     };
     let (mut invariants, mut broken) = (N::invariants(), None);
     // After a panic the simulator is in an inconsistent state, and is only read.
-    let how = catch_node_panic(|| match invariants.is_empty() {
+    let outcome = catch_node_panic(|| match invariants.is_empty() {
         true => sim.run(),
         false => {
             let check = |sim: &Sim<'a, N, W>| {
@@ -339,14 +342,14 @@ pub fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
             sim.run_with_checks(check).unwrap_or(RunOutcome::Done)
         }
     });
-    let has_ended = matches!(how, Ok(RunOutcome::Done)) && broken.is_none();
+    let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
-    let ended = RunEnd { outcome: how, handling: sim.handling(), now: sim.now(), max_events };
-    let trouble = broken_invariant(broken, unmet, sim.now()).or_else(|| ended.into_problem());
-    if trouble.is_none() {
+    let run_end = RunEnd { outcome, handling: sim.handling(), now: sim.now(), max_events };
+    let problem = broken_invariant(broken, unmet, sim.now()).or_else(|| run_end.into_problem());
+    if problem.is_none() {
         sim.report_in_flight();
     }
-    RanToEnd { sim, trouble, reached: invariants.reached() }
+    FinishedRun { sim, problem, reached: invariants.reached() }
 }
 
 #[cfg(test)]
@@ -399,14 +402,14 @@ mod tests {
             &self.0
         }
         fn invariants() -> Invariants<Self> {
-            let mut most = 0;
+            let mut previous = 0;
             Invariants::<Self>::new()
                 .always("no node has more than 5 values", |view| {
                     view.nodes().all(|(_, node)| node.0.len() <= 5)
                 })
                 .always("no value disappears everywhere", move |view| {
-                    let now = view.nodes().map(|(_, node)| node.0.len()).max().unwrap_or(most);
-                    std::mem::replace(&mut most, now) <= now
+                    let count = view.nodes().map(|(_, node)| node.0.len()).max().unwrap_or(previous);
+                    std::mem::replace(&mut previous, count) <= count
                 })
                 .eventually("all nodes have the same number of values", |view| {
                     let mut counts = view.nodes().map(|(_, node)| node.0.len());
@@ -445,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn what_must_hold_eventually_is_checked_at_the_end() {
+    fn eventual_invariants_are_checked_at_the_end() {
         let summary = run(&scenario(1.0, 0.5));
         assert_eq!(summary.problems[0].kind, "invariant: all nodes have the same number of values");
         assert!(summary.ended >= summary.settled, "{}", summary.problems[0].text);
@@ -472,11 +475,11 @@ mod tests {
                      "nemesis": {{ "interval": "700ms", "kinds": ["partition", "crash"] }} }}"#
             );
             let scenario = read(protocol, "x", &text).unwrap();
-            let (mut whole, other) =
+            let (mut full, partial) =
                 (protocol.run(&scenario, None, None), protocol.run_without_digest(&scenario));
-            assert!(whole.digest != Digest::NONE && whole.counters.events > 100);
-            whole.digest = Digest::NONE;
-            assert_eq!(format!("{whole:?}"), format!("{other:?}"));
+            assert!(full.digest != Digest::NONE && full.counters.events > 100);
+            full.digest = Digest::NONE;
+            assert_eq!(format!("{full:?}"), format!("{partial:?}"));
         }
     }
 
@@ -491,17 +494,17 @@ mod tests {
             );
             let protocol = of::<crate::protocol::gossip::Gossip>();
             let scenario = read(protocol, "x", &text).unwrap();
-            let whole = protocol.run(&scenario, None, None);
-            for (figure, metric) in &whole.metrics {
-                let other = protocol.run_for(&scenario, &[figure.name]);
-                assert_eq!(other.metric(figure.name), Some(*metric), "{}", figure.name);
-                let told = |summary: &Summary| {
+            let full = protocol.run(&scenario, None, None);
+            for (figure, metric) in &full.metrics {
+                let partial = protocol.run_for(&scenario, &[figure.name]);
+                assert_eq!(partial.metric(figure.name), Some(*metric), "{}", figure.name);
+                let describe = |summary: &Summary| {
                     let Summary { verdict, problems, warnings, counters, .. } = summary;
                     format!("{verdict:?} {problems:?} {warnings:?} {counters:?}")
                 };
-                assert_eq!(told(&whole), told(&other));
+                assert_eq!(describe(&full), describe(&partial));
             }
-            assert_eq!(whole.problems.is_empty(), anti_entropy == "\"100ms\"");
+            assert_eq!(full.problems.is_empty(), anti_entropy == "\"100ms\"");
         }
     }
 
@@ -523,7 +526,7 @@ mod tests {
     #[should_panic(
         expected = "\"no node has more than 5 values\" does not hold after the event at 0.010000005s"
     )]
-    fn a_cluster_by_hand_checks_them_too() {
+    fn a_manual_cluster_checks_invariants() {
         let mut cluster = Cluster::<Shout>::new(2).latency(ms(10)).start();
         (0..6).for_each(|value| {
             _ = cluster.send(value % 2, Request::Broadcast { message: i64::from(value).into() })

@@ -7,7 +7,7 @@
 use super::Summary;
 use super::figures::{ALL_WARNINGS, WARNINGS};
 use super::panics::catch_node_panic;
-use super::stats::Heard;
+use super::stats::ResponseCounts;
 use crate::base::figure::Metric;
 use crate::base::id::Members;
 use crate::base::text::counted;
@@ -21,10 +21,10 @@ impl Summary {
     /// If nodes still sent messages after the last time at which a node learned something new, finds out whether they would continue
     /// [without end](crate::sim::Sim::sends_forever).
     #[must_use]
-    pub fn check_endless_messages(mut self, never_rests: impl FnOnce() -> bool) -> Summary {
+    pub fn check_endless_messages(mut self, sends_forever: impl FnOnce() -> bool) -> Summary {
         if let Some(idle) = self.idle.as_mut().filter(|idle| idle.messages > 0) {
             // A panic after the end of the run does not make the run fail.
-            idle.is_endless = catch_node_panic(never_rests).unwrap_or(false);
+            idle.is_endless = catch_node_panic(sends_forever).unwrap_or(false);
         }
         self
     }
@@ -33,47 +33,48 @@ impl Summary {
     #[must_use]
     pub fn warned(self, scenario: &Scenario) -> Summary {
         let newer_warnings = self.warnings.len() as u64;
-        self.warned_after(newer_warnings, scenario)
+        self.with_warnings(newer_warnings, scenario)
     }
 
-    /// As [`warned`](Summary::warned). Of the warnings that the summary already has, the first release did not have `newer_warnings`.
-    pub fn warned_after(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
+    /// As [`warned`](Summary::warned). `newer_warnings` is the number of existing warnings that count only in `all_warnings`.
+    pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         let members = scenario.members();
         self.measure_idle(members.present());
         let between_nodes = self.counters.sent.saturating_sub(self.counters.services);
-        let why_idle = |(fault, cut): (&Fault, &u64)| ineffective_fault(fault, *cut, between_nodes, &members);
-        let of_file = scenario.faults.len();
-        let idle: Vec<Option<Ineffective>> = self.faults.iter().zip(&self.cut_by).map(why_idle).collect();
-        for (place, why) in idle.iter().take(of_file).enumerate() {
-            if let Some(why) = why {
-                let kind = self.faults[place].fault.name();
-                self.warnings.push(format!("faults[{place}] ({kind}) had no effect: {}", why.reason()));
+        let diagnose =
+            |(fault, dropped): (&Fault, &u64)| ineffective_fault(fault, *dropped, between_nodes, &members);
+        let explicit_count = scenario.faults.len();
+        let causes: Vec<Option<Ineffective>> = self.faults.iter().zip(&self.cut_by).map(diagnose).collect();
+        for (index, cause) in causes.iter().take(explicit_count).enumerate() {
+            if let Some(cause) = cause {
+                let kind = self.faults[index].fault.name();
+                self.warnings.push(format!("faults[{index}] ({kind}) had no effect: {}", cause.reason()));
             }
         }
         if let Some(nemesis) = &scenario.nemesis {
-            let drawn: Vec<(&Fault, Option<Ineffective>)> =
-                self.faults.iter().zip(idle).skip(of_file).collect();
-            let idle_kinds = idle_nemesis(nemesis, &drawn, self.storm_end.since(Time::ZERO));
+            let faults: Vec<(&Fault, Option<Ineffective>)> =
+                self.faults.iter().zip(causes).skip(explicit_count).collect();
+            let warnings = nemesis_warnings(nemesis, &faults, self.storm_end.since(Time::ZERO));
             // The first release had a single warning, for a nemesis that had no effect at all.
-            let counted = u64::from(drawn.iter().all(|(_, why)| why.is_some()));
-            newer_warnings += (idle_kinds.len() as u64).saturating_sub(counted);
-            self.warnings.extend(idle_kinds);
+            let legacy_count = u64::from(faults.iter().all(|(_, cause)| cause.is_some()));
+            newer_warnings += (warnings.len() as u64).saturating_sub(legacy_count);
+            self.warnings.extend(warnings);
         }
-        for (place, deviation) in
-            self.missed.iter().filter_map(|place| Some((place, scenario.deviations.get(*place)?)))
+        for (index, deviation) in
+            self.missed.iter().filter_map(|index| Some((index, scenario.deviations.get(*index)?)))
         {
             self.warnings.push(format!(
-                "deviations[{place}] had no effect: its message or input did not occur ({deviation})"
+                "deviations[{index}] had no effect: its message or input did not occur ({deviation})"
             ));
         }
         self.warnings.extend(self.few_results_warning());
-        let newer = outsider_warning(scenario, &members).into_iter().chain(self.endless_messages_warning());
+        let newer = no_region_warning(scenario, &members).into_iter().chain(self.endless_messages_warning());
         let newer: Vec<String> = newer.collect();
         newer_warnings += newer.len() as u64;
         self.warnings.extend(newer);
-        let all = self.warnings.len() as u64;
-        self.metrics.push((WARNINGS, Metric::Count(all - newer_warnings)));
-        self.metrics.push((ALL_WARNINGS, Metric::Count(all)));
+        let total = self.warnings.len() as u64;
+        self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
+        self.metrics.push((ALL_WARNINGS, Metric::Count(total)));
         self
     }
 
@@ -106,53 +107,53 @@ impl Summary {
 
     /// Returns a warning if most operations had no result.
     fn few_results_warning(&self) -> Option<String> {
-        let Heard { asked, answered } = self.stats.heard;
-        (2 * answered < asked).then(|| {
-            let found_down = match self.counters.requests_dropped {
+        let ResponseCounts { invoked, answered } = self.stats.heard;
+        (2 * answered < invoked).then(|| {
+            let dropped_note = match self.counters.requests_dropped {
                 0 => String::new(),
                 count => format!("; {} arrived while the node was down", counted(count, "request")),
             };
-            format!("only {answered} of {asked} operations had a result{found_down}. The verdict covers only these")
+            format!("only {answered} of {invoked} operations had a result{dropped_note}. The verdict covers only these")
         })
     }
 }
 
-/// Returns a warning for each kind of fault that the nemesis should have injected and that had no effect. `drawn` contains each fault with
+/// Returns a warning for each kind of fault that the nemesis should have injected and that had no effect. `faults` contains each fault with
 /// the reason why it had no effect, or `None` if it may have had one.
-fn idle_nemesis(nemesis: &Nemesis, drawn: &[(&Fault, Option<Ineffective>)], storm: Span) -> Vec<String> {
-    let rare = format!(
+fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)], storm: Span) -> Vec<String> {
+    let interval_note = format!(
         "its interval is {} on average, but faults are injected only in the first {storm}",
         nemesis.interval
     );
-    if drawn.is_empty() {
+    if faults.is_empty() {
         return vec![format!(
-            "the nemesis injected no faults: {rare}. Choose a shorter interval or a longer run"
+            "the nemesis injected no faults: {interval_note}. Choose a shorter interval or a longer run"
         )];
     }
-    let idle_kind = |kind: &NemesisKind| {
-        let of_kind: Vec<_> = drawn.iter().filter(|(fault, _)| is_of_kind(fault, *kind)).collect();
-        let word = format!("{kind:?}").to_lowercase();
-        match of_kind.iter().map(|(_, why)| *why).collect::<Option<Vec<Ineffective>>>()?.first() {
+    let warning_for = |kind: &NemesisKind| {
+        let faults_of_kind: Vec<_> = faults.iter().filter(|(fault, _)| is_of_kind(fault, *kind)).collect();
+        let name = format!("{kind:?}").to_lowercase();
+        match faults_of_kind.iter().map(|(_, cause)| *cause).collect::<Option<Vec<Ineffective>>>()?.first() {
             None => Some(format!(
-                "the nemesis injected no `{word}` faults: {rare}. Choose a shorter interval, a longer run or another seed"
+                "the nemesis injected no `{name}` faults: {interval_note}. Choose a shorter interval, a longer run or another seed"
             )),
-            Some(why) => Some(format!(
+            Some(cause) => Some(format!(
                 "the nemesis injected {} without effect: {}. {}",
-                counted(of_kind.len() as u64, &format!("`{word}` fault")),
-                why.reason(),
-                why.advice()
+                counted(faults_of_kind.len() as u64, &format!("`{name}` fault")),
+                cause.reason(),
+                cause.advice()
             )),
         }
     };
-    nemesis.kinds.iter().filter_map(idle_kind).collect()
+    nemesis.kinds.iter().filter_map(warning_for).collect()
 }
 
 /// Returns a warning if a node is in no region, and its messages take no time.
-fn outsider_warning(scenario: &Scenario, members: &Members) -> Option<String> {
+fn no_region_warning(scenario: &Scenario, members: &Members) -> Option<String> {
     let regions = scenario.regions.as_ref().filter(|_| scenario.network.latency == Latency::ZERO)?;
-    let outsider = regions.outsider(members)?;
+    let node = regions.first_unassigned(members)?;
     Some(format!(
-        "{outsider} is in no region, so its messages take no time, and values can take a short cut over it: name it in a region, or set \
+        "{node} is in no region, so its messages take no time, and values can take a short cut over it: name it in a region, or set \
          network.latency"
     ))
 }
@@ -209,11 +210,16 @@ impl Ineffective {
     }
 }
 
-/// Returns the reason why a fault certainly had no effect. `cut` is the number of messages that it dropped, and `between_nodes` the number of
+/// Returns the reason why a fault certainly had no effect. `dropped` is the number of messages that it dropped, and `between_nodes` the number of
 /// messages that nodes sent to each other.
-fn ineffective_fault(fault: &Fault, cut: u64, between_nodes: u64, members: &Members) -> Option<Ineffective> {
+fn ineffective_fault(
+    fault: &Fault,
+    dropped: u64,
+    between_nodes: u64,
+    members: &Members,
+) -> Option<Ineffective> {
     match &fault.fault {
-        FaultKind::Partition(_) | FaultKind::Cut { .. } => match (cut, between_nodes) {
+        FaultKind::Partition(_) | FaultKind::Cut { .. } => match (dropped, between_nodes) {
             (1.., _) => None,
             (0, _) if members.present() == 1 => Some(Ineffective::SingleNode),
             (0, 0) => Some(Ineffective::NothingBetweenNodes),

@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
 use crate::base::text::cut_short;
+pub use crate::former_names::document::*;
 
 mod error;
 mod lenient;
@@ -19,12 +20,8 @@ mod read;
 pub use error::{ScenarioError, nearest};
 pub use read::Raw;
 
-/// The name of [`ScenarioError`] in earlier versions.
-#[doc(hidden)]
-pub use self::ScenarioError as Misfit;
-
 /// Maximum number of nested objects and lists in a document.
-const DEEPEST: usize = 64;
+const MAX_NESTING: usize = 64;
 
 /// A parsed JSON document with its text.
 #[derive(Clone, Debug)]
@@ -37,12 +34,12 @@ pub struct Document {
 /// A value in a document, with its position.
 #[derive(Clone, Debug)]
 pub struct Item {
-    place: Place,
-    kind: Kind,
+    origin: ItemOrigin,
+    kind: ItemKind,
 }
 
 #[derive(Clone, Debug)]
-enum Kind {
+enum ItemKind {
     Null,
     Bool(bool),
     Number(String),
@@ -53,7 +50,7 @@ enum Kind {
 
 /// The origin of a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum ItemOrigin {
     /// Byte offset in the text.
     Text(usize),
     /// The argument `key=value` of the option `--set`.
@@ -72,8 +69,8 @@ fn json_error_message(error: &serde_json::Error) -> String {
 /// return only.
 fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
     let before = &text[..text.floor_char_boundary(offset)];
-    let ends = before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
-    (ends + 1, before.chars().rev().take_while(|c| !"\n\r".contains(*c)).count() + 1)
+    let line_breaks = before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
+    (line_breaks + 1, before.chars().rev().take_while(|c| !"\n\r".contains(*c)).count() + 1)
 }
 
 impl Document {
@@ -81,33 +78,35 @@ impl Document {
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let document = |root| Document { name: name.to_owned(), text: text.to_owned(), root };
-        let empty = document(Item { place: Place::Text(0), kind: Kind::Null });
-        // `lenient::plain` keeps the length, so offsets are valid in both texts.
+        let empty = document(Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null });
+        // `lenient::to_strict_json` keeps the length, so offsets are valid in both texts.
         let json = match serde_json::from_str::<&RawValue>(text) {
             Ok(_) => Cow::Borrowed(text),
-            Err(_) => Cow::Owned(lenient::plain(text)),
+            Err(_) => Cow::Owned(lenient::to_strict_json(text)),
         };
         let json = &*json;
         let raw: &RawValue = serde_json::from_str(json).map_err(|error| {
-            let line: usize =
+            let line_start: usize =
                 json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
-            let offset = text.floor_char_boundary(line + error.column().saturating_sub(1));
-            let cause = lenient::cause(
+            let offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
+            let cause = lenient::diagnose(
                 json,
                 if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) },
             );
-            let (offset, cause) =
-                cause.map_or_else(|| (offset, json_error_message(&error)), |(at, it)| (at, it.to_owned()));
+            let (offset, cause) = cause.map_or_else(
+                || (offset, json_error_message(&error)),
+                |(offset, text)| (offset, text.to_owned()),
+            );
             let (line, column) = line_and_column(text, offset);
             ScenarioError {
                 place: format!("{name}:{line}:{column}"),
                 ..ScenarioError::new(format!("not JSON: {cause}"))
             }
         })?;
-        let reader = Reader { text: json };
-        match reader.item(raw, 0) {
+        let parser = ItemParser { text: json };
+        match parser.parse_item(raw, 0) {
             Ok(root) => Ok(document(root)),
-            Err(misfit) => Err(empty.find_place(misfit)),
+            Err(error) => Err(empty.find_place(error)),
         }
     }
 
@@ -119,42 +118,43 @@ impl Document {
     /// Reads the value at a path as `T`, or returns `None` if there is no such value. The path of the root is "".
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Option<Result<T, ScenarioError>> {
         let item = self.root.find(path)?;
-        let below = |misfit: ScenarioError| if path.is_empty() { misfit } else { misfit.below(path) };
-        Some(item.read().map_err(|misfit| self.find_place(below(misfit))))
+        let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.below(path) };
+        Some(item.read().map_err(|error| self.find_place(with_path(error))))
     }
 
     /// Applies `--set path=value`. A value that is not valid JSON is taken as a string.
     pub fn set(&mut self, assignment: &str) -> Result<(), ScenarioError> {
-        let place = Place::Set(assignment.to_owned());
-        let misfit = |path: &str, text: &str| ScenarioError {
+        let origin = ItemOrigin::Set(assignment.to_owned());
+        let error_at = |path: &str, text: &str| ScenarioError {
             place: format!("--set {assignment}"),
             ..ScenarioError::at(path, text)
         };
         let Some((path, value)) = assignment.split_once('=') else {
-            return Err(misfit("", "write --set KEY=VALUE"));
+            return Err(error_at("", "write --set KEY=VALUE"));
         };
         let value = match serde_json::from_str::<&RawValue>(value) {
             Ok(raw) => {
-                let reader = Reader { text: value };
-                reader.item(raw, 0).map_err(|error| misfit(path, &error.text))?
+                let parser = ItemParser { text: value };
+                parser.parse_item(raw, 0).map_err(|error| error_at(path, &error.text))?
             }
-            Err(_) => Item { place: place.clone(), kind: Kind::Text(value.to_owned()) },
+            Err(_) => Item { origin: origin.clone(), kind: ItemKind::Text(value.to_owned()) },
         };
         let keys: Vec<&str> = path.split('.').collect();
         if keys.iter().any(|key| key.is_empty()) {
-            return Err(misfit(path, "a key is empty; write --set KEY=VALUE"));
+            return Err(error_at(path, "a key is empty; write --set KEY=VALUE"));
         }
         self.root
-            .put(&keys, value.moved(&place))
+            .put(&keys, value.with_origin(&origin))
             .map_err(|error| ScenarioError { place: format!("--set {assignment}"), ..error })
     }
 
     /// Returns a copy with the values at these paths replaced by JSON texts. Errors in a new value point to the value that it replaces.
-    pub(super) fn replaced(&self, values: &[(String, String)]) -> Document {
+    pub(super) fn with_values(&self, values: &[(String, String)]) -> Document {
         let mut document = self.clone();
         for (path, json) in values {
-            let place = self.root.find(path).map_or(Place::Text(0), |item| item.place.clone());
-            let item = Document::parse("", json).expect("the new value is valid JSON").root.moved(&place);
+            let origin = self.root.find(path).map_or(ItemOrigin::Text(0), |item| item.origin.clone());
+            let item =
+                Document::parse("", json).expect("the new value is valid JSON").root.with_origin(&origin);
             let keys: Vec<&str> = path.split('.').collect();
             document.root.put(&keys, item).expect("the path exists in the document");
         }
@@ -166,130 +166,135 @@ impl Document {
         for (path, option) in options {
             let item = path.split('.').try_fold(&mut self.root, |item, key| item.find_mut(key));
             if let Some(item) = item {
-                *item = item.clone().moved(&Place::Option(option));
+                *item = item.clone().with_origin(&ItemOrigin::Option(option));
             }
         }
     }
 
     /// Removes a key from the root object.
     pub fn leave_out(&mut self, key: &str) {
-        if let Kind::Object(fields) = &mut self.root.kind {
+        if let ItemKind::Object(fields) = &mut self.root.kind {
             fields.retain(|(name, _)| name != key);
         }
     }
 
     /// Removes all keys that have the same value in `base`, from the root object and from the objects at these paths.
-    pub fn leave_out_what_is_in(&mut self, base: &Document, within: &[&str]) {
-        self.root.leave_out(&base.root);
-        for path in within {
+    pub fn leave_out_what_is_in(&mut self, base: &Document, paths: &[&str]) {
+        self.root.remove_equal_fields(&base.root);
+        for path in paths {
             if let (Some(item), Some(other)) = (self.root.find_mut(path), base.root.find(path)) {
-                item.leave_out(other);
+                item.remove_equal_fields(other);
             }
         }
     }
 
     /// Adds a position to an error: that of the invalid value if it is known, or else that of the deepest existing key on the error's path.
-    pub fn find_place(&self, mut misfit: ScenarioError) -> ScenarioError {
-        let keys: Vec<&str> = misfit.path.split('.').collect();
+    pub fn find_place(&self, mut error: ScenarioError) -> ScenarioError {
+        let keys: Vec<&str> = error.path.split('.').collect();
         let nearest = (0..=keys.len()).rev().find_map(|depth| self.root.find(&keys[..depth].join(".")));
-        let place =
-            misfit.at.clone().unwrap_or_else(|| nearest.map_or(Place::Text(0), |item| item.place.clone()));
-        if misfit.place.is_empty() {
-            misfit.place = match place {
-                Place::Set(assignment) => format!("--set {}", cut_short(&assignment, 200)),
-                Place::Option(option) => option.to_owned(),
-                Place::Text(offset) => {
+        let origin = error
+            .at
+            .clone()
+            .unwrap_or_else(|| nearest.map_or(ItemOrigin::Text(0), |item| item.origin.clone()));
+        if error.place.is_empty() {
+            error.place = match origin {
+                ItemOrigin::Set(assignment) => format!("--set {}", cut_short(&assignment, 200)),
+                ItemOrigin::Option(option) => option.to_owned(),
+                ItemOrigin::Text(offset) => {
                     let (line, column) = line_and_column(&self.text, offset);
                     format!("{}:{line}:{column}", self.name)
                 }
             };
         }
-        misfit
+        error
     }
 }
 
-struct Reader<'a> {
+struct ItemParser<'a> {
     text: &'a str,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> ItemParser<'a> {
     /// Returns the byte offset of a part of the text.
     fn offset(&self, part: &str) -> usize {
         (part.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
     }
 
-    fn item(&self, raw: &'a RawValue, depth: usize) -> Result<Item, ScenarioError> {
+    fn parse_item(&self, raw: &'a RawValue, depth: usize) -> Result<Item, ScenarioError> {
         let json = raw.get();
-        let place = Place::Text(self.offset(json));
-        let wrong = |error: serde_json::Error| ScenarioError::new(json_error_message(&error)).placed(&place);
-        if depth > DEEPEST {
-            return Err(ScenarioError::new(format!("nested deeper than {DEEPEST} levels")).placed(&place));
+        let origin = ItemOrigin::Text(self.offset(json));
+        let to_error =
+            |error: serde_json::Error| ScenarioError::new(json_error_message(&error)).or_origin(&origin);
+        if depth > MAX_NESTING {
+            return Err(
+                ScenarioError::new(format!("nested deeper than {MAX_NESTING} levels")).or_origin(&origin)
+            );
         }
         let kind = match json.as_bytes()[0] {
             b'{' => {
-                let Fields(fields) = serde_json::from_str(json).map_err(wrong)?;
+                let RawFields(fields) = serde_json::from_str(json).map_err(to_error)?;
                 let mut object: Vec<(String, Item)> = Vec::with_capacity(fields.len());
                 let mut keys = std::collections::BTreeSet::new();
                 let mut end = self.offset(json) + 1;
                 for (key, raw) in fields {
                     // Only a comma and white space separate a value from the next key.
-                    let place = Place::Text(end + self.text[end..].find('"').unwrap_or_default());
+                    let origin = ItemOrigin::Text(end + self.text[end..].find('"').unwrap_or_default());
                     end = self.offset(raw.get()) + raw.get().len();
                     if !keys.insert(key.clone()) {
-                        return Err(ScenarioError::at(key, "the key is given twice").placed(&place));
+                        return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
                     }
-                    let mut item = self.item(raw, depth + 1).map_err(|misfit| misfit.below(&key))?;
+                    let mut item = self.parse_item(raw, depth + 1).map_err(|error| error.below(&key))?;
                     // Errors should point to the key, not to the value.
-                    item.place = place;
+                    item.origin = origin;
                     object.push((key, item));
                 }
-                Kind::Object(object)
+                ItemKind::Object(object)
             }
             b'[' => {
-                let parts: Vec<&'a RawValue> = serde_json::from_str(json).map_err(wrong)?;
+                let parts: Vec<&'a RawValue> = serde_json::from_str(json).map_err(to_error)?;
                 let items = parts.into_iter().enumerate();
-                let items = items.map(|(at, raw)| {
-                    self.item(raw, depth + 1).map_err(|misfit| misfit.below(&at.to_string()))
+                let items = items.map(|(index, raw)| {
+                    self.parse_item(raw, depth + 1).map_err(|error| error.below(&index.to_string()))
                 });
-                Kind::List(items.collect::<Result<_, _>>()?)
+                ItemKind::List(items.collect::<Result<_, _>>()?)
             }
-            b'"' => Kind::Text(serde_json::from_str(json).map_err(wrong)?),
-            b't' => Kind::Bool(true),
-            b'f' => Kind::Bool(false),
-            b'n' => Kind::Null,
-            _ => Kind::Number(json.to_owned()),
+            b'"' => ItemKind::Text(serde_json::from_str(json).map_err(to_error)?),
+            b't' => ItemKind::Bool(true),
+            b'f' => ItemKind::Bool(false),
+            b'n' => ItemKind::Null,
+            _ => ItemKind::Number(json.to_owned()),
         };
-        Ok(Item { place, kind })
+        Ok(Item { origin, kind })
     }
 }
 
 /// The fields of an object in order, including repeated ones.
-struct Fields<'a>(Vec<(String, &'a RawValue)>);
+struct RawFields<'a>(Vec<(String, &'a RawValue)>);
 
-impl<'de: 'a, 'a> Deserialize<'de> for Fields<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Fields<'a>, D::Error> {
-        struct Collect;
-        impl<'de> Visitor<'de> for Collect {
-            type Value = Fields<'de>;
+impl<'de: 'a, 'a> Deserialize<'de> for RawFields<'a> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<RawFields<'a>, D::Error> {
+        struct FieldsVisitor;
+        impl<'de> Visitor<'de> for FieldsVisitor {
+            type Value = RawFields<'de>;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("an object")
             }
-            fn visit_map<A: de::MapAccess<'de>>(self, mut map: A) -> Result<Fields<'de>, A::Error> {
+            fn visit_map<A: de::MapAccess<'de>>(self, mut map: A) -> Result<RawFields<'de>, A::Error> {
                 let mut fields = Vec::new();
                 while let Some(field) = map.next_entry::<String, &'de RawValue>()? {
                     fields.push(field);
                 }
-                Ok(Fields(fields))
+                Ok(RawFields(fields))
             }
         }
-        deserializer.deserialize_map(Collect)
+        deserializer.deserialize_map(FieldsVisitor)
     }
 }
 
 impl Item {
     /// Deserializes the value as `T`.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, ScenarioError> {
-        T::deserialize(self).map_err(|misfit| misfit.placed(&self.place))
+        T::deserialize(self).map_err(|error| error.or_origin(&self.origin))
     }
 
     /// Returns the value at a path.
@@ -303,33 +308,42 @@ impl Item {
 
     fn find_mut(&mut self, key: &str) -> Option<&mut Item> {
         match &mut self.kind {
-            Kind::Object(fields) => fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) | Kind::List(_) => None,
+            ItemKind::Object(fields) => fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item),
+            ItemKind::Null
+            | ItemKind::Bool(_)
+            | ItemKind::Number(_)
+            | ItemKind::Text(_)
+            | ItemKind::List(_) => None,
         }
     }
 
     /// Removes the fields that have the same value in `other`.
-    fn leave_out(&mut self, other: &Item) {
-        if let Kind::Object(fields) = &mut self.kind {
-            let same = |name: &str, item: &Item| other.child(name).is_some_and(|it| it.json() == item.json());
-            fields.retain(|(name, item)| !same(name, item));
+    fn remove_equal_fields(&mut self, other: &Item) {
+        if let ItemKind::Object(fields) = &mut self.kind {
+            let is_equal =
+                |name: &str, item: &Item| other.child(name).is_some_and(|child| child.json() == item.json());
+            fields.retain(|(name, item)| !is_equal(name, item));
         }
     }
 
     /// Returns the value of a key or of a list index.
     pub fn child(&self, key: &str) -> Option<&Item> {
         match &self.kind {
-            Kind::Object(fields) => fields.iter().find(|(name, _)| name == key).map(|(_, item)| item),
-            Kind::List(items) => items.get(key.parse::<usize>().ok()?),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) => None,
+            ItemKind::Object(fields) => fields.iter().find(|(name, _)| name == key).map(|(_, item)| item),
+            ItemKind::List(items) => items.get(key.parse::<usize>().ok()?),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => None,
         }
     }
 
     /// Returns the keys of an object.
     pub fn keys(&self) -> Vec<&str> {
         match &self.kind {
-            Kind::Object(fields) => fields.iter().map(|(key, _)| key.as_str()).collect(),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) | Kind::List(_) => Vec::new(),
+            ItemKind::Object(fields) => fields.iter().map(|(key, _)| key.as_str()).collect(),
+            ItemKind::Null
+            | ItemKind::Bool(_)
+            | ItemKind::Number(_)
+            | ItemKind::Text(_)
+            | ItemKind::List(_) => Vec::new(),
         }
     }
 
@@ -338,42 +352,48 @@ impl Item {
             *self = value;
             return Ok(());
         };
-        let place = value.place.clone();
+        let origin = value.origin.clone();
         match &mut self.kind {
-            Kind::Object(fields) => {
+            ItemKind::Object(fields) => {
                 if !fields.iter().any(|(name, _)| name == key) {
-                    fields.push(((*key).to_owned(), Item { place, kind: Kind::Object(Vec::new()) }));
+                    fields.push(((*key).to_owned(), Item { origin, kind: ItemKind::Object(Vec::new()) }));
                 }
                 let child = fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item);
                 child
                     .expect("the key exists or was just added")
                     .put(rest, value)
-                    .map_err(|misfit| misfit.below(key))
+                    .map_err(|error| error.below(key))
             }
-            Kind::List(items) => {
+            ItemKind::List(items) => {
                 let count = items.len();
-                match key.parse::<usize>().ok().and_then(|at| items.get_mut(at)) {
-                    Some(item) => item.put(rest, value).map_err(|misfit| misfit.below(key)),
+                match key.parse::<usize>().ok().and_then(|index| items.get_mut(index)) {
+                    Some(item) => item.put(rest, value).map_err(|error| error.below(key)),
                     None => Err(ScenarioError::at(
                         *key,
                         format!("the list has length {count}, and its first entry is number 0"),
                     )),
                 }
             }
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) => Err(ScenarioError::at(
-                *key,
-                "this key cannot be set: the value that should contain the key is neither an object nor a list",
-            )),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
+                Err(ScenarioError::at(
+                    *key,
+                    "this key cannot be set: the value that should contain the key is neither an object nor a list",
+                ))
+            }
         }
     }
 
     /// Replaces the origin of the value and of everything in it.
-    fn moved(mut self, place: &Place) -> Item {
-        self.place = place.clone();
+    fn with_origin(mut self, origin: &ItemOrigin) -> Item {
+        self.origin = origin.clone();
         match &mut self.kind {
-            Kind::List(items) => items.iter_mut().for_each(|item| *item = item.clone().moved(place)),
-            Kind::Object(fields) => fields.iter_mut().for_each(|(_, item)| *item = item.clone().moved(place)),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) => {}
+            ItemKind::List(items) => {
+                items.iter_mut().for_each(|item| *item = item.clone().with_origin(origin))
+            }
+            ItemKind::Object(fields) => {
+                fields.iter_mut().for_each(|(_, item)| *item = item.clone().with_origin(origin))
+            }
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {}
         }
         self
     }
@@ -381,13 +401,15 @@ impl Item {
     /// Returns the value as JSON on one line.
     pub fn json(&self) -> String {
         match &self.kind {
-            Kind::Null => "null".to_owned(),
-            Kind::Bool(truth) => truth.to_string(),
-            Kind::Number(text) => text.clone(),
-            Kind::Text(text) => quoted(text),
-            Kind::List(items) => format!("[{}]", items.iter().map(Item::json).collect::<Vec<_>>().join(", ")),
-            Kind::Object(fields) if fields.is_empty() => "{}".to_owned(),
-            Kind::Object(fields) => {
+            ItemKind::Null => "null".to_owned(),
+            ItemKind::Bool(value) => value.to_string(),
+            ItemKind::Number(text) => text.clone(),
+            ItemKind::Text(text) => quoted(text),
+            ItemKind::List(items) => {
+                format!("[{}]", items.iter().map(Item::json).collect::<Vec<_>>().join(", "))
+            }
+            ItemKind::Object(fields) if fields.is_empty() => "{}".to_owned(),
+            ItemKind::Object(fields) => {
                 let fields: Vec<String> =
                     fields.iter().map(|(key, item)| format!("{}: {}", quoted(key), item.json())).collect();
                 format!("{{ {} }}", fields.join(", "))
@@ -403,21 +425,23 @@ impl Item {
         text
     }
 
-    fn write_pretty(&self, depth: usize, used: usize, text: &mut String) {
+    fn write_pretty(&self, depth: usize, key_width: usize, text: &mut String) {
         let line = self.json();
         let (open, close, parts): (_, _, Vec<(String, &Item)>) = match &self.kind {
-            Kind::Object(fields) => {
+            ItemKind::Object(fields) => {
                 ('{', '}', fields.iter().map(|(key, item)| (format!("{}: ", quoted(key)), item)).collect())
             }
-            Kind::List(items) => ('[', ']', items.iter().map(|item| (String::new(), item)).collect()),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) => return text.push_str(&line),
+            ItemKind::List(items) => ('[', ']', items.iter().map(|item| (String::new(), item)).collect()),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
+                return text.push_str(&line);
+            }
         };
-        if parts.is_empty() || (depth > 0 && 2 * depth + used + line.len() <= 116) {
+        if parts.is_empty() || (depth > 0 && 2 * depth + key_width + line.len() <= 116) {
             return text.push_str(&line);
         }
         text.push(open);
-        for (at, (key, item)) in parts.iter().enumerate() {
-            text.push_str(if at == 0 { "\n" } else { ",\n" });
+        for (index, (key, item)) in parts.iter().enumerate() {
+            text.push_str(if index == 0 { "\n" } else { ",\n" });
             text.push_str(&"  ".repeat(depth + 1));
             text.push_str(key);
             item.write_pretty(depth + 1, key.len(), text);

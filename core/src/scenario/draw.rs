@@ -25,7 +25,7 @@ use crate::workload::{Operation, Phase, ReadOrWrite, Workload};
 const CHECKED: &str = "the scenario was checked before the run";
 
 /// The operations of a run, and how clients take turns.
-pub struct Asked<Q> {
+pub struct ClientSchedule<Q> {
     /// The requests of all clients.
     pub operations: Vec<Operation<Q>>,
     /// What happens to a request whose client still waits.
@@ -40,11 +40,11 @@ impl Scenario {
     pub fn drawn_faults(&self, time_limit: Span) -> Vec<Fault> {
         let members = self.members();
         // For each start time, the number of faults seen so far that start then.
-        let mut earlier: BTreeMap<Time, u64> = BTreeMap::new();
+        let mut counts: BTreeMap<Time, u64> = BTreeMap::new();
         let drawn = self.faults.iter().map(|fault| {
-            let twins = earlier.entry(fault.at).or_default();
-            *twins += 1;
-            fault.drawn(self.seed, &members, *twins - 1)
+            let count = counts.entry(fault.at).or_default();
+            *count += 1;
+            fault.drawn(self.seed, &members, *count - 1)
         });
         let mut faults: Vec<Fault> = drawn.collect();
         if let Some(nemesis) = &self.nemesis {
@@ -61,22 +61,22 @@ impl Scenario {
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
         Setup {
             memory: N::Workload::memory,
-            ..self.setup_for(knobs(&self.protocol), self.asked::<N::Workload>())
+            ..self.setup_for(parse_config(&self.protocol), self.asked::<N::Workload>())
         }
     }
 
     /// Returns the settings of the workload.
-    pub fn workload_knobs<W: Workload>(&self) -> W::Config {
-        knobs(&self.workload)
+    pub fn workload_config<W: Workload>(&self) -> W::Config {
+        parse_config(&self.workload)
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
-    pub fn asked<W: Workload>(&self) -> Asked<W::Request> {
-        let load = self.workload_knobs::<W>();
+    pub fn asked<W: Workload>(&self) -> ClientSchedule<W::Request> {
+        let load = self.workload_config::<W>();
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
         let mut operations: Vec<Operation<W::Request>> = match &self.operations {
-            Some(explicit) => explicit.iter().map(ExplicitOperation::typed::<W>).collect(),
+            Some(explicit) => explicit.iter().map(ExplicitOperation::to_operation::<W>).collect(),
             None => W::draw(&load, &Members::all(self.nodes), self.clients(), Key::new(self.seed, "ops")),
         };
         if self.operations.is_none() {
@@ -95,12 +95,12 @@ impl Scenario {
             }
             (None, ClientAssignment::Random, _) => WhenBusy::AnyFree,
         };
-        Asked { operations, when_busy, storm_end }
+        ClientSchedule { operations, when_busy, storm_end }
     }
 
     /// Returns the input of the simulator for nodes with this configuration and these operations.
-    pub fn setup_for<N: Node>(&self, config: N::Config, asked: Asked<RequestOf<N>>) -> Setup<N> {
-        let Asked { operations, when_busy, storm_end } = asked;
+    pub fn setup_for<N: Node>(&self, config: N::Config, schedule: ClientSchedule<RequestOf<N>>) -> Setup<N> {
+        let ClientSchedule { operations, when_busy, storm_end } = schedule;
         let load_start = Time::ZERO + self.warmup;
         Setup {
             seed: self.seed,
@@ -134,29 +134,29 @@ impl Scenario {
         let Some(request) = W::final_request() else { return Vec::new() };
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
         Key::new(self.seed, "final").stream().shuffle(&mut order);
-        let operation = |(place, node): (usize, NodeId)| Operation {
-            at: end + Span::from_nanos(place as u64),
+        let operation = |(index, node): (usize, NodeId)| Operation {
+            at: end + Span::from_nanos(index as u64),
             client: ClientId(node.0 % self.clients()),
             node,
             effect: effect::<W>(&request),
             request: request.clone(),
             phase: Phase::Final,
         };
-        let gone = self.gone();
-        let is_there = |node: NodeId| members.contains(node) && !gone.contains(node);
-        order.into_iter().enumerate().filter(|(_, node)| is_there(*node)).map(operation).collect()
+        let removed = self.gone();
+        let is_live = |node: NodeId| members.contains(node) && !removed.contains(node);
+        order.into_iter().enumerate().filter(|(_, node)| is_live(*node)).map(operation).collect()
     }
 }
 
 /// Parses the settings of a protocol or a workload. This cannot fail, because the scenario was checked before.
-fn knobs<T: DeserializeOwned>(of: &Choice) -> T {
-    let document = Document::parse("knobs", &of.config.0).expect(CHECKED);
+fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
+    let document = Document::parse("knobs", &choice.config.0).expect(CHECKED);
     document.root().read().expect(CHECKED)
 }
 
 impl ExplicitOperation {
-    fn typed<W: Workload>(&self) -> Operation<W::Request> {
-        let Tagged { tag } = serde_json::from_str(&self.request.0).expect(CHECKED);
+    fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
+        let RequestTag { tag } = serde_json::from_str(&self.request.0).expect(CHECKED);
         let request = decode(&tag, &self.request.0).expect(CHECKED);
         Operation {
             at: self.at,
@@ -170,20 +170,20 @@ impl ExplicitOperation {
 }
 
 /// Returns operations in the form of a scenario file, without the final reads, which files do not contain.
-pub fn written_out<Q: Data>(operations: &[Operation<Q>]) -> Vec<ExplicitOperation> {
-    let storm = operations.iter().filter(|it| it.phase == Phase::Storm);
-    let written = |it: &Operation<Q>| ExplicitOperation {
-        at: it.at,
-        client: it.client.0,
-        node: it.node,
-        request: Raw(it.request.body()),
+pub fn explicit_operations<Q: Data>(operations: &[Operation<Q>]) -> Vec<ExplicitOperation> {
+    let storm = operations.iter().filter(|op| op.phase == Phase::Storm);
+    let to_explicit = |op: &Operation<Q>| ExplicitOperation {
+        at: op.at,
+        client: op.client.0,
+        node: op.node,
+        request: Raw(op.request.body()),
     };
-    storm.map(written).collect()
+    storm.map(to_explicit).collect()
 }
 
 /// The key that names the type of a request.
 #[derive(Deserialize)]
-struct Tagged {
+struct RequestTag {
     #[serde(rename = "type")]
     tag: String,
 }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::figure::{Metric, Unit};
 use crate::base::time::Span;
+pub use crate::former_names::expect::*;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
 use crate::workload::Verdict;
@@ -47,7 +48,7 @@ pub type Bounds = BTreeMap<String, Result<Bound, ParseBoundError>>;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bound {
     relation: Relation,
-    limit: Limit,
+    limit: Operand,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +61,7 @@ enum Relation {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Limit {
+enum Operand {
     Number(f64),
     Span(Span),
 }
@@ -96,10 +97,10 @@ impl Bound {
     pub fn holds(&self, metric: Metric) -> bool {
         match (metric, self.limit) {
             // `Never` is the time until an event that did not happen. It counts as longer than any limit.
-            (Metric::Never, Limit::Span(_)) => matches!(self.relation, Relation::AtLeast | Relation::Above),
-            (Metric::Count(count), Limit::Number(limit)) => self.relation.holds(count as f64, limit),
-            (Metric::Number(number), Limit::Number(limit)) => self.relation.holds(number, limit),
-            (Metric::Span(span), Limit::Span(limit)) => self.relation.holds(span, limit),
+            (Metric::Never, Operand::Span(_)) => matches!(self.relation, Relation::AtLeast | Relation::Above),
+            (Metric::Count(count), Operand::Number(limit)) => self.relation.holds(count as f64, limit),
+            (Metric::Number(number), Operand::Number(limit)) => self.relation.holds(number, limit),
+            (Metric::Span(span), Operand::Span(limit)) => self.relation.holds(span, limit),
             (Metric::None | Metric::Never | Metric::Count(_) | Metric::Number(_) | Metric::Span(_), _) => {
                 false
             }
@@ -111,21 +112,21 @@ impl Bound {
     /// Returns a description of the error if the bound does not suit the unit of its figure.
     pub fn problem(&self, name: &str, unit: Unit) -> Option<String> {
         match (unit, self.limit) {
-            (Unit::Span, Limit::Number(limit)) => Some(format!(
+            (Unit::Span, Operand::Number(limit)) => Some(format!(
                 "{name} is a duration, and {limit} has no unit; write \"{}{limit}ms\", for example",
                 self.relation.sign()
             )),
-            (Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within, Limit::Span(limit)) => {
+            (Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within, Operand::Span(limit)) => {
                 Some(format!(
                     "{name} is a {}, and {limit} is a duration; write a number without a unit",
                     if matches!(unit, Unit::Share | Unit::Within) { "share from 0 to 1" } else { "number" }
                 ))
             }
-            (Unit::Share | Unit::Within, Limit::Number(limit)) if !(0.0..=1.0).contains(&limit) => {
+            (Unit::Share | Unit::Within, Operand::Number(limit)) if !(0.0..=1.0).contains(&limit) => {
                 Some(format!("{name} is a share from 0 to 1, and {limit} is outside; 99 % is 0.99"))
             }
-            (Unit::Span, Limit::Span(_))
-            | (Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within, Limit::Number(_)) => {
+            (Unit::Span, Operand::Span(_))
+            | (Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within, Operand::Number(_)) => {
                 None
             }
         }
@@ -134,8 +135,8 @@ impl Bound {
     /// Returns the limit if it is a duration.
     pub fn span(&self) -> Option<Span> {
         match self.limit {
-            Limit::Span(limit) => Some(limit),
-            Limit::Number(_) => None,
+            Operand::Span(limit) => Some(limit),
+            Operand::Number(_) => None,
         }
     }
 }
@@ -155,8 +156,8 @@ impl FromStr for Bound {
             Relation::ALL.into_iter().find_map(|(sign, relation)| Some((relation, text.strip_prefix(sign)?)));
         let (relation, limit) = sign.unwrap_or((Relation::Equal, text));
         let limit = limit.trim();
-        let number = limit.parse::<f64>().ok().filter(|number| number.is_finite()).map(Limit::Number);
-        let limit = number.or_else(|| limit.parse().ok().map(Limit::Span));
+        let number = limit.parse::<f64>().ok().filter(|number| number.is_finite()).map(Operand::Number);
+        let limit = number.or_else(|| limit.parse().ok().map(Operand::Span));
         limit.map(|limit| Bound { relation, limit }).ok_or_else(|| ParseBoundError(text.to_owned()))
     }
 }
@@ -165,8 +166,8 @@ impl fmt::Display for Bound {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sign = self.relation.sign();
         match self.limit {
-            Limit::Number(number) => write!(f, "{sign}{number}"),
-            Limit::Span(span) => write!(f, "{sign}{span}"),
+            Operand::Number(number) => write!(f, "{sign}{number}"),
+            Operand::Span(span) => write!(f, "{sign}{span}"),
         }
     }
 }
@@ -174,24 +175,24 @@ impl fmt::Display for Bound {
 impl Serialize for Bound {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match (self.relation, self.limit) {
-            (Relation::Equal, Limit::Number(number)) if number.trunc() == number && number.abs() < 9e15 => {
+            (Relation::Equal, Operand::Number(number)) if number.trunc() == number && number.abs() < 9e15 => {
                 serializer.serialize_i64(number as i64)
             }
-            (Relation::Equal, Limit::Number(number)) => serializer.serialize_f64(number),
+            (Relation::Equal, Operand::Number(number)) => serializer.serialize_f64(number),
             _ => serializer.collect_str(self),
         }
     }
 }
 
 /// Parses a bound in a file: a number or a string.
-fn bound(json: Raw) -> Result<Bound, ParseBoundError> {
+fn parse_bound(json: Raw) -> Result<Bound, ParseBoundError> {
     let text = serde_json::from_str::<String>(&json.0);
     let number = || serde_json::from_str::<f64>(&json.0).ok().map(|number| number.to_string());
     text.ok().or_else(number).map_or(Err(ParseBoundError(json.0.clone())), |text| text.parse())
 }
 
 /// Returns the bounds that were parsed successfully.
-pub fn good(bounds: &Bounds) -> impl Iterator<Item = (&str, &Bound)> {
+pub fn valid_bounds(bounds: &Bounds) -> impl Iterator<Item = (&str, &Bound)> {
     bounds.iter().filter_map(|(name, bound)| Some((name.as_str(), bound.as_ref().ok()?)))
 }
 
@@ -199,11 +200,11 @@ impl Serialize for Expect {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("verdict", &self.verdict.unwrap_or(Verdict::Pass))?;
-        for (name, bound) in good(&self.bounds) {
+        for (name, bound) in valid_bounds(&self.bounds) {
             map.serialize_entry(name, bound)?;
         }
         if !self.storm.is_empty() {
-            map.serialize_entry("storm", &good(&self.storm).collect::<BTreeMap<_, _>>())?;
+            map.serialize_entry("storm", &valid_bounds(&self.storm).collect::<BTreeMap<_, _>>())?;
         }
         if let Some(digest) = &self.digest {
             map.serialize_entry("digest", digest)?;
@@ -217,8 +218,8 @@ impl Serialize for Expect {
 
 impl<'de> Deserialize<'de> for Expect {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Expect, D::Error> {
-        struct Bounds;
-        impl<'de> Visitor<'de> for Bounds {
+        struct ExpectVisitor;
+        impl<'de> Visitor<'de> for ExpectVisitor {
             type Value = Expect;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("an object with a verdict, bounds on figures and a digest")
@@ -233,15 +234,15 @@ impl<'de> Deserialize<'de> for Expect {
                         "storm" => {
                             let bounds = map.next_value::<BTreeMap<String, Raw>>()?;
                             expect.storm =
-                                bounds.into_iter().map(|(name, json)| (name, bound(json))).collect();
+                                bounds.into_iter().map(|(name, json)| (name, parse_bound(json))).collect();
                         }
-                        _ => _ = expect.bounds.insert(key, bound(map.next_value::<Raw>()?)),
+                        _ => _ = expect.bounds.insert(key, parse_bound(map.next_value::<Raw>()?)),
                     }
                 }
                 Ok(expect)
             }
         }
-        deserializer.deserialize_map(Bounds)
+        deserializer.deserialize_map(ExpectVisitor)
     }
 }
 
@@ -291,7 +292,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bounds_compare_counts_numbers_and_lengths() {
+    fn bounds_compare_counts_numbers_and_durations() {
         let holds = |bound: &str, metric| bound.parse::<Bound>().unwrap().holds(metric);
         assert!(
             holds("<600ms", Metric::Span(Span::from_millis(599)))

@@ -23,31 +23,33 @@ pub struct Links(Vec<[NodeId; 2]>);
 impl Links {
     /// Returns the neighbours of each node.
     pub fn adjacency(&self, members: &Members) -> Adjacency {
-        Adjacency::of_links(&self.0, members)
+        Adjacency::from_links(&self.0, members)
     }
 
     /// Returns the pairs without these nodes.
-    pub fn without(&self, out: &NodeSet) -> Links {
-        Links(self.0.iter().filter(|pair| !pair.iter().any(|node| out.contains(*node))).copied().collect())
+    pub fn without(&self, removed: &NodeSet) -> Links {
+        Links(
+            self.0.iter().filter(|pair| !pair.iter().any(|node| removed.contains(*node))).copied().collect(),
+        )
     }
 
     /// Returns the path of the first pair that the cluster cannot have, relative to `edges`, and a description.
     pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
-        self.0.iter().enumerate().find_map(|(at, pair)| {
+        self.0.iter().enumerate().find_map(|(index, pair)| {
             let problem = |(side, node): (usize, &NodeId)| {
                 let last = members.count() - 1;
                 (node.0 > last).then(|| {
-                    (format!("{at}.{side}"), format!("there is no {node}; the nodes are n0 to n{last}"))
+                    (format!("{index}.{side}"), format!("there is no {node}; the nodes are n0 to n{last}"))
                 })
             };
-            let itself = || (at.to_string(), format!("{} cannot be its own neighbour", pair[0]));
-            pair.iter().enumerate().find_map(problem).or_else(|| (pair[0] == pair[1]).then(itself))
+            let self_loop = || (index.to_string(), format!("{} cannot be its own neighbour", pair[0]));
+            pair.iter().enumerate().find_map(problem).or_else(|| (pair[0] == pair[1]).then(self_loop))
         })
     }
 }
 
 /// Parses the name of a node, or its number alone.
-fn node(word: &str) -> Option<NodeId> {
+fn parse_node(word: &str) -> Option<NodeId> {
     let digits = word.strip_prefix('n').unwrap_or(word);
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| digits.parse().ok().map(NodeId)).flatten()
@@ -62,12 +64,12 @@ impl Serialize for Links {
 impl<'de> Deserialize<'de> for Links {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Links, D::Error> {
         let pairs = Vec::<[String; 2]>::deserialize(deserializer)?;
-        let wrong = |name: &str| {
+        let invalid = |name: &str| {
             de::Error::custom(format!("`{name}` is no node; write pairs such as [\"n0\", \"n1\"]"))
         };
-        let pair = |[one, other]: [String; 2]| {
-            let node = |name: &str| node(name).ok_or_else(|| wrong(name));
-            Ok([node(&one)?, node(&other)?])
+        let pair = |[a, b]: [String; 2]| {
+            let node = |name: &str| parse_node(name).ok_or_else(|| invalid(name));
+            Ok([node(&a)?, node(&b)?])
         };
         pairs.into_iter().map(pair).collect::<Result<_, _>>().map(Links)
     }
@@ -90,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_pair_must_be_possible() {
+    fn unknown_nodes_and_self_loops_are_rejected() {
         let links = |text: &str| serde_json::from_str::<Links>(text);
         let members = Members::all(3);
         assert_eq!(links(r#"[["n0", "n1"]]"#).unwrap().problem(&members), None);

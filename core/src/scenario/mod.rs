@@ -12,10 +12,11 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[doc(hidden)]
-pub use crate::base::id::MOST_NODES;
+pub use crate::base::id::MAX_NODES;
 use crate::base::id::{Members, NodeId, NodeSet, by_name};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
+pub use crate::former_names::scenario::*;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Nemesis};
 use crate::sim::network::{LinkOverride, NetworkConfig, Profile};
@@ -137,8 +138,8 @@ impl Scenario {
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_false(truth: &bool) -> bool {
-    !truth
+fn is_false(value: &bool) -> bool {
+    !value
 }
 
 fn format() -> u32 {
@@ -166,26 +167,26 @@ fn max_events() -> u64 {
 }
 
 fn nodes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
-    struct Count;
-    impl Visitor<'_> for Count {
+    struct NodeCountVisitor;
+    impl Visitor<'_> for NodeCountVisitor {
         type Value = u32;
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            write!(f, "a whole number from 1 to {MOST_NODES}")
+            write!(f, "a whole number from 1 to {MAX_NODES}")
         }
         fn visit_u64<E: de::Error>(self, nodes: u64) -> Result<u32, E> {
-            let possible = u32::try_from(nodes).ok().filter(|nodes| (1..=MOST_NODES).contains(nodes));
-            possible.ok_or_else(|| E::invalid_value(de::Unexpected::Unsigned(nodes), &self))
+            let in_range = u32::try_from(nodes).ok().filter(|nodes| (1..=MAX_NODES).contains(nodes));
+            in_range.ok_or_else(|| E::invalid_value(de::Unexpected::Unsigned(nodes), &self))
         }
         fn visit_f64<E: de::Error>(self, nodes: f64) -> Result<u32, E> {
             // Accept 1e3 for 1000.
-            let whole = (nodes.fract() == 0.0 && (0.0..1e15).contains(&nodes)).then_some(nodes as u64);
-            match whole {
+            let integer = (nodes.fract() == 0.0 && (0.0..1e15).contains(&nodes)).then_some(nodes as u64);
+            match integer {
                 Some(nodes) => self.visit_u64(nodes),
                 None => Err(E::invalid_value(de::Unexpected::Float(nodes), &self)),
             }
         }
     }
-    deserializer.deserialize_u64(Count)
+    deserializer.deserialize_u64(NodeCountVisitor)
 }
 
 /// A name with its settings, written as an object with one key.
@@ -200,8 +201,8 @@ pub struct Choice {
 
 impl<'de> Deserialize<'de> for Choice {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Choice, D::Error> {
-        struct One;
-        impl<'de> Visitor<'de> for One {
+        struct ChoiceVisitor;
+        impl<'de> Visitor<'de> for ChoiceVisitor {
             type Value = Choice;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("an object with a name as its only key, such as { \"gossip\": {} }")
@@ -212,8 +213,9 @@ impl<'de> Deserialize<'de> for Choice {
                 )))
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Choice, A::Error> {
-                let one = || de::Error::custom("write one name and its settings, such as { \"gossip\": {} }");
-                let (name, config) = map.next_entry()?.ok_or_else(one)?;
+                let empty_error =
+                    || de::Error::custom("write one name and its settings, such as { \"gossip\": {} }");
+                let (name, config) = map.next_entry()?.ok_or_else(empty_error)?;
                 match map.next_key::<String>()? {
                     None => Ok(Choice { name, config }),
                     Some(other) => Err(de::Error::custom(format!(
@@ -222,7 +224,7 @@ impl<'de> Deserialize<'de> for Choice {
                 }
             }
         }
-        deserializer.deserialize_any(One)
+        deserializer.deserialize_any(ChoiceVisitor)
     }
 }
 
@@ -263,11 +265,11 @@ pub struct ExplicitOperation {
 }
 
 /// Maximum number of operations that a workload may draw.
-const MOST_OPERATIONS: u64 = 10_000_000;
+const MAX_DRAWN_OPERATIONS: u64 = 10_000_000;
 /// Maximum number of faults that a nemesis may draw.
-const MOST_FAULTS: u64 = 100_000;
+const MAX_DRAWN_FAULTS: u64 = 100_000;
 /// Maximum number of clients.
-const MOST_CLIENTS: u32 = 1_000_000;
+const MAX_CLIENTS: u32 = 1_000_000;
 
 impl Scenario {
     /// Parses a document, and checks everything that does not depend on the protocol or the workload.
@@ -313,79 +315,79 @@ impl Scenario {
     }
 
     fn problem(&self) -> Option<(String, String)> {
-        let wrong = |path: &str, text: String| Some((path.to_owned(), text));
+        let error = |path: &str, text: String| Some((path.to_owned(), text));
         if self.format != FORMAT {
-            return wrong("format", format!("this program reads format {FORMAT}, not {}", self.format));
+            return error("format", format!("this program reads format {FORMAT}, not {}", self.format));
         }
         if self.name.is_empty() || self.name.chars().any(|c| c.is_control() || c == '/') {
-            return wrong("name", "write a short name of printable characters, without /".into());
+            return error("name", "write a short name of printable characters, without /".into());
         }
         if let Some(node) = self.absent.greatest().filter(|node| node.0 >= self.nodes) {
-            return wrong("absent", format!("there is no {node}; the nodes are n0 to n{}", self.nodes - 1));
+            return error("absent", format!("there is no {node}; the nodes are n0 to n{}", self.nodes - 1));
         }
         let members = self.members();
         if members.present() == 0 {
-            return wrong("absent", "all nodes are absent; leave at least one in the cluster".into());
+            return error("absent", "all nodes are absent; leave at least one in the cluster".into());
         }
         if let Some((key, text)) = self.regions.as_ref().and_then(|regions| regions.problem(&members)) {
-            return wrong(&format!("regions.{key}"), text);
+            return error(&format!("regions.{key}"), text);
         }
         if let Some(text) = self.topology.problem(self.nodes) {
-            return wrong("topology", text);
+            return error("topology", text);
         }
         if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.problem(&members)) {
-            return wrong(&format!("edges.{key}"), text);
+            return error(&format!("edges.{key}"), text);
         }
         if self.regions.is_none()
             && self.network.bandwidth.as_ref().is_some_and(|limits| limits.between_regions.is_some())
         {
             let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
-            return wrong("network.bandwidth.between_regions", text);
+            return error("network.bandwidth.between_regions", text);
         }
-        if !(1..=MOST_CLIENTS).contains(&self.clients()) && self.concurrency.is_some() {
-            return wrong("concurrency", format!("write a number from 1 to {MOST_CLIENTS}"));
+        if !(1..=MAX_CLIENTS).contains(&self.clients()) && self.concurrency.is_some() {
+            return error("concurrency", format!("write a number from 1 to {MAX_CLIENTS}"));
         }
         if self.timeout == Span::ZERO {
-            return wrong("timeout", "no response can arrive within 0s; write a longer duration".into());
+            return error("timeout", "no response can arrive within 0s; write a longer duration".into());
         }
         for (name, latency) in
             [("latency", self.network.latency), ("client_latency", self.network.client_latency)]
         {
             if let Some(text) = latency.problem() {
-                return wrong(&format!("network.{name}"), text);
+                return error(&format!("network.{name}"), text);
             }
         }
-        for (at, change) in self.network.links.iter().enumerate() {
+        for (index, change) in self.network.links.iter().enumerate() {
             if let Some((key, text)) = link_problem(change, &members) {
-                return Some((format!("network.links.{at}{key}"), text));
+                return Some((format!("network.links.{index}{key}"), text));
             }
         }
-        for (at, fault) in self.faults.iter().enumerate() {
+        for (index, fault) in self.faults.iter().enumerate() {
             if let Some((key, text)) = fault.problem(&members) {
-                return Some((format!("faults.{at}.{key}"), text));
+                return Some((format!("faults.{index}.{key}"), text));
             }
         }
         if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::problem) {
             return Some((format!("nemesis.{key}"), text));
         }
-        for (at, deviation) in self.deviations.iter().enumerate() {
+        for (index, deviation) in self.deviations.iter().enumerate() {
             if let Some((key, text)) = deviation.problem(&members) {
-                return Some((format!("deviations.{at}.{key}"), text));
+                return Some((format!("deviations.{index}.{key}"), text));
             }
         }
-        for (at, operation) in self.operations.iter().flatten().enumerate() {
+        for (index, operation) in self.operations.iter().flatten().enumerate() {
             if !members.contains(operation.node) {
                 let text = format!(
                     "there is no {}; the nodes are n0 to n{}, without the absent ones",
                     operation.node,
                     self.nodes - 1
                 );
-                return Some((format!("operations.{at}.node"), text));
+                return Some((format!("operations.{index}.node"), text));
             }
-            if operation.client >= MOST_CLIENTS {
+            if operation.client >= MAX_CLIENTS {
                 return Some((
-                    format!("operations.{at}.client"),
-                    format!("clients are numbered from 0 to {}", MOST_CLIENTS - 1),
+                    format!("operations.{index}.client"),
+                    format!("clients are numbered from 0 to {}", MAX_CLIENTS - 1),
                 ));
             }
         }
@@ -400,9 +402,9 @@ impl Scenario {
         // gets different values for them.
         (bare.seed, bare.nodes, bare.format) = (!self.seed, 0, 0);
         bare.timeout = self.default_timeout();
-        let mut written = self.document();
-        written.leave_out_what_is_in(&bare.document(), &["network"]);
-        written.root().pretty()
+        let mut document = self.document();
+        document.leave_out_what_is_in(&bare.document(), &["network"]);
+        document.root().pretty()
     }
 
     fn document(&self) -> Document {

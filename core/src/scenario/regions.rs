@@ -79,7 +79,7 @@ fn round_trip(kilometres: f64) -> Span {
 impl Regions {
     /// Returns the path of the first invalid key, relative to `regions`, and a description.
     pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
-        let mut named: Vec<Option<&str>> = vec![None; members.count() as usize];
+        let mut region_of: Vec<Option<&str>> = vec![None; members.count() as usize];
         for (name, nodes) in &self.nodes {
             let path = format!("nodes.{name}");
             if name.parse::<NodeSet>().is_ok() || name == "rest" {
@@ -92,7 +92,7 @@ impl Regions {
                 return Some((path, "the region has no nodes".into()));
             }
             for node in nodes.iter() {
-                match named.get_mut(node.index()) {
+                match region_of.get_mut(node.index()) {
                     None => {
                         let last = members.count() - 1;
                         return Some((path, format!("there is no {node}; the nodes are n0 to n{last}")));
@@ -100,39 +100,39 @@ impl Regions {
                     Some(Some(other)) => {
                         return Some((path, format!("{node} is in the region {other}, too")));
                     }
-                    Some(free) => *free = Some(name),
+                    Some(slot) => *slot = Some(name),
                 }
             }
         }
         let known: Vec<&str> = self.nodes.keys().map(String::as_str).collect();
-        let unknown = |name: &str| {
-            let known_ones = || match nearest(name, &known) {
+        let check_name = |name: &str| {
+            let hint = || match nearest(name, &known) {
                 Some(near) => format!("did you mean `{near}`?"),
                 None => format!("the regions are {}", known.join(", ")),
             };
-            (!known.contains(&name)).then(|| format!("there is no region `{name}`; {}", known_ones()))
+            (!known.contains(&name)).then(|| format!("there is no region `{name}`; {}", hint()))
         };
-        for (at, pair) in self.pairs.iter().enumerate() {
+        for (index, pair) in self.pairs.iter().enumerate() {
             for (side, name) in pair.regions.iter().enumerate() {
-                if let Some(text) = unknown(name) {
-                    return Some((format!("pairs.{at}.regions.{side}"), text));
+                if let Some(text) = check_name(name) {
+                    return Some((format!("pairs.{index}.regions.{side}"), text));
                 }
             }
             if pair.round_trip.is_some() && pair.kilometres.is_some() {
                 let text = "write either `round_trip` or `kilometres`";
-                return Some((format!("pairs.{at}.kilometres"), text.into()));
+                return Some((format!("pairs.{index}.kilometres"), text.into()));
             }
         }
         for (name, place) in &self.places {
-            if let Some(text) = unknown(name) {
+            if let Some(text) = check_name(name) {
                 return Some((format!("places.{name}"), text));
             }
-            if cloud::place(place).is_none() {
-                let all: Vec<&str> = cloud::names().collect();
-                let near =
-                    nearest(place, &all).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+            if cloud::location(place).is_none() {
+                let names: Vec<&str> = cloud::names().collect();
+                let hint =
+                    nearest(place, &names).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
                 let text =
-                    format!("the distance to `{place}` is not known{near} Known are {}", all.join(", "));
+                    format!("the distance to `{place}` is not known{hint} Known are {}", names.join(", "));
                 return Some((format!("places.{name}"), text));
             }
         }
@@ -140,15 +140,15 @@ impl Regions {
     }
 
     /// Returns the regions without jitter and loss.
-    pub fn certain(&self) -> Regions {
+    pub fn to_deterministic(&self) -> Regions {
         let pairs = self.pairs.iter().map(|pair| RegionPair { loss: None, ..pair.clone() });
         Regions { jitter: Span::ZERO, loss: None, pairs: pairs.collect(), ..self.clone() }
     }
 
-    /// Returns the names of the regions with those of their nodes that are wanted.
-    pub fn with_nodes(&self, is_wanted: &dyn Fn(NodeId) -> bool) -> Vec<(String, NodeSet)> {
-        let wanted = |nodes: &NodeSet| NodeSet::of(nodes.iter().filter(|node| is_wanted(*node)));
-        self.nodes.iter().map(|(name, nodes)| (name.clone(), wanted(nodes))).collect()
+    /// Returns the name of each region with its nodes, filtered by `keep`.
+    pub fn with_nodes(&self, keep: &dyn Fn(NodeId) -> bool) -> Vec<(String, NodeSet)> {
+        let filter = |nodes: &NodeSet| NodeSet::of(nodes.iter().filter(|node| keep(*node)));
+        self.nodes.iter().map(|(name, nodes)| (name.clone(), filter(nodes))).collect()
     }
 
     /// Returns the names of the regions in alphabetical order.
@@ -157,18 +157,18 @@ impl Regions {
     }
 
     /// Returns the regions without these nodes, or `None` if no node is left in a region.
-    pub fn without(&self, out: &NodeSet) -> Option<Regions> {
+    pub fn without(&self, removed: &NodeSet) -> Option<Regions> {
         let mut nodes: BTreeMap<String, NodeSet> =
-            self.with_nodes(&|node| !out.contains(node)).into_iter().collect();
+            self.with_nodes(&|node| !removed.contains(node)).into_iter().collect();
         nodes.retain(|_, nodes| !nodes.is_empty());
-        let mut left = Regions { nodes, ..self.clone() };
-        left.pairs.retain(|pair| pair.regions.iter().all(|name| left.nodes.contains_key(name)));
-        left.places.retain(|name, _| left.nodes.contains_key(name));
-        (!left.nodes.is_empty()).then_some(left)
+        let mut pruned = Regions { nodes, ..self.clone() };
+        pruned.pairs.retain(|pair| pair.regions.iter().all(|name| pruned.nodes.contains_key(name)));
+        pruned.places.retain(|name, _| pruned.nodes.contains_key(name));
+        (!pruned.nodes.is_empty()).then_some(pruned)
     }
 
     /// Returns the first node that is in no region.
-    pub fn outsider(&self, members: &Members) -> Option<NodeId> {
+    pub fn first_unassigned(&self, members: &Members) -> Option<NodeId> {
         members.iter().find(|node| !self.nodes.values().any(|nodes| nodes.contains(*node)))
     }
 
@@ -180,21 +180,21 @@ impl Regions {
     }
 
     fn link(&self, from: &str, to: &str) -> RegionLink {
-        let joins = |pair: &&RegionPair| {
-            let [one, other] = &pair.regions;
-            (one == from && other == to) || (one == to && other == from)
+        let connects = |pair: &&RegionPair| {
+            let [a, b] = &pair.regions;
+            (a == from && b == to) || (a == to && b == from)
         };
-        let pair = self.pairs.iter().rfind(joins);
-        let place = |region: &str| cloud::place(self.places.get(region)?);
-        let by_place = || place(from).zip(place(to)).filter(|_| from != to);
+        let pair = self.pairs.iter().rfind(connects);
+        let locate = |region: &str| cloud::location(self.places.get(region)?);
+        let locations = || locate(from).zip(locate(to)).filter(|_| from != to);
         let round_trip = pair
             .and_then(|pair| pair.round_trip.or(pair.kilometres.map(|km| round_trip(km.into()))))
-            .or_else(|| by_place().map(|(one, other)| round_trip(cloud::kilometres(one, other))))
+            .or_else(|| locations().map(|(a, b)| round_trip(cloud::kilometres(a, b))))
             .unwrap_or(if from == to { self.within } else { self.between });
-        let least = Span::from_nanos(round_trip.as_nanos() / 2);
+        let one_way = Span::from_nanos(round_trip.as_nanos() / 2);
         let latency = match self.jitter {
-            Span::ZERO => Latency::Constant(least),
-            jitter => Latency::Uniform { min: least, max: least + jitter },
+            Span::ZERO => Latency::Constant(one_way),
+            jitter => Latency::Uniform { min: one_way, max: one_way + jitter },
         };
         let loss = pair.and_then(|pair| pair.loss).or(self.loss.filter(|_| from != to));
         RegionLink { latency, loss }
@@ -205,18 +205,18 @@ impl Regions {
     pub fn name_nodes(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (name, nodes) in &self.nodes {
-            let listed = nodes.to_string();
+            let pattern = nodes.to_string();
             let mut from = 0;
-            while let Some(at) = text[from..].find(&listed).map(|at| from + at) {
-                let end = at + listed.len();
-                let goes_on = text[end..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
+            while let Some(start) = text[from..].find(&pattern).map(|start| from + start) {
+                let end = start + pattern.len();
+                let is_partial_match = text[end..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
                     || text[end..].starts_with(", n")
-                    || text[..at].ends_with(|c: char| c.is_alphanumeric() || c == '.');
-                if goes_on {
+                    || text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '.');
+                if is_partial_match {
                     from = end;
                 } else {
-                    text.replace_range(at..end, name);
-                    from = at + name.len();
+                    text.replace_range(start..end, name);
+                    from = start + name.len();
                 }
             }
         }
@@ -233,14 +233,14 @@ pub(super) fn expand(document: &Document) -> Cow<'_, Document> {
     for path in ["faults", "network.links", "absent"] {
         let value = document.root().find(path).and_then(|item| serde_json::from_str(&item.json()).ok());
         if let Some(value) = value {
-            replace(&value, path, &regions, &mut changes);
+            collect_replacements(&value, path, &regions, &mut changes);
         }
     }
-    if changes.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.replaced(&changes)) }
+    if changes.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&changes)) }
 }
 
 /// Collects the lists and texts that name regions, each with its path and its new JSON.
-fn replace(
+fn collect_replacements(
     value: &Value,
     path: &str,
     regions: &BTreeMap<String, NodeSet>,
@@ -252,19 +252,23 @@ fn replace(
             changes.extend(nodes(value).map(|nodes| (path.to_owned(), serde_json::json!(nodes).to_string())));
         }
         Value::Array(items) if items.iter().any(|item| nodes(item).is_some()) => {
-            let of = |item: &Value| match nodes(item) {
+            let expand_item = |item: &Value| match nodes(item) {
                 Some(nodes) => serde_json::json!(nodes).as_array().cloned().unwrap_or_default(),
                 None => vec![item.clone()],
             };
-            let all: Vec<Value> = items.iter().flat_map(of).collect();
-            changes.push((path.to_owned(), Value::Array(all).to_string()));
+            let expanded: Vec<Value> = items.iter().flat_map(expand_item).collect();
+            changes.push((path.to_owned(), Value::Array(expanded).to_string()));
         }
         Value::Array(items) => {
             let items = items.iter().enumerate();
-            items.for_each(|(at, item)| replace(item, &format!("{path}.{at}"), regions, changes));
+            items.for_each(|(index, item)| {
+                collect_replacements(item, &format!("{path}.{index}"), regions, changes)
+            });
         }
         Value::Object(fields) => {
-            fields.iter().for_each(|(key, item)| replace(item, &format!("{path}.{key}"), regions, changes));
+            fields.iter().for_each(|(key, item)| {
+                collect_replacements(item, &format!("{path}.{key}"), regions, changes)
+            });
         }
         _ => {}
     }

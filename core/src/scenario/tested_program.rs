@@ -3,8 +3,8 @@
 //! The note is a sentence in `about`, because released versions refuse unknown keys, and write the same sentence. It is for people and for
 //! errors: a scenario file never starts a program.
 
-const BEGIN: &str = "Saved from a run with the program ";
-const MIDDLE: &str = " as the nodes. To repeat this run: run FILE";
+const PREFIX: &str = "Saved from a run with the program ";
+const INFIX: &str = " as the nodes. To repeat this run: run FILE";
 
 /// The external program that made the run from which a scenario was saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,14 +18,14 @@ pub struct TestedProgram<'a> {
 impl<'a> TestedProgram<'a> {
     /// Finds the note in the description of a scenario.
     pub fn find(about: &'a str) -> Option<TestedProgram<'a>> {
-        let (_, note) = about.split_once(BEGIN)?;
-        let (name, arguments) = note.split_once(MIDDLE)?;
+        let (_, note) = about.split_once(PREFIX)?;
+        let (name, arguments) = note.split_once(INFIX)?;
         Some(TestedProgram { name, arguments: arguments.trim() })
     }
 
     /// Returns a description without the note.
     pub fn remove(about: &str) -> &str {
-        match (TestedProgram::find(about), about.find(BEGIN)) {
+        match (TestedProgram::find(about), about.find(PREFIX)) {
             (Some(_), Some(start)) => about[..start].trim_end(),
             (None, _) | (_, None) => about,
         }
@@ -36,7 +36,7 @@ impl<'a> TestedProgram<'a> {
         let TestedProgram { name, arguments } = self;
         let about = TestedProgram::remove(about);
         let space = if about.is_empty() { "" } else { " " };
-        format!("{about}{space}{BEGIN}{name}{MIDDLE} {}", arguments.trim())
+        format!("{about}{space}{PREFIX}{name}{INFIX} {}", arguments.trim())
     }
 }
 

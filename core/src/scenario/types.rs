@@ -4,7 +4,7 @@
 
 use super::document::{Document, Raw, ScenarioError, nearest};
 use super::expect::{Bound, Bounds, ParseBoundError};
-use super::{Choice, MOST_FAULTS, MOST_OPERATIONS, Scenario};
+use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario};
 use crate::base::figure::Figure;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
@@ -12,7 +12,7 @@ use crate::node::wire::{DecodeError, Payload as _, decode};
 use crate::workload::Workload;
 
 /// Properties of a workload's settings that do not depend on their type.
-struct Load {
+struct LoadEstimate {
     time_limit: Span,
     /// Expected number of operations.
     operations: f64,
@@ -33,12 +33,12 @@ impl Scenario {
         let name = &self.protocol.name;
         let item = document.root().find("protocol").and_then(|item| item.child(name));
         let item = item.expect("the protocol is in the document");
-        let misfit = |misfit: ScenarioError| document.find_place(misfit.below(name).below("protocol"));
-        let config: N::Config = item.read().map_err(misfit)?;
-        let load = self.load::<N::Workload>(document)?;
-        for at in 0..self.operations.as_ref().map_or(0, Vec::len) {
-            let path = format!("operations.{at}.request");
-            request::<N::Workload>(&path, document).map_err(|misfit| document.find_place(misfit))?;
+        let error = |error: ScenarioError| document.find_place(error.below(name).below("protocol"));
+        let config: N::Config = item.read().map_err(error)?;
+        let load = self.read_workload::<N::Workload>(document)?;
+        for index in 0..self.operations.as_ref().map_or(0, Vec::len) {
+            let path = format!("operations.{index}.request");
+            check_request::<N::Workload>(&path, document).map_err(|error| document.find_place(error))?;
         }
         let choice = |name: &str, json: serde_json::Result<String>| {
             let json = json.expect("settings can be written as JSON");
@@ -58,54 +58,54 @@ impl Scenario {
     /// The first unknown figure or invalid bound.
     pub fn check_expect(&self, figures: &[Figure], document: &Document) -> Result<(), ScenarioError> {
         let names: Vec<String> = figures.iter().map(Figure::shown).collect();
-        let check = |bounds: &Bounds, others: &[&str]| {
-            let known: Vec<&str> = others.iter().copied().chain(names.iter().map(String::as_str)).collect();
+        let check = |bounds: &Bounds, keywords: &[&str]| {
+            let known: Vec<&str> = keywords.iter().copied().chain(names.iter().map(String::as_str)).collect();
             let problem = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
-                let misfit = match (Figure::find(figures, name), bound) {
+                let error = match (Figure::find(figures, name), bound) {
                     (None, _) => ScenarioError::word("key", name, &known),
                     (Some(_), Err(error)) => ScenarioError::at("", error.to_string()),
                     (Some(figure), Ok(bound)) => ScenarioError::at("", bound.problem(name, figure.unit)?),
                 };
-                Some(misfit.below(name))
+                Some(error.below(name))
             };
             bounds.iter().find_map(problem)
         };
         let problem = check(&self.expect.bounds, &["verdict", "storm", "digest", "engine"])
-            .or_else(|| check(&self.expect.storm, &[]).map(|misfit| misfit.below("storm")));
-        problem.map_or(Ok(()), |misfit| Err(document.find_place(misfit.below("expect"))))
+            .or_else(|| check(&self.expect.storm, &[]).map(|error| error.below("storm")));
+        problem.map_or(Ok(()), |error| Err(document.find_place(error.below("expect"))))
     }
 
     /// Parses and checks the settings of the workload.
-    fn load<W: Workload>(&self, document: &Document) -> Result<W::Config, ScenarioError> {
+    fn read_workload<W: Workload>(&self, document: &Document) -> Result<W::Config, ScenarioError> {
         self.check_workload(W::NAME, document)?;
         let path = format!("workload.{}", W::NAME);
         let config: W::Config = document.get(&path).expect("the workload is in the document")?;
-        let load = Load {
+        let load = LoadEstimate {
             time_limit: W::time_limit(&config),
             operations: W::expected(&config),
             problem: W::problem_in(&config, &self.members()),
         };
-        self.check_load(&path, load).map_or(Ok(config), |misfit| Err(document.find_place(misfit)))
+        self.check_load(&path, load).map_or(Ok(config), |error| Err(document.find_place(error)))
     }
 
     /// Checks that the scenario names the workload that the protocol serves.
     fn check_workload(&self, served: &str, document: &Document) -> Result<(), ScenarioError> {
-        let named = &self.workload.name;
-        if named == served {
+        let name = &self.workload.name;
+        if name == served {
             return Ok(());
         }
-        let text = match nearest(named, &[served]) {
+        let text = match nearest(name, &[served]) {
             None => {
-                format!("protocol `{}` serves the workload `{served}`, not `{named}`", self.protocol.name)
+                format!("protocol `{}` serves the workload `{served}`, not `{name}`", self.protocol.name)
             }
-            Some(near) => format!("unknown workload `{named}`; did you mean `{near}`?"),
+            Some(near) => format!("unknown workload `{name}`; did you mean `{near}`?"),
         };
-        let mut misfit = ScenarioError::at(named.clone(), text);
-        misfit.allowed = vec![served.to_owned()];
-        Err(document.find_place(misfit.below("workload")))
+        let mut error = ScenarioError::at(name.clone(), text);
+        error.allowed = vec![served.to_owned()];
+        Err(document.find_place(error.below("workload")))
     }
 
-    fn check_load(&self, path: &str, load: Load) -> Option<ScenarioError> {
+    fn check_load(&self, path: &str, load: LoadEstimate) -> Option<ScenarioError> {
         let problem = load.problem.map(|(key, text)| ScenarioError::at(format!("{path}.{key}"), text));
         problem
             .or_else(|| self.check_size(path, load.operations, load.time_limit))
@@ -114,17 +114,17 @@ impl Scenario {
 
     /// Checks that the operations and faults fit into memory.
     fn check_size(&self, path: &str, operations: f64, limit: Span) -> Option<ScenarioError> {
-        if self.operations.is_none() && operations > MOST_OPERATIONS as f64 {
+        if self.operations.is_none() && operations > MAX_DRAWN_OPERATIONS as f64 {
             let text = format!(
-                "this load has about {operations:.0} operations, and the maximum is {MOST_OPERATIONS}; make it smaller"
+                "this load has about {operations:.0} operations, and the maximum is {MAX_DRAWN_OPERATIONS}; make it smaller"
             );
             return Some(ScenarioError::at(path, text));
         }
         let faults = self.nemesis.as_ref().map_or(0.0, |nemesis| nemesis.expected_for(limit, self.nodes));
         let text = format!(
-            "the nemesis would draw about {faults:.0} faults, and the maximum is {MOST_FAULTS}; write a longer interval"
+            "the nemesis would draw about {faults:.0} faults, and the maximum is {MAX_DRAWN_FAULTS}; write a longer interval"
         );
-        (faults > MOST_FAULTS as f64).then(|| ScenarioError::at("nemesis.interval", text))
+        (faults > MAX_DRAWN_FAULTS as f64).then(|| ScenarioError::at("nemesis.interval", text))
     }
 
     /// Checks that no operation, fault or deviation starts after the end of the storm, the phase with load and faults.
@@ -135,24 +135,25 @@ impl Scenario {
             warmup => format!("the end of the load at {end}, {warmup} warm-up and {limit} time limit"),
         };
         let mut operations = self.operations.iter().flatten().enumerate();
-        if let Some((at, operation)) = operations.find(|(_, it)| it.at > end) {
+        if let Some((index, operation)) = operations.find(|(_, op)| op.at > end) {
             let text = format!("{} is after {limit}", operation.at);
-            return Some(ScenarioError::at(format!("operations.{at}.at"), text));
+            return Some(ScenarioError::at(format!("operations.{index}.at"), text));
         }
-        let late = |at: Time, path: String| {
-            let text = format!("{at} is not before {limit}, when all faults end");
+        let too_late = |time: Time, path: String| {
+            let text = format!("{time} is not before {limit}, when all faults end");
             Some(ScenarioError::at(path, text))
         };
-        if let Some((at, fault)) = self.faults.iter().enumerate().find(|(_, it)| it.at >= end) {
-            return late(fault.at, format!("faults.{at}.at"));
+        if let Some((index, fault)) = self.faults.iter().enumerate().find(|(_, fault)| fault.at >= end) {
+            return too_late(fault.at, format!("faults.{index}.at"));
         }
-        let (at, deviation) = self.deviations.iter().enumerate().find(|(_, it)| it.decided().at >= end)?;
-        late(deviation.decided().at, format!("deviations.{at}.{}.at", deviation.kind()))
+        let (index, deviation) =
+            self.deviations.iter().enumerate().find(|(_, entry)| entry.decided().at >= end)?;
+        too_late(deviation.decided().at, format!("deviations.{index}.{}.at", deviation.kind()))
     }
 }
 
 /// Checks a request as strictly as the rest of the file. On the wire, unknown keys are ignored.
-fn request<W: Workload>(path: &str, document: &Document) -> Result<(), ScenarioError> {
+fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), ScenarioError> {
     let item = document.root().find(path).expect("the operation is in the document");
     let tag = document.get::<String>(&format!("{path}.type"));
     let tag = tag.ok_or_else(|| ScenarioError::at(path, "the request has no `type`"))??;
@@ -162,8 +163,8 @@ fn request<W: Workload>(path: &str, document: &Document) -> Result<(), ScenarioE
         }
         DecodeError::Malformed(text) => ScenarioError::at(path, text),
     })?;
-    let again = Document::parse(path, &request.body())?;
-    let known = again.root().keys();
+    let round_trip = Document::parse(path, &request.body())?;
+    let known = round_trip.root().keys();
     match item.keys().into_iter().find(|key| !known.contains(key)) {
         Some(key) => Err(ScenarioError::word("key", key, &known).below(&format!("{path}.{key}"))),
         None => Ok(()),

@@ -14,10 +14,10 @@ pub const CAPACITY: usize = 10;
 pub struct Backlogs<T> {
     /// Index in `queues` of the queue of each node that was killed and has not started again.
     killed: BTreeMap<NodeId, usize>,
-    /// Queues of messages for killed nodes. Those of nodes that have started again are empty, and used for the next killed nodes. The map does
-    /// not contain the messages, because a `BTreeMap` is much code to compile for each type.
+    /// Queues of messages for killed nodes; empty ones are reused. They are stored outside the map, so that `BTreeMap` is not compiled again for each
+    /// `T`.
     queues: Vec<Vec<T>>,
-    unused: Vec<usize>,
+    free_queues: Vec<usize>,
     /// Nodes that are suspended. Their messages wait in other queues, and are only counted here.
     suspended: BTreeMap<NodeId, Suspended>,
 }
@@ -33,7 +33,7 @@ impl<T> Default for Backlogs<T> {
         Backlogs {
             killed: BTreeMap::new(),
             queues: Vec::new(),
-            unused: Vec::new(),
+            free_queues: Vec::new(),
             suspended: BTreeMap::new(),
         }
     }
@@ -43,7 +43,7 @@ impl<T> Backlogs<T> {
     /// Opens the queue of a killed node, unless the queue is already open.
     pub fn open_queue(&mut self, node: NodeId) {
         if !self.killed.contains_key(&node) {
-            let queue = self.unused.pop().unwrap_or_else(|| {
+            let queue = self.free_queues.pop().unwrap_or_else(|| {
                 self.queues.push(Vec::new());
                 self.queues.len() - 1
             });
@@ -66,7 +66,7 @@ impl<T> Backlogs<T> {
     /// Closes the queue of a killed node, and returns its messages in the order of their arrival.
     pub fn close_queue(&mut self, node: NodeId) -> Vec<T> {
         let Some(queue) = self.killed.remove(&node) else { return Vec::new() };
-        self.unused.push(queue);
+        self.free_queues.push(queue);
         std::mem::take(&mut self.queues[queue])
     }
 
@@ -82,18 +82,18 @@ impl<T> Backlogs<T> {
 
     /// Ends one suspension of a node. Other suspensions of the node may continue.
     pub fn resume(&mut self, node: NodeId) {
-        if let Some(it) = self.suspended.get_mut(&node) {
-            it.faults -= 1;
-            if it.faults == 0 {
+        if let Some(suspension) = self.suspended.get_mut(&node) {
+            suspension.faults -= 1;
+            if suspension.faults == 0 {
                 self.suspended.remove(&node);
             }
         }
     }
 
     /// Counts a message for a paused node. Returns whether the message may wait. Only the queues of suspended nodes have a limit.
-    pub fn has_room(&mut self, node: NodeId) -> bool {
-        let Some(it) = self.suspended.get_mut(&node) else { return true };
-        it.waiting += 1;
-        it.waiting <= CAPACITY
+    pub fn try_admit(&mut self, node: NodeId) -> bool {
+        let Some(suspension) = self.suspended.get_mut(&node) else { return true };
+        suspension.waiting += 1;
+        suspension.waiting <= CAPACITY
     }
 }

@@ -46,34 +46,34 @@ pub(super) struct SendQueues {
     /// For each node, the time at which its last message has been sent.
     nodes: BTreeMap<NodeId, Time>,
     /// For each pair of regions, the time from which on the link between them is free.
-    links: BTreeMap<Link, Time>,
+    links: BTreeMap<RegionRoute, Time>,
     /// Messages that their nodes send to another region. Each one reaches the link between the regions once its node has sent it.
     uplinks: Slab<Uplink>,
-    line: Vec<u8>,
+    line_buffer: Vec<u8>,
 }
 
-/// The numbers of two regions: the link from the first to the second.
-type Link = (usize, usize);
+/// A directed link between two regions, as their indices.
+type RegionRoute = (usize, usize);
 
-/// A message that its node still sends, on its way to a link between regions.
+/// A message that its node is still sending, on its way to a link between regions.
 #[derive(Clone, Copy, Debug)]
 struct Uplink {
-    link: Link,
+    link: RegionRoute,
     /// How long the link needs for the message.
-    length: Span,
+    send_time: Span,
     /// The slot of the message, and its delivery if it need not wait for the link. `None` if the message will be lost. It needs bandwidth all the same.
     message: Option<(u32, Delivery)>,
 }
 
-/// What limited bandwidth means for a message.
+/// The result of queueing a message for bandwidth.
 #[derive(Clone, Copy, Debug)]
-enum Sending {
+enum SendOutcome {
     /// The message has been sent after this time.
-    Takes(Span),
+    SentAfter(Span),
     /// The message reaches a link between regions at this time, and the link needs this long for it.
-    Reaches(Time, Link, Span),
+    ReachesLink(Time, RegionRoute, Span),
     /// The message would wait too long.
-    Refused,
+    Overflow,
 }
 
 impl SendQueues {
@@ -84,92 +84,98 @@ impl SendQueues {
             nodes: BTreeMap::new(),
             links: BTreeMap::new(),
             uplinks: Slab::new(),
-            line: Vec::new(),
+            line_buffer: Vec::new(),
         }
     }
 
-    /// Returns the slot of a message that its node still sends, and when it is due. `None` if it will be lost.
+    /// Returns the slot and the due time of a message that its node is still sending, or `None` if it will be lost.
     pub(super) fn on_uplink(&self, uplink: u32) -> Option<(u32, Time)> {
         let (slot, delivery) = self.uplinks.get(uplink).message?;
-        Some((slot, delivery.first()?))
+        Some((slot, delivery.first_due()?))
     }
 
     /// Adds a message to the queue of its node, and to that of a link between regions if the message reaches the link at once.
-    fn send(&mut self, Envelope { src, dst, sent: now }: Envelope, message: &dyn Payload) -> Sending {
-        let bytes = line_length(&mut self.line, src, dst, message);
-        let mut reached = now;
+    fn send(&mut self, Envelope { src, dst, sent: now }: Envelope, message: &dyn Payload) -> SendOutcome {
+        let bytes = line_length(&mut self.line_buffer, src, dst, message);
+        let mut leaves_at = now;
         if let Some(rate) = self.limits.node {
-            let free = self.nodes.entry(src).or_default();
-            let begin = now.max(*free);
-            if begin.since(now) > self.limits.queue {
-                return Sending::Refused;
+            let free_at = self.nodes.entry(src).or_default();
+            let start = now.max(*free_at);
+            if start.since(now) > self.limits.queue {
+                return SendOutcome::Overflow;
             }
-            reached = begin + rate.time_for(bytes);
-            *free = reached;
+            leaves_at = start + rate.time_for(bytes);
+            *free_at = leaves_at;
         }
         let region = |node| self.regions.as_ref().and_then(|regions| regions.region(node));
         let link = region(src).zip(region(dst)).filter(|(from, to)| from != to);
         match self.limits.between_regions.zip(link) {
-            None => Sending::Takes(reached.since(now)),
-            Some((rate, link)) if reached > now => Sending::Reaches(reached, link, rate.time_for(bytes)),
+            None => SendOutcome::SentAfter(leaves_at.since(now)),
+            Some((rate, link)) if leaves_at > now => {
+                SendOutcome::ReachesLink(leaves_at, link, rate.time_for(bytes))
+            }
             Some((rate, link)) => {
-                let length = rate.time_for(bytes);
-                self.enter_link(link, now, length)
-                    .map_or(Sending::Refused, |wait| Sending::Takes(wait + length))
+                let send_time = rate.time_for(bytes);
+                self.enter_link(link, now, send_time)
+                    .map_or(SendOutcome::Overflow, |wait| SendOutcome::SentAfter(wait + send_time))
             }
         }
     }
 
     /// Adds a message to the queue of a link between regions, which sends messages in the order in which they reach it. Returns how long the
     /// message waits for the link, or `None` if that is too long.
-    fn enter_link(&mut self, link: Link, now: Time, length: Span) -> Option<Span> {
-        let free = self.links.entry(link).or_default();
-        let begin = now.max(*free);
-        let wait = begin.since(now);
+    fn enter_link(&mut self, link: RegionRoute, now: Time, send_time: Span) -> Option<Span> {
+        let free_at = self.links.entry(link).or_default();
+        let start = now.max(*free_at);
+        let wait = start.since(now);
         if wait > self.limits.queue {
             return None;
         }
-        *free = begin + length;
+        *free_at = start + send_time;
         Some(wait)
     }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Sends a message if bandwidth is limited or deviations may apply. `drawn` is its delivery without both.
+    /// Sends a message when bandwidth is limited or deviations may apply. `planned` is its delivery without either.
     #[cold]
     #[inline(never)]
-    pub(super) fn send_adjusted(&mut self, envelope: Envelope, drawn: Delivery, message: N::Message) {
+    pub(super) fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
         let Envelope { src, dst, .. } = envelope;
         let sending = match &mut self.send_queues {
-            None => Sending::Takes(Span::ZERO),
+            None => SendOutcome::SentAfter(Span::ZERO),
             Some(queues) => queues.send(envelope, &message),
         };
         let mut delivery = match sending {
-            Sending::Refused => Delivery::Lost,
-            Sending::Takes(wait) => drawn.later(wait),
-            Sending::Reaches(reached, _, length) => drawn.later(reached.since(self.now) + length),
+            SendOutcome::Overflow => Delivery::Lost,
+            SendOutcome::SentAfter(wait) => planned.delayed_by(wait),
+            SendOutcome::ReachesLink(leaves_at, _, send_time) => {
+                planned.delayed_by(leaves_at.since(self.now) + send_time)
+            }
         };
-        if self.send_queues.is_some() && !matches!(sending, Sending::Reaches(..)) {
-            delivery = self.network.in_order(src, dst, delivery);
+        if self.send_queues.is_some() && !matches!(sending, SendOutcome::ReachesLink(..)) {
+            delivery = self.network.enforce_fifo(src, dst, delivery);
         }
         if self.fault_injector.is_some() {
             // A deviation may deliver a message that would have been dropped.
             delivery = self.inject_message_fault(src, dst, delivery);
         }
         let message = match (delivery, sending) {
-            (Delivery::Lost, Sending::Refused) => {
+            (Delivery::Lost, SendOutcome::Overflow) => {
                 return self.drop_unsent(envelope, &message);
             }
-            (Delivery::Lost, Sending::Takes(_) | Sending::Reaches(..)) => {
+            (Delivery::Lost, SendOutcome::SentAfter(_) | SendOutcome::ReachesLink(..)) => {
                 self.drop_message(envelope, Cause::Loss, &message);
                 None
             }
             (Delivery::Once(_) | Delivery::Twice(..), _) => Some(self.in_flight.insert((envelope, message))),
         };
         let message = message.map(|slot| (slot, delivery));
-        if let (Sending::Reaches(reached, link, length), Some(queues)) = (sending, &mut self.send_queues) {
-            let uplink = queues.uplinks.insert(Uplink { link, length, message });
-            self.queue.push(reached, ScheduledEvent::ReachLink(uplink).into());
+        if let (SendOutcome::ReachesLink(leaves_at, link, send_time), Some(queues)) =
+            (sending, &mut self.send_queues)
+        {
+            let uplink = queues.uplinks.insert(Uplink { link, send_time, message });
+            self.queue.push(leaves_at, ScheduledEvent::ReachLink(uplink).into());
         } else if let Some((slot, delivery)) = message {
             self.schedule_slot(slot, delivery);
         }
@@ -178,19 +184,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Passes a message from its node to a link between regions.
     pub(super) fn reach_link(&mut self, uplink: u32) {
         let Some(queues) = &mut self.send_queues else { return };
-        let Uplink { link, length, message } = queues.uplinks.remove(uplink);
-        let wait = queues.enter_link(link, self.now, length);
+        let Uplink { link, send_time, message } = queues.uplinks.remove(uplink);
+        let wait = queues.enter_link(link, self.now, send_time);
         let Some((slot, delivery)) = message else { return };
         let Some(wait) = wait else {
             let (envelope, message) = self.in_flight.remove(slot);
             return self.drop_unsent(envelope, &message);
         };
         let envelope = self.in_flight.get(slot).0;
-        let later = self.network.in_order(envelope.src, envelope.dst, delivery.later(wait));
+        let delayed = self.network.enforce_fifo(envelope.src, envelope.dst, delivery.delayed_by(wait));
         if let Some(injector) = &mut self.fault_injector {
-            injector.postpone(envelope, delivery, later);
+            injector.postpone(envelope, delivery, delayed);
         }
-        self.schedule_slot(slot, later);
+        self.schedule_slot(slot, delayed);
     }
 
     /// Schedules the delivery of a message that is stored in a slot.
@@ -199,12 +205,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         match delivery {
             Delivery::Lost => unreachable!("a lost message has no slot"),
             Delivery::Once(due) => self.schedule_stored(due, envelope, slot),
-            Delivery::Twice(due, again) => {
+            Delivery::Twice(due, copy_due) => {
                 self.counters.duplicated += 1;
                 self.schedule_stored(due, envelope, slot);
                 let copy = self.in_flight.get(slot).clone();
                 let copy = self.in_flight.insert(copy);
-                self.schedule_stored(again, envelope, copy);
+                self.schedule_stored(copy_due, envelope, copy);
             }
         }
     }
@@ -221,7 +227,7 @@ mod tests {
     use crate::workload::{Operation, Phase, ReadOrWrite};
 
     /// A node that sends texts to other nodes.
-    struct Sender;
+    struct TextSender;
 
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
     enum Request {
@@ -233,21 +239,21 @@ mod tests {
         Text { text: String },
     }
 
-    impl Interface for Sender {
+    impl Interface for TextSender {
         type Request = Request;
         type Response = ();
         type Event = ();
     }
 
-    impl Node for Sender {
-        type Workload = Sender;
+    impl Node for TextSender {
+        type Workload = TextSender;
         type Config = ();
         type Message = Message;
         type Timer = ();
         type Durable = ();
 
         fn start((): &(), (): (), _: &mut Context<'_, Self>) -> Self {
-            Sender
+            TextSender
         }
         fn on_request(&mut self, Request::Send { texts }: Request, _: Call, ctx: &mut Context<'_, Self>) {
             texts.into_iter().for_each(|(to, text)| ctx.send(NodeId(to), Message::Text { text }));
@@ -261,38 +267,38 @@ mod tests {
 
     /// The messages with the times at which they arrived, or were dropped for bandwidth.
     #[derive(Default)]
-    struct Ends(Vec<(u32, u64, bool)>);
+    struct DeliveryLog(Vec<(u32, u64, bool)>);
 
-    impl Observer for Ends {
-        fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
+    impl Observer for DeliveryLog {
+        fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
             let (envelope, arrives) = match event {
                 TraceEvent::Deliver(envelope, _) => (envelope, true),
                 TraceEvent::Drop(envelope, _, message) if !message.was_sent() => (envelope, false),
                 _ => return,
             };
-            self.0.push((envelope.src.0, (at - Time::ZERO).as_millis(), arrives));
+            self.0.push((envelope.src.0, (now - Time::ZERO).as_millis(), arrives));
         }
     }
 
     /// Runs two regions, n0 to n2 and n3. A byte takes 1 ms from a node and between the regions. The first text goes to n2, the second to n3.
-    fn ends(texts: &[(u32, u64, usize, usize)], queue: u64) -> Vec<(u32, u64, bool)> {
+    fn deliveries(texts: &[(u32, u64, usize, usize)], queue: u64) -> Vec<(u32, u64, bool)> {
         let rate = serde_json::from_str("\"8kbit/s\"").unwrap();
         let queue = Span::from_millis(queue);
-        let near = NodeSet::of((0..3).map(NodeId));
+        let local_nodes = NodeSet::of((0..3).map(NodeId));
         let link = RegionLink { latency: Latency::ZERO, loss: None };
-        let regions = RegionLinks::new(4, &[&near, &NodeSet::of([NodeId(3)])], |_, _| link);
-        let mut setup = Setup::<Sender>::new(1, 4, ());
+        let regions = RegionLinks::new(4, &[&local_nodes, &NodeSet::of([NodeId(3)])], |_, _| link);
+        let mut setup = Setup::<TextSender>::new(1, 4, ());
         setup.network.bandwidth = Some(Bandwidth { node: Some(rate), between_regions: Some(rate), queue });
         setup.network.regions = Some(Arc::new(regions));
         (setup.storm_end, setup.end) = (Time::ZERO + Span::from_secs(60), Time::ZERO + Span::from_secs(60));
         let text = |length: usize, to: u32| {
             // The rest of the line is as long for all messages.
             let empty = Message::Text { text: String::new() };
-            let rest = line_length(&mut Vec::new(), NodeId(0), NodeId(1), &empty);
-            (length > 0).then(|| (to, "x".repeat(length - rest as usize)))
+            let overhead = line_length(&mut Vec::new(), NodeId(0), NodeId(1), &empty);
+            (length > 0).then(|| (to, "x".repeat(length - overhead as usize)))
         };
-        let operation = |(client, (node, at, near, far)): (u32, &(u32, u64, usize, usize))| Operation {
-            at: Time::ZERO + Span::from_millis(*at),
+        let operation = |(client, (node, millis, near, far)): (u32, &(u32, u64, usize, usize))| Operation {
+            at: Time::ZERO + Span::from_millis(*millis),
             client: ClientId(client),
             node: NodeId(*node),
             request: Request::Send { texts: [text(*near, 2), text(*far, 3)].into_iter().flatten().collect() },
@@ -300,20 +306,23 @@ mod tests {
             phase: Phase::Storm,
         };
         setup.operations = (0..).zip(texts).map(operation).collect();
-        let mut ends = Ends::default();
-        Sim::new(setup, ()).watched_by(&mut ends).run();
-        ends.0
+        let mut log = DeliveryLog::default();
+        Sim::new(setup, ()).watched_by(&mut log).run();
+        log.0
     }
 
     #[test]
     fn a_message_never_waits_for_an_idle_link() {
         // n0 sends its message to the link first, but that of n1 reaches the link at 951 ms, before that of n0 at 1,000 ms.
         let texts = [(0, 0, 900, 100), (1, 1, 850, 100)];
-        assert_eq!(ends(&texts, 5_000), [(1, 851, true), (0, 900, true), (1, 1_051, true), (0, 1_151, true)]);
+        assert_eq!(
+            deliveries(&texts, 5_000),
+            [(1, 851, true), (0, 900, true), (1, 1_051, true), (0, 1_151, true)]
+        );
         // The second message waits for 50 ms.
         let texts = [(0, 0, 0, 100), (1, 50, 0, 100)];
-        assert_eq!(ends(&texts, 50), [(0, 200, true), (1, 300, true)]);
-        assert_eq!(ends(&texts, 49), [(1, 150, false), (0, 200, true)]);
+        assert_eq!(deliveries(&texts, 50), [(0, 200, true), (1, 300, true)]);
+        assert_eq!(deliveries(&texts, 49), [(1, 150, false), (0, 200, true)]);
     }
 
     #[test]

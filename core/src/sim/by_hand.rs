@@ -3,8 +3,8 @@
 //! Only for open loops, in which operations begin at their scheduled times. The caller chooses instants without other
 //! events, so that a run that gets the same schedule from the start has the same result.
 
-use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, Side, add_edge};
-use super::pending::{Alarm, Due, ScheduledEvent};
+use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
+use super::pending::{Alarm, PackedEvent, ScheduledEvent};
 use super::{Envelope, RunOutcome, Sim};
 use crate::base::id::{Members, NodeId};
 use crate::base::time::{Span, Time};
@@ -33,34 +33,34 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Processes the next event that is due at `last` or earlier. Returns `false` if there is no such event.
+    /// Processes the next event that is due at `deadline` or earlier. Returns `false` if there is no such event.
     ///
     /// # Panics
     /// If time does not advance, or if a payload cannot be sent over the wire.
-    pub fn process_next(&mut self, last: Time) -> bool {
+    pub fn process_next(&mut self, deadline: Time) -> bool {
         assert!(
-            self.at_this_instant <= self.most_at_one_instant || !self.is_livelocked(),
+            self.instant_events <= self.livelock_threshold || !self.is_livelocked(),
             "livelock: at {}, events cause each other without end, so the virtual time does not advance",
             self.now
         );
-        if let Some(error) = self.serialization_check.stranded() {
+        if let Some(error) = self.serialization_check.error() {
             panic!("{error}");
         }
-        self.limit = self.next_edge().min(last + Span::from_nanos(1));
-        if let Some((at, due)) = self.queue.pop_before(self.limit) {
-            self.move_to(at);
-            match due.what() {
+        self.limit = self.next_transition().min(deadline + Span::from_nanos(1));
+        if let Some((time, event)) = self.queue.pop_before(self.limit) {
+            self.advance_to(time);
+            match event.unpack() {
                 Ok((slot, dst)) => self.deliver_fast_path(slot, dst),
                 Err(event) => self.process_event(event),
             }
             return true;
         }
-        let next = self.next_edge();
-        if next <= last {
-            self.move_to(next);
+        let next = self.next_transition();
+        if next <= deadline {
+            self.advance_to(next);
             self.apply_fault_transitions(next);
         }
-        next <= last
+        next <= deadline
     }
 
     /// Runs like [`run`](Sim::run), and calls `check` after each recorded event. Returns `None` if `check` returned `false`, which stops the run.
@@ -70,13 +70,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             // This limit stops `run` after one event, without any cost for runs that are not checked.
             self.max_events = max_events.min(self.counters.events + 1);
             let outcome = self.run();
-            let stopped_here =
+            let is_step_limit =
                 matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
             self.max_events = max_events;
             if !check(self) {
                 return None;
             }
-            if !stopped_here {
+            if !is_step_limit {
                 return Some(outcome);
             }
         }
@@ -84,15 +84,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Schedules an operation. Returns the operation's index in the schedule.
     pub fn add_operation(&mut self, operation: Operation<RequestOf<N>>) -> usize {
-        let at = operation.at;
-        let number = self.clients.add(operation);
-        self.queue.push(at, ScheduledEvent::Invoke(number as u32).into());
-        number
+        let time = operation.at;
+        let index = self.clients.add(operation);
+        self.queue.push(time, ScheduledEvent::Invoke(index as u32).into());
+        index
     }
 
     /// Returns the history entry of an operation, or `None` if it has not begun.
-    pub fn operation(&self, number: usize) -> Option<&Entry<RequestOf<N>, ResponseOf<N>>> {
-        self.clients.find(number)
+    pub fn operation(&self, index: usize) -> Option<&Entry<RequestOf<N>, ResponseOf<N>>> {
+        self.clients.find(index)
     }
 
     /// Returns all planned operations.
@@ -102,18 +102,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Schedules the start of a fault whose end is not known yet. Returns the fault's index in the schedule.
     pub fn add_fault(&mut self, at: Time, fault: FaultKind) -> usize {
-        let number = self.faults.len();
+        let index = self.faults.len();
         self.faults.push(Fault { at, lasts: None, fault });
         self.cut_by.push(0);
-        add_edge(&mut self.fault_transitions, FaultTransition { at, side: Side::Begin, fault: number });
-        number
+        insert_transition(
+            &mut self.fault_transitions,
+            FaultTransition { at, side: TransitionKind::Begin, fault: index },
+        );
+        index
     }
 
     /// Schedules the end of a fault.
     pub fn end_fault_at(&mut self, fault: usize, at: Time) {
-        let it = &mut self.faults[fault];
-        it.lasts = Some(at.since(it.at));
-        add_edge(&mut self.fault_transitions, FaultTransition { at, side: Side::End, fault });
+        let entry = &mut self.faults[fault];
+        entry.lasts = Some(at.since(entry.at));
+        insert_transition(
+            &mut self.fault_transitions,
+            FaultTransition { at, side: TransitionKind::End, fault },
+        );
     }
 
     /// Returns the faults in the form that judges use.
@@ -126,11 +132,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         &self.faults
     }
 
-    /// Returns the messages between nodes that are in flight, each with the time at which it is due, the next one first. A message that its node still
-    /// sends may have to wait for a link between regions, and is due later then.
+    /// Returns the messages in flight between nodes with their due times, earliest first. A message that its node is still sending may arrive later,
+    /// if it has to wait for a link between regions.
     pub fn in_flight(&self) -> Vec<(Time, Envelope, &N::Message)> {
-        let message = |(due, item): (Time, Due)| {
-            let (slot, due) = match item.what() {
+        let message = |(due, item): (Time, PackedEvent)| {
+            let (slot, due) = match item.unpack() {
                 Ok((slot, _)) => (slot, due),
                 Err(ScheduledEvent::ReachLink(uplink)) => self.send_queues.as_ref()?.on_uplink(uplink)?,
                 Err(_) => return None,
@@ -145,8 +151,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the pending timers of a node, each with the time at which it fires, the next one first.
     pub fn timers(&self, node: NodeId) -> Vec<(Time, N::Timer)> {
-        let timer = |(due, item): (Time, Due)| {
-            let Err(ScheduledEvent::Alarm(slot)) = item.what() else { return None };
+        let timer = |(due, item): (Time, PackedEvent)| {
+            let Err(ScheduledEvent::Alarm(slot)) = item.unpack() else { return None };
             let Alarm { host, timer, generation } = self.alarms.get(slot);
             let timers = &self.hosts[node.index()].cold_state()?.timers;
             (*host == node && timers.is_pending(*timer, *generation)).then_some((due, *timer))

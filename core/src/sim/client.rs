@@ -7,9 +7,9 @@
 
 use std::ops::Range;
 
-use super::client_sessions::{ClientSessions, Next};
+use super::client_sessions::{ClientSessions, SessionAction};
 use super::digest::hash_of_entry;
-use super::pacing::{Next as Due, Pace, Pacing};
+use super::pacing::{DueOperation, Pace, Pacing};
 use super::when_busy::WhenBusy;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
@@ -37,9 +37,9 @@ pub struct Clients<Q, A> {
     /// `None` if clients have no state.
     sessions: Option<ClientSessions<Q, A>>,
     key: Key,
-    index: u64,
+    history_index: u64,
     /// Number of the first client.
-    first: u32,
+    first_client: u32,
     /// The nodes that the workers use in turn. If this list is empty, each worker uses the node with the worker's number.
     nodes: Vec<NodeId>,
     pacing: Pacing,
@@ -54,25 +54,25 @@ struct Worker {
 }
 
 /// A node's response to a client.
-pub type Answer<A> = Result<A, Rejection>;
+pub type ClientResponse<A> = Result<A, Rejection>;
 
 impl<Q: Data, A: Data> Clients<Q, A> {
     /// Creates the clients for `workers` workers, or for more if the schedule needs more.
     pub fn new(schedule: Vec<Operation<Q>>, workers: u32, when_busy: WhenBusy, seed: u64) -> Clients<Q, A> {
-        let named = schedule.iter().map(|operation| operation.client.0 + 1).max().unwrap_or(0);
-        let idle = |number| Worker { client: ClientId(number), open_operation: None };
+        let min_workers = schedule.iter().map(|operation| operation.client.0 + 1).max().unwrap_or(0);
+        let idle = |id| Worker { client: ClientId(id), open_operation: None };
         Clients {
             entries: Vec::with_capacity(schedule.len()),
             hashes: Vec::with_capacity(schedule.len()),
             entry_indices: vec![None; schedule.len()],
-            pacing: Pacing::open(schedule.len()),
-            workers: (0..workers.max(named)).map(idle).collect(),
+            pacing: Pacing::open_loop(schedule.len()),
+            workers: (0..workers.max(min_workers)).map(idle).collect(),
             schedule,
             when_busy,
             sessions: None,
             key: Key::new(seed, "turn"),
-            index: 0,
-            first: 0,
+            history_index: 0,
+            first_client: 0,
             nodes: Vec::new(),
             stand_ins: 0,
             late: 0,
@@ -82,15 +82,15 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Turns the load into a closed loop, in which no client has two open requests. `load` is the time of the load.
     pub fn in_closed_loop(self, load: Range<Time>) -> Clients<Q, A> {
         let times = self.schedule.iter().map(|operation| (operation.at, operation.phase));
-        let pacing = Pacing::closed(times, self.workers.len(), load);
+        let pacing = Pacing::closed_loop(times, self.workers.len(), load);
         Clients { pacing, ..self }
     }
 
-    /// Numbers the clients from `first`, and assigns these nodes to the clients in turn.
+    /// Numbers the clients from `first_client`, and assigns these nodes to the clients in turn.
     #[cfg(all(unix, feature = "cli"))]
-    pub fn numbered_from(mut self, first: u32, nodes: Vec<NodeId>) -> Clients<Q, A> {
-        self.workers.iter_mut().for_each(|worker| worker.client.0 += first);
-        Clients { first, nodes, ..self }
+    pub fn numbered_from(mut self, first_client: u32, nodes: Vec<NodeId>) -> Clients<Q, A> {
+        self.workers.iter_mut().for_each(|worker| worker.client.0 += first_client);
+        Clients { first_client, nodes, ..self }
     }
 
     /// Returns the node to which a worker sends its requests.
@@ -105,12 +105,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// number replaces the client of a worker for good.
     pub fn with_sessions(
         mut self,
-        memory: Option<Box<dyn ClientSession<Q, A>>>,
+        session: Option<Box<dyn ClientSession<Q, A>>>,
         workers: u32,
     ) -> Clients<Q, A> {
-        if let Some(memory) = memory {
+        if let Some(session) = session {
             self.workers.truncate(workers.max(1) as usize);
-            self.sessions = Some(ClientSessions::new(memory));
+            self.sessions = Some(ClientSessions::new(session));
         }
         self
     }
@@ -122,8 +122,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Returns the action that follows from the last response or timeout, if clients have state. Call this after each response and each
     /// timeout.
-    pub fn next_action(&mut self) -> Option<Next> {
-        self.sessions.as_mut()?.next()
+    pub fn next_action(&mut self) -> Option<SessionAction> {
+        self.sessions.as_mut()?.take_next()
     }
 
     pub fn schedule(&self) -> &[Operation<Q>] {
@@ -131,12 +131,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Returns whether any operation has not begun or not ended.
-    pub fn unresolved(&self) -> bool {
-        self.pacing.is_unresolved()
+    pub fn has_unfinished(&self) -> bool {
+        self.pacing.has_unfinished()
     }
 
     /// Returns whether clients work in a closed loop. If so, [`due`](Clients::due) determines the time of the next operation, not the schedule.
-    pub fn are_in_closed_loop(&self) -> bool {
+    pub fn is_closed_loop(&self) -> bool {
         self.pacing.is_closed()
     }
 
@@ -155,8 +155,10 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Takes the operation that is due from the schedule. Returns `None` if the operation has to wait for a client.
     pub fn take_due(&mut self, members: &Members, now: Time) -> Option<usize> {
         let operation = match self.pacing.next()? {
-            Due::Asked(operation) => operation,
-            Due::IfFree(operation) => self.find_client(operation, members, now).then_some(operation)?,
+            DueOperation::Ready(operation) => operation,
+            DueOperation::IfIdle(operation) => {
+                self.find_client(operation, members, now).then_some(operation)?
+            }
         };
         self.pacing.begin_next(now);
         Some(operation)
@@ -165,24 +167,24 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Finds an idle client for an operation in a closed loop, and assigns the operation to this client. Returns `false` if no client is
     /// idle.
     fn find_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
-        let Operation { client: ClientId(turn), phase, .. } = self.schedule[operation];
-        let own = turn as usize % self.workers.len();
+        let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
+        let worker = scheduled as usize % self.workers.len();
         // In the final phase, clients with state are replaced by new ones, which are idle.
-        let is_free =
-            self.workers[own].open_operation.is_none() || (phase == Phase::Final && self.has_sessions());
-        if is_free {
+        let is_idle =
+            self.workers[worker].open_operation.is_none() || (phase == Phase::Final && self.has_sessions());
+        if is_idle {
             return true;
         }
         if phase == Phase::Final || self.when_busy == WhenBusy::Waits {
-            self.pacing.wait_for(own, now);
+            self.pacing.wait_for(worker, now);
             return false;
         }
-        let other = self.free_client(operation, own as u32, members);
-        match other {
+        let idle_worker = self.pick_idle_worker(operation, worker as u32, members);
+        match idle_worker {
             Some(worker) => self.assign_to_worker(operation, worker, members),
             None => self.pacing.wait_for_any(),
         }
-        other.is_some()
+        idle_worker.is_some()
     }
 
     pub fn entry(&self, operation: usize) -> &Entry<Q, A> {
@@ -191,7 +193,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Returns the history entry of an operation, or `None` if it has not begun or does not exist.
     pub fn find(&self, operation: usize) -> Option<&Entry<Q, A>> {
-        self.entry_indices.get(operation).copied().flatten().map(|place| &self.entries[place])
+        self.entry_indices.get(operation).copied().flatten().map(|index| &self.entries[index])
     }
 
     /// Returns how many operations began before this one. Digests use this number, because the index in the schedule depends on operations that
@@ -204,7 +206,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     pub fn add(&mut self, operation: Operation<Q>) -> usize {
         self.schedule.push(operation);
         self.entry_indices.push(None);
-        self.pacing.add();
+        self.pacing.add_operation();
         self.schedule.len() - 1
     }
 
@@ -219,10 +221,10 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let Operation { node, ref request, phase, .. } = self.schedule[operation];
         let mut request = request.clone();
         if phase == Phase::Storm {
-            self.pacing.count();
+            self.pacing.count_request();
         }
-        if let Some(recall) = &mut self.sessions {
-            request = recall.memory.complete(client, request, phase);
+        if let Some(sessions) = &mut self.sessions {
+            request = sessions.session.complete(client, request, phase);
             self.schedule[operation].request = request.clone();
         }
         let invoked = self.next_history_index(now);
@@ -242,24 +244,24 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Returns the scheduled client, or a fresh client if the scheduled one still waits for a response.
     fn select_client(&mut self, operation: usize) -> ClientId {
-        let Operation { client: turn, node, phase, .. } = self.schedule[operation];
-        if let Some(recall) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
-            let highest = self.workers.iter().map(|worker| worker.client).max();
-            return recall.final_reader(node, highest.unwrap_or(turn));
+        let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
+        if let Some(sessions) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
+            let max_client = self.workers.iter().map(|worker| worker.client).max();
+            return sessions.final_reader(node, max_client.unwrap_or(scheduled));
         }
         let workers = self.workers.len() as u32;
-        let worker = &mut self.workers[(turn.0 % workers) as usize];
-        let (before, waits) = (worker.client, worker.open_operation.is_some());
+        let worker = &mut self.workers[(scheduled.0 % workers) as usize];
+        let (previous, is_busy) = (worker.client, worker.open_operation.is_some());
         // The schedule numbers clients from 0.
-        let turn = ClientId(turn.0 + self.first);
-        if turn > before {
-            worker.client = turn;
-        } else if waits {
+        let scheduled = ClientId(scheduled.0 + self.first_client);
+        if scheduled > previous {
+            worker.client = scheduled;
+        } else if is_busy {
             worker.client.0 += workers;
             self.stand_ins += 1;
         }
-        if let Some(recall) = self.sessions.as_mut().filter(|_| waits) {
-            recall.memory.stand_in(before, worker.client);
+        if let Some(sessions) = self.sessions.as_mut().filter(|_| is_busy) {
+            sessions.session.stand_in(previous, worker.client);
         }
         worker.open_operation = Some(operation);
         worker.client
@@ -281,38 +283,38 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// In an open loop, returns the idle worker that replaces the scheduled worker if the scheduled one cannot send the request.
     fn replacement_for_busy(&self, operation: usize, members: &Members) -> Option<u32> {
-        let Operation { client: ClientId(turn), phase, .. } = self.schedule[operation];
-        let stands_in = matches!(self.when_busy, WhenBusy::StandIn | WhenBusy::Waits);
-        if stands_in || phase == Phase::Final || self.is_worker_idle(turn, members) {
+        let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
+        let keeps_worker = matches!(self.when_busy, WhenBusy::StandIn | WhenBusy::Waits);
+        if keeps_worker || phase == Phase::Final || self.is_worker_idle(scheduled, members) {
             return None;
         }
-        self.free_client(operation, turn, members)
+        self.pick_idle_worker(operation, scheduled, members)
     }
 
     /// Returns the idle worker that replaces the scheduled worker.
-    fn free_client(&self, operation: usize, turn: u32, members: &Members) -> Option<u32> {
-        let mut free = (0..self.workers.len() as u32).filter(|worker| self.is_worker_idle(*worker, members));
+    fn pick_idle_worker(&self, operation: usize, scheduled: u32, members: &Members) -> Option<u32> {
+        let mut idle = (0..self.workers.len() as u32).filter(|worker| self.is_worker_idle(*worker, members));
         match self.when_busy {
             WhenBusy::StandIn | WhenBusy::Waits => None,
             WhenBusy::NextFree => {
-                let lowest = free.next()?;
-                Some(if lowest > turn {
+                let lowest = idle.next()?;
+                Some(if lowest > scheduled {
                     lowest
                 } else {
-                    free.find(|worker| *worker > turn).unwrap_or(lowest)
+                    idle.find(|worker| *worker > scheduled).unwrap_or(lowest)
                 })
             }
             WhenBusy::AnyFree => {
-                let free: Vec<u32> = free.collect();
-                let drawn = || self.key.with(operation as u64).stream().below(free.len() as u64);
-                (!free.is_empty()).then(|| free[drawn() as usize])
+                let idle: Vec<u32> = idle.collect();
+                let draw_index = || self.key.with(operation as u64).stream().below(idle.len() as u64);
+                (!idle.is_empty()).then(|| idle[draw_index() as usize])
             }
         }
     }
 
     /// Processes a response. Returns `false` if it arrived after the timeout and is ignored.
-    pub fn answer(&mut self, operation: usize, answer: Answer<A>, now: Time) -> bool {
-        let reads = self.schedule[operation].effect == ReadOrWrite::Reads;
+    pub fn answer(&mut self, operation: usize, answer: ClientResponse<A>, now: Time) -> bool {
+        let is_read = self.schedule[operation].effect == ReadOrWrite::Reads;
         let outcome = match answer {
             Ok(response) => match self.pass_to_session(operation, response) {
                 ResponseAction::Ends(response) => Outcome::Ok(response),
@@ -321,12 +323,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
                     return true;
                 }
             },
-            Err(rejection) if reads || rejection.code.is_definite() => {
+            Err(rejection) if is_read || rejection.code.is_definite() => {
                 Outcome::Fail(Reason::Rejected(rejection))
             }
             Err(rejection) => Outcome::Info(Reason::Rejected(rejection)),
         };
-        let in_time = self.close(operation, outcome, now);
+        let in_time = self.complete(operation, outcome, now);
         self.late += u64::from(!in_time);
         in_time
     }
@@ -334,17 +336,17 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Ends an operation whose outcome is unknown, because the client received something that is not a response. Returns `false` if the
     /// operation had already ended.
     #[cfg(all(unix, feature = "cli"))]
-    pub fn end_as_unknown(&mut self, operation: usize, why: Rejection, now: Time) -> bool {
-        self.close(operation, Outcome::Info(Reason::Rejected(why)), now)
+    pub fn end_as_unknown(&mut self, operation: usize, rejection: Rejection, now: Time) -> bool {
+        self.complete(operation, Outcome::Info(Reason::Rejected(rejection)), now)
     }
 
     /// Passes a response to the client's state, if the operation is still open.
     fn pass_to_session(&mut self, operation: usize, response: A) -> ResponseAction<Q, A> {
-        let Some(recall) = &mut self.sessions else { return ResponseAction::Ends(response) };
-        let place = self.entry_indices[operation].expect("an operation is answered after it was invoked");
-        match &self.entries[place] {
+        let Some(sessions) = &mut self.sessions else { return ResponseAction::Ends(response) };
+        let index = self.entry_indices[operation].expect("an operation is answered after it was invoked");
+        match &self.entries[index] {
             Entry { client, outcome: Outcome::Open, .. } => {
-                recall.handle_response(operation, *client, &self.schedule[operation].request, response)
+                sessions.handle_response(operation, *client, &self.schedule[operation].request, response)
             }
             // The operation has already timed out.
             Entry { .. } => ResponseAction::Ends(response),
@@ -353,19 +355,19 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Ends an operation whose response did not arrive in time. Returns `false` if the operation had already ended.
     pub fn expire(&mut self, operation: usize, now: Time) -> bool {
-        if self.sessions.as_mut().is_some_and(|recall| recall.is_answered_timeout(operation)) {
+        if self.sessions.as_mut().is_some_and(|sessions| sessions.consume_stale_timeout(operation)) {
             return false;
         }
         let outcome = match self.schedule[operation].effect {
             ReadOrWrite::Reads => Outcome::Fail(Reason::TimedOut),
             ReadOrWrite::Changes => Outcome::Info(Reason::TimedOut),
         };
-        self.close(operation, outcome, now)
+        self.complete(operation, outcome, now)
     }
 
-    fn close(&mut self, operation: usize, outcome: Outcome<A>, now: Time) -> bool {
-        let place = self.entry_indices[operation].expect("an operation ends after it was invoked");
-        if !matches!(self.entries[place].outcome, Outcome::Open) {
+    fn complete(&mut self, operation: usize, outcome: Outcome<A>, now: Time) -> bool {
+        let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
+        if !matches!(self.entries[index].outcome, Outcome::Open) {
             return false;
         }
         let completed = self.next_history_index(now);
@@ -375,43 +377,43 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             Outcome::Fail(Reason::TimedOut) => self.pacing.is_closed(),
             Outcome::Open | Outcome::Ok(_) | Outcome::Fail(_) => false,
         };
-        self.entries[place].outcome = outcome;
-        self.entries[place].completed = completed;
+        self.entries[index].outcome = outcome;
+        self.entries[index].completed = completed;
         let workers = self.workers.len() as u32;
-        let turn = self.schedule[operation].client.0 % workers;
-        let worker = &mut self.workers[turn as usize];
+        let worker_index = self.schedule[operation].client.0 % workers;
+        let worker = &mut self.workers[worker_index as usize];
         if worker.open_operation == Some(operation) {
             worker.open_operation = None;
             // A client that does not know the outcome of its request sends no further request.
             worker.client.0 += if retires { workers } else { 0 };
-            self.pacing.mark_idle(turn as usize, now);
+            self.pacing.mark_idle(worker_index as usize, now);
         }
-        self.pacing.end(self.schedule[operation].phase, now);
+        self.pacing.end_operation(self.schedule[operation].phase, now);
         self.schedule_next_read(operation, now);
         true
     }
 
     /// Schedules the next read of a client in the final phase, if its state says that it has not read enough.
     fn schedule_next_read(&mut self, operation: usize, now: Time) {
-        let Some(recall) = &mut self.sessions else { return };
-        let place = self.entry_indices[operation].expect("an operation ends after it was invoked");
-        let Entry { client, node, phase, request, outcome, .. } = &self.entries[place];
-        let again = recall.ended(operation, *client, *phase, now);
+        let Some(sessions) = &mut self.sessions else { return };
+        let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
+        let Entry { client, node, phase, request, outcome, .. } = &self.entries[index];
+        let next_read = sessions.end_operation(operation, *client, *phase, now);
         if matches!(outcome, Outcome::Info(_)) {
-            recall.retire(*node);
+            sessions.retire(*node);
         }
-        if let Some(at) = again {
-            recall.set_next(Next::Invoke(self.schedule.len(), at));
+        if let Some(at) = next_read {
+            sessions.set_next(SessionAction::Invoke(self.schedule.len(), at));
             let Operation { client, node, effect, phase, .. } = self.schedule[operation];
             self.schedule.push(Operation { at, client, node, request: request.clone(), effect, phase });
             self.entry_indices.push(None);
-            self.pacing.add();
+            self.pacing.add_operation();
         }
     }
 
     fn next_history_index(&mut self, at: Time) -> HistoryIndex {
-        self.index += 1;
-        HistoryIndex { index: self.index - 1, at }
+        self.history_index += 1;
+        HistoryIndex { index: self.history_index - 1, at }
     }
 
     /// Returns whether the operation has begun but not ended.
@@ -420,9 +422,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Stores the hash of a completed operation's entry.
-    pub fn keep_hash(&mut self, operation: usize, hash: u64) {
-        let place = self.entry_indices[operation].expect("an operation ends after it was invoked");
-        self.hashes[place] = Some(hash);
+    pub fn store_hash(&mut self, operation: usize, hash: u64) {
+        let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
+        self.hashes[index] = Some(hash);
     }
 
     /// Returns the hash of each entry, in the order in which the operations began.

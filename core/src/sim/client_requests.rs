@@ -1,15 +1,15 @@
 //! Requests of clients to nodes, and their responses. Timeouts and history are kept by [`Clients`](super::client::Clients).
 
 use super::backlog::CAPACITY;
-use super::client::Answer;
-use super::client_sessions::Next;
-use super::deliverer::Item;
+use super::client::ClientResponse;
+use super::client_sessions::SessionAction;
+use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
-use super::digest::{hashes_of_answer, parts_of_rejection};
-use super::host::{Life, QueuedInput};
-use super::network::Direction;
+use super::digest::{rejection_parts, response_hashes};
+use super::host::{NodeState, QueuedInput};
+use super::network::RpcDirection;
 use super::pending::ScheduledEvent;
-use super::{Sim, TraceEvent, extend};
+use super::{Sim, TraceEvent, fold_digest};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::wire::Payload;
 use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
@@ -33,13 +33,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Operation { node, request, effect, .. } = &self.clients.schedule()[operation];
         let (node, request, effect) = (*node, request.clone(), *effect);
         if self.serialization_check.requests.is_first(&request) {
-            self.cross(&request);
+            self.check_payload(&request);
         }
         self.record(TraceEvent::Invoke(operation, client, node, &request, effect), &request);
-        let due = self.network.client_due(client.0, node, Direction::Request, self.now);
+        let due = self.network.client_due(client.0, node, RpcDirection::Request, self.now);
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::Request(operation as u32).into()),
-            Some(_) => self.enqueue_delivery(node, due, Item::Request(operation as u32)),
+            Some(_) => self.enqueue_delivery(node, due, DeliveryItem::Request(operation as u32)),
         }
         self.queue.push(self.now + self.timeout, ScheduledEvent::Expire(operation as u32).into());
     }
@@ -51,7 +51,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let host = &mut self.hosts[node.index()];
         if host.is_paused_and_up() {
-            if !self.backlogs.has_room(node) {
+            if !self.backlogs.try_admit(node) {
                 self.counters.requests_dropped += 1;
                 return self.record_rare(
                     TraceEvent::RequestUnread(operation, client, node),
@@ -62,9 +62,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.counters.held += 1;
             return;
         }
-        match host.life {
-            Life::Up(_) => self.pass_request_to_node(operation),
-            Life::Down(_) => match self.backlogs.queue(node, CAPACITY) {
+        match host.state {
+            NodeState::Up(_) => self.pass_request_to_node(operation),
+            NodeState::Down(_) => match self.backlogs.queue(node, CAPACITY) {
                 Some(queue) => queue.push(QueuedInput::Request { operation }),
                 None => {
                     self.counters.requests_dropped += 1;
@@ -88,47 +88,47 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         );
     }
 
-    pub(super) fn send_response(&mut self, call: &Call, answer: Answer<ResponseOf<N>>) {
+    pub(super) fn send_response(&mut self, call: &Call, answer: ClientResponse<ResponseOf<N>>) {
         self.counters.answers += 1;
         if let Ok(response) = &answer
             && self.serialization_check.responses.is_first(response)
         {
-            self.cross(response);
+            self.check_payload(response);
         }
         let operation = call.number() as usize;
         let (client, node) = self.endpoints_of(operation);
-        let due = self.network.client_due(client.0, node, Direction::Response, self.now);
+        let due = self.network.client_due(client.0, node, RpcDirection::Response, self.now);
         let due = due + self.pipes.delay(node, self.now);
-        let slot = self.answers.insert((operation, answer));
+        let slot = self.responses.insert((operation, answer));
         self.queue.push(due, ScheduledEvent::Response(slot).into());
     }
 
-    pub(super) fn receive_response(&mut self, operation: usize, answer: Answer<ResponseOf<N>>) {
+    pub(super) fn receive_response(&mut self, operation: usize, answer: ClientResponse<ResponseOf<N>>) {
         let (client, node) = self.endpoints_of(operation);
         if !self.clients.is_open(operation) {
             self.record_rare(TraceEvent::Late(operation, client, node), &self.clients.ordinal(operation));
             self.clients.answer(operation, answer, self.now);
             return;
         }
-        let carried = answer.as_ref().map(|response| response as &dyn Payload);
-        let record = TraceEvent::Response(operation, client, node, carried);
+        let payload = answer.as_ref().map(|response| response as &dyn Payload);
+        let event = TraceEvent::Response(operation, client, node, payload);
         // If clients have state, the operation may continue after this response, and its history entry may end with another
         // response. So the trace event of this response needs a hash of its own.
-        let remember = self.clients.has_sessions();
+        let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
-        if !self.skips_digest && (answer.is_err() || remember) {
-            let hash = record.hash(self.now, &answer.as_ref().map_err(parts_of_rejection));
-            self.digest = extend(self.digest, hash);
+        if !self.skips_digest && (answer.is_err() || has_sessions) {
+            let hash = event.hash(self.now, &answer.as_ref().map_err(rejection_parts));
+            self.digest = fold_digest(self.digest, hash);
         }
-        self.notify_observer(record);
+        self.notify_observer(event);
         self.clients.answer(operation, answer, self.now);
-        if remember {
+        if has_sessions {
             self.dispatch_next_client_op();
         } else if !self.skips_digest
-            && let Some((of_record, of_entry)) = hashes_of_answer(self.now, self.clients.entry(operation))
+            && let Some((event_hash, entry_hash)) = response_hashes(self.now, self.clients.entry(operation))
         {
-            self.digest = extend(self.digest, of_record);
-            self.clients.keep_hash(operation, of_entry);
+            self.digest = fold_digest(self.digest, event_hash);
+            self.clients.store_hash(operation, entry_hash);
         }
     }
 
@@ -136,9 +136,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn dispatch_next_client_op(&mut self) {
         match self.clients.next_action() {
             None => {}
-            Some(Next::Continue(operation)) => self.send_request(operation),
-            Some(Next::Invoke(operation, at)) => {
-                self.queue.push(at, ScheduledEvent::Invoke(operation as u32).into())
+            Some(SessionAction::Continue(operation)) => self.send_request(operation),
+            Some(SessionAction::Invoke(operation, time)) => {
+                self.queue.push(time, ScheduledEvent::Invoke(operation as u32).into())
             }
         }
     }

@@ -12,20 +12,20 @@ use crate::workload::{ClientSession, Phase, ResponseAction};
 /// The state of all clients, and the next action that follows from it.
 #[derive(Debug)]
 pub(super) struct ClientSessions<Q, A> {
-    pub(super) memory: Box<dyn ClientSession<Q, A>>,
+    pub(super) session: Box<dyn ClientSession<Q, A>>,
     /// For each node, the client that reads from this node in the final phase.
     final_readers: BTreeMap<NodeId, ClientId>,
     /// The newest client of the final phase.
-    newest: ClientId,
+    newest_reader: ClientId,
     /// For each open operation that continued after a response: how many of its timeouts to ignore, because they belong to requests
     /// that were answered.
     answered_timeouts: BTreeMap<usize, u32>,
-    next: Option<Next>,
+    next_action: Option<SessionAction>,
 }
 
 /// The next action of a client that has state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum SessionAction {
     /// The operation with this index continues with another request, which is in the schedule.
     Continue(usize),
     /// A new operation was added to the schedule. It must begin at this time.
@@ -33,22 +33,22 @@ pub enum Next {
 }
 
 impl<Q, A> ClientSessions<Q, A> {
-    pub(super) fn new(memory: Box<dyn ClientSession<Q, A>>) -> ClientSessions<Q, A> {
+    pub(super) fn new(session: Box<dyn ClientSession<Q, A>>) -> ClientSessions<Q, A> {
         ClientSessions {
-            memory,
+            session,
             final_readers: BTreeMap::new(),
-            newest: ClientId(0),
+            newest_reader: ClientId(0),
             answered_timeouts: BTreeMap::new(),
-            next: None,
+            next_action: None,
         }
     }
 
     /// Returns the client that reads from a node in the final phase. The first call for a node creates this client, and later calls return the
-    /// same client. `highest` is the greatest client number of the load phase.
-    pub(super) fn final_reader(&mut self, node: NodeId, highest: ClientId) -> ClientId {
+    /// same client. `max_client` is the greatest client number of the load phase.
+    pub(super) fn final_reader(&mut self, node: NodeId, max_client: ClientId) -> ClientId {
         *self.final_readers.entry(node).or_insert_with(|| {
-            self.newest = ClientId(self.newest.max(highest).0 + 1);
-            self.newest
+            self.newest_reader = ClientId(self.newest_reader.max(max_client).0 + 1);
+            self.newest_reader
         })
     }
 
@@ -60,22 +60,22 @@ impl<Q, A> ClientSessions<Q, A> {
         request: &Q,
         response: A,
     ) -> ResponseAction<Q, A> {
-        let heard = self.memory.hear(client, request, response);
-        if let ResponseAction::AsksOn(_) = &heard {
-            self.next = Some(Next::Continue(operation));
+        let action = self.session.hear(client, request, response);
+        if let ResponseAction::AsksOn(_) = &action {
+            self.next_action = Some(SessionAction::Continue(operation));
             *self.answered_timeouts.entry(operation).or_default() += 1;
         }
-        heard
+        action
     }
 
     /// Returns whether a timeout belongs to a request that was already answered. Such a timeout has no effect.
-    pub(super) fn is_answered_timeout(&mut self, operation: usize) -> bool {
-        let left = self.answered_timeouts.get_mut(&operation).filter(|left| **left > 0);
-        left.map(|left| *left -= 1).is_some()
+    pub(super) fn consume_stale_timeout(&mut self, operation: usize) -> bool {
+        let count = self.answered_timeouts.get_mut(&operation).filter(|count| **count > 0);
+        count.map(|count| *count -= 1).is_some()
     }
 
     /// Called when an operation has ended. If the client must repeat its final read, returns the time of the next read.
-    pub(super) fn ended(
+    pub(super) fn end_operation(
         &mut self,
         operation: usize,
         client: ClientId,
@@ -83,8 +83,8 @@ impl<Q, A> ClientSessions<Q, A> {
         now: Time,
     ) -> Option<Time> {
         self.answered_timeouts.remove(&operation);
-        let after = if phase == Phase::Final { self.memory.look_again(client, now) } else { None };
-        after.map(|after| now + after)
+        let delay = if phase == Phase::Final { self.session.look_again(client, now) } else { None };
+        delay.map(|delay| now + delay)
     }
 
     /// Replaces the client that reads from this node in the final phase, because the outcome of its last request is unknown.
@@ -92,11 +92,11 @@ impl<Q, A> ClientSessions<Q, A> {
         self.final_readers.remove(&node);
     }
 
-    pub(super) fn set_next(&mut self, next: Next) {
-        self.next = Some(next);
+    pub(super) fn set_next(&mut self, action: SessionAction) {
+        self.next_action = Some(action);
     }
 
-    pub(super) fn next(&mut self) -> Option<Next> {
-        self.next.take()
+    pub(super) fn take_next(&mut self) -> Option<SessionAction> {
+        self.next_action.take()
     }
 }

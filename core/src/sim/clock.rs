@@ -15,11 +15,11 @@ use crate::base::time::{Offset, Span, Time};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clocks {
     /// Sorted by the index of the fault. If several faults skew the clock of a node, the last one applies.
-    skewed: BTreeMap<FaultIndex, Skewed>,
+    skews: BTreeMap<FaultIndex, ActiveSkew>,
 }
 
 #[derive(Clone, Debug)]
-struct Skewed {
+struct ActiveSkew {
     nodes: NodeBits,
     since: Time,
     offset: Offset,
@@ -29,38 +29,38 @@ struct Skewed {
 impl Clocks {
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, nodes: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
-        self.skewed
-            .insert(fault, Skewed { nodes: NodeBits::of(skew.nodes.iter(), nodes), since, offset, rate });
+        self.skews
+            .insert(fault, ActiveSkew { nodes: NodeBits::of(skew.nodes.iter(), nodes), since, offset, rate });
     }
 
     pub(crate) fn end(&mut self, fault: FaultIndex) {
-        self.skewed.remove(&fault);
+        self.skews.remove(&fault);
     }
 
     /// Returns the time that the node's clock shows. After the start of the run the clock never shows 0, because a node may take 0 as the sign
     /// that the whole cluster starts.
     #[inline]
     pub(crate) fn local_time(&self, node: NodeId, now: Time) -> Time {
-        if self.skewed.is_empty() { now } else { self.shows_skewed(node, now) }
+        if self.skews.is_empty() { now } else { self.skewed_time(node, now) }
     }
 
     #[cold]
-    fn shows_skewed(&self, node: NodeId, now: Time) -> Time {
-        match self.of(node) {
+    fn skewed_time(&self, node: NodeId, now: Time) -> Time {
+        match self.skew_of(node) {
             None => now,
-            Some(Skewed { since, offset, rate, .. }) => {
-                let shown = *since + rate.counted(now - *since) + *offset;
-                shown.max(now.min(Time::from_nanos(1)))
+            Some(ActiveSkew { since, offset, rate, .. }) => {
+                let local = *since + rate.counted(now - *since) + *offset;
+                local.max(now.min(Time::from_nanos(1)))
             }
         }
     }
 
     /// Returns the virtual time that passes while the node's clock advances by `span`.
-    pub(crate) fn takes(&self, node: NodeId, span: Span) -> Span {
-        self.of(node).map_or(span, |skewed| skewed.rate.takes(span))
+    pub(crate) fn virtual_span(&self, node: NodeId, span: Span) -> Span {
+        self.skew_of(node).map_or(span, |skew| skew.rate.takes(span))
     }
 
-    fn of(&self, node: NodeId) -> Option<&Skewed> {
-        self.skewed.values().rev().find(|skewed| skewed.nodes.contains(node))
+    fn skew_of(&self, node: NodeId) -> Option<&ActiveSkew> {
+        self.skews.values().rev().find(|skew| skew.nodes.contains(node))
     }
 }

@@ -22,8 +22,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Adds an item to the queue of a node.
-    pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: Item) {
-        if self.deliverers().wait(node, deadline, item) {
+    pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
+        if self.deliverers().enqueue(node, deadline, item) {
             self.take_next(node);
         }
     }
@@ -31,16 +31,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Takes the next item from the queue of an idle deliverer and schedules its delivery. Drops messages whose link is cut.
     fn take_next(&mut self, node: NodeId) {
         while let Some((deadline, item)) = self.deliverers().next(node) {
-            if let Item::Message(slot) = item {
+            if let DeliveryItem::Message(slot) = item {
                 let src = self.in_flight.get(slot).0.src;
                 if let Some(fault) = self.network.cut(src, node) {
-                    let (passage, message) = self.in_flight.remove(slot);
-                    self.drop_message(passage, Cause::Cut(fault), &message);
+                    let (envelope, message) = self.in_flight.remove(slot);
+                    self.drop_message(envelope, Cause::Cut(fault), &message);
                     continue;
                 }
             }
             self.deliverers().hold(node, item);
-            let due = self.now + held_for(deadline, self.now);
+            let due = self.now + hold_time(deadline, self.now);
             return self.queue.push(due, ScheduledEvent::FinishDelivery(node).into());
         }
     }
@@ -48,26 +48,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Delivers the item that a deliverer holds, and takes the next item.
     pub(super) fn finish_delivery(&mut self, node: NodeId) {
         match self.deliverers().take_held(node) {
-            Item::Message(slot) => {
-                let (passage, message) = self.in_flight.remove(slot);
-                self.handle_arrival(passage, message);
+            DeliveryItem::Message(slot) => {
+                let (envelope, message) = self.in_flight.remove(slot);
+                self.handle_arrival(envelope, message);
             }
-            Item::Request(operation) => self.receive_request(operation as usize),
-            Item::ServiceRequest(slot) => self.answer_service_request(slot),
-            Item::ServiceResponse(slot) => self.deliver_service_response(slot),
+            DeliveryItem::Request(operation) => self.receive_request(operation as usize),
+            DeliveryItem::ServiceRequest(slot) => self.answer_service_request(slot),
+            DeliveryItem::ServiceResponse(slot) => self.deliver_service_response(slot),
         }
         self.take_next(node);
     }
 }
 
 /// Returns how long a deliverer holds an item: the time until its deadline, rounded down to whole milliseconds.
-fn held_for(deadline: Time, now: Time) -> Span {
+fn hold_time(deadline: Time, now: Time) -> Span {
     Span::from_millis((deadline - now).as_millis())
 }
 
 /// An item in the queue of a deliverer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Item {
+pub enum DeliveryItem {
     /// A message between nodes. The number is the slot in which it is stored.
     Message(u32),
     /// A client's request. The number is the index of its operation in the schedule.
@@ -81,15 +81,15 @@ pub enum Item {
 /// The queues of all nodes, followed by those of the services.
 #[derive(Clone, Debug)]
 pub struct Deliverers {
-    lines: Vec<Line>,
+    deliverers: Vec<Deliverer>,
     /// Number of items queued so far. Each item is queued with its number, so items with equal deadlines keep the order of sending.
-    count: u64,
+    last_seq: u64,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Line {
-    waiting: BinaryHeap<Reverse<(Time, u64, Item)>>,
-    held: Option<Item>,
+struct Deliverer {
+    queue: BinaryHeap<Reverse<(Time, u64, DeliveryItem)>>,
+    held: Option<DeliveryItem>,
 }
 
 impl Deliverers {
@@ -98,39 +98,42 @@ impl Deliverers {
         match profile {
             Profile::Ideal => None,
             Profile::Maelstrom => {
-                let lines = nodes as usize + Service::ALL.len();
-                Some(Deliverers { lines: (0..lines).map(|_| Line::default()).collect(), count: 0 })
+                let count = nodes as usize + Service::ALL.len();
+                Some(Deliverers {
+                    deliverers: (0..count).map(|_| Deliverer::default()).collect(),
+                    last_seq: 0,
+                })
             }
         }
     }
 
     /// Returns the index of a service's queue, as a node id.
-    pub fn place_of(&self, service: Service) -> NodeId {
-        NodeId((self.lines.len() - Service::ALL.len()) as u32 + service as u32)
+    pub fn service_queue_id(&self, service: Service) -> NodeId {
+        NodeId((self.deliverers.len() - Service::ALL.len()) as u32 + service as u32)
     }
 
     /// Queues an item. Returns whether the deliverer is idle, so that the caller must take the next item.
     #[must_use]
-    pub fn wait(&mut self, node: NodeId, deadline: Time, item: Item) -> bool {
-        self.count += 1;
-        let line = &mut self.lines[node.index()];
-        line.waiting.push(Reverse((deadline, self.count, item)));
-        line.held.is_none()
+    pub fn enqueue(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) -> bool {
+        self.last_seq += 1;
+        let deliverer = &mut self.deliverers[node.index()];
+        deliverer.queue.push(Reverse((deadline, self.last_seq, item)));
+        deliverer.held.is_none()
     }
 
     /// Removes and returns the item with the earliest deadline from the queue of a node.
-    pub fn next(&mut self, node: NodeId) -> Option<(Time, Item)> {
-        self.lines[node.index()].waiting.pop().map(|Reverse((deadline, _, item))| (deadline, item))
+    pub fn next(&mut self, node: NodeId) -> Option<(Time, DeliveryItem)> {
+        self.deliverers[node.index()].queue.pop().map(|Reverse((deadline, _, item))| (deadline, item))
     }
 
     /// Marks an item as held by the deliverer.
-    pub fn hold(&mut self, node: NodeId, item: Item) {
-        let held = self.lines[node.index()].held.replace(item);
-        assert!(held.is_none(), "a deliverer holds one item at a time");
+    pub fn hold(&mut self, node: NodeId, item: DeliveryItem) {
+        let previous = self.deliverers[node.index()].held.replace(item);
+        assert!(previous.is_none(), "a deliverer holds one item at a time");
     }
 
     /// Returns the item that a deliverer holds. The deliverer is idle afterwards.
-    pub fn take_held(&mut self, node: NodeId) -> Item {
-        self.lines[node.index()].held.take().expect("a deliverer delivers the item that it holds")
+    pub fn take_held(&mut self, node: NodeId) -> DeliveryItem {
+        self.deliverers[node.index()].held.take().expect("a deliverer delivers the item that it holds")
     }
 }

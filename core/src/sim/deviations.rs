@@ -15,12 +15,7 @@ use super::fault::{Fault, FaultKind};
 use super::network::Delivery;
 use crate::base::id::{Members, NodeId, NodeSet, by_name};
 use crate::base::time::{Span, Time};
-
-/// The names of these types in earlier versions.
-#[doc(hidden)]
-pub use self::{
-    InjectionPointId as Decided, InjectionTarget as What, InputSource as Whence, NodeOutage as Spell,
-};
+pub use crate::former_names::deviations::*;
 
 /// A single fault that is injected at one message or at one input of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -176,18 +171,18 @@ impl FromStr for When {
     type Err = ParseWhenError;
 
     fn from_str(text: &str) -> Result<When, ParseWhenError> {
-        let wrong = || ParseWhenError(text.to_owned());
-        let (side, input) = text.split_once(' ').ok_or_else(wrong)?;
+        let error = || ParseWhenError(text.to_owned());
+        let (side, input) = text.split_once(' ').ok_or_else(error)?;
         let side = match side {
             "before" => Side::Before,
             "after" => Side::After,
-            _ => return Err(wrong()),
+            _ => return Err(error()),
         };
         let input = match input {
             "request" => InputSource::Request,
             "timer" => InputSource::Timer,
             "answer" => InputSource::Answer,
-            node => InputSource::Peer(node.parse().map_err(|_| wrong())?),
+            node => InputSource::Peer(node.parse().map_err(|_| error())?),
         };
         Ok(When { side, input })
     }
@@ -226,8 +221,8 @@ impl fmt::Display for Deviation {
         match self {
             Deviation::Lose(_) => {}
             Deviation::Delay(late) | Deviation::Duplicate(late) => write!(f, " until {}", late.until)?,
-            Deviation::Crash(spell) | Deviation::Wipe(spell) | Deviation::Pause(spell) => {
-                write!(f, ", {}, for {}", spell.when, spell.lasts)?;
+            Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage) => {
+                write!(f, ", {}, for {}", outage.when, outage.lasts)?;
             }
         }
         if nth > 1 { write!(f, " (number {nth} at that time)") } else { Ok(()) }
@@ -273,25 +268,25 @@ impl Deviation {
             | Deviation::Duplicate(Late { from, to, at, nth, .. }) => {
                 InjectionPointId { at, what: InjectionTarget::Message { from, to }, nth }
             }
-            Deviation::Crash(spell) | Deviation::Wipe(spell) | Deviation::Pause(spell) => {
-                let NodeOutage { node, at, when, nth, .. } = spell;
+            Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage) => {
+                let NodeOutage { node, at, when, nth, .. } = outage;
                 InjectionPointId { at, what: InjectionTarget::Input { node, input: when.input }, nth }
             }
         }
     }
 
-    /// Returns the same deviation with all its times mapped by `to`.
+    /// Returns the same deviation with all its times mapped by `map`.
     #[must_use]
-    pub fn moved(self, to: impl Fn(Time) -> Time) -> Deviation {
-        let late = |it: Late| Late { at: to(it.at), until: to(it.until), ..it };
-        let spell = |it: NodeOutage| NodeOutage { at: to(it.at), ..it };
+    pub fn moved(self, map: impl Fn(Time) -> Time) -> Deviation {
+        let map_late = |late: Late| Late { at: map(late.at), until: map(late.until), ..late };
+        let map_outage = |outage: NodeOutage| NodeOutage { at: map(outage.at), ..outage };
         match self {
-            Deviation::Lose(it) => Deviation::Lose(Sent { at: to(it.at), ..it }),
-            Deviation::Delay(it) => Deviation::Delay(late(it)),
-            Deviation::Duplicate(it) => Deviation::Duplicate(late(it)),
-            Deviation::Crash(it) => Deviation::Crash(spell(it)),
-            Deviation::Wipe(it) => Deviation::Wipe(spell(it)),
-            Deviation::Pause(it) => Deviation::Pause(spell(it)),
+            Deviation::Lose(sent) => Deviation::Lose(Sent { at: map(sent.at), ..sent }),
+            Deviation::Delay(late) => Deviation::Delay(map_late(late)),
+            Deviation::Duplicate(late) => Deviation::Duplicate(map_late(late)),
+            Deviation::Crash(outage) => Deviation::Crash(map_outage(outage)),
+            Deviation::Wipe(outage) => Deviation::Wipe(map_outage(outage)),
+            Deviation::Pause(outage) => Deviation::Pause(map_outage(outage)),
         }
     }
 
@@ -314,38 +309,38 @@ impl Deviation {
 
     /// Returns the nodes that the deviation names.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> {
-        let (one, other) = match self.decided().what {
+        let (first, second) = match self.decided().what {
             InjectionTarget::Message { from, to } => (from, Some(to)),
             InjectionTarget::Input { node, input: InputSource::Peer(peer) } => (node, Some(peer)),
             InjectionTarget::Input { node, .. } => (node, None),
         };
-        std::iter::once(one).chain(other)
+        std::iter::once(first).chain(second)
     }
 
     /// Checks the deviation for a cluster. Returns the path of the invalid key, relative to the deviation, and a description.
     pub fn problem(&self, members: &Members) -> Option<(String, String)> {
-        let wrong = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
+        let error = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
         if self.decided().nth == 0 {
-            return wrong("nth", "0 is not valid; write 1 for the first message or input".to_owned());
+            return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
         }
         let key = |node: NodeId| match self.decided().what {
             InjectionTarget::Message { from, .. } if from == node => "from",
             InjectionTarget::Message { .. } => "to",
-            InjectionTarget::Input { node: own, .. } if own == node => "node",
+            InjectionTarget::Input { node: target, .. } if target == node => "node",
             InjectionTarget::Input { .. } => "when",
         };
         if let Some(node) = self.nodes().find(|node| !members.contains(*node)) {
-            let last = members.count() - 1;
-            return wrong(
+            let max_id = members.count() - 1;
+            return error(
                 key(node),
-                format!("there is no {node}; the nodes are n0 to n{last}, without the absent ones"),
+                format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones"),
             );
         }
         match self {
-            Deviation::Crash(spell) | Deviation::Wipe(spell) | Deviation::Pause(spell)
-                if spell.lasts == Span::ZERO =>
+            Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage)
+                if outage.lasts == Span::ZERO =>
             {
-                wrong("for", "a fault that lasts 0s has no effect; write a longer duration".to_owned())
+                error("for", "a fault that lasts 0s has no effect; write a longer duration".to_owned())
             }
             _ => None,
         }
@@ -353,19 +348,19 @@ impl Deviation {
 
     /// Returns the fault of a node, or `None` if the deviation affects a message.
     pub(super) fn fault(&self) -> Option<(Side, Fault)> {
-        let (spell, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match self {
+        let (outage, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match self {
             Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) => return None,
-            Deviation::Crash(spell) => (spell, FaultKind::Crash),
-            Deviation::Wipe(spell) => (spell, FaultKind::Wipe),
-            Deviation::Pause(spell) => (spell, FaultKind::Pause),
+            Deviation::Crash(outage) => (outage, FaultKind::Crash),
+            Deviation::Wipe(outage) => (outage, FaultKind::Wipe),
+            Deviation::Pause(outage) => (outage, FaultKind::Pause),
         };
-        let fault = kind(NodeSet::of([spell.node]));
-        Some((spell.when.side, Fault { at: spell.at, lasts: Some(spell.lasts), fault }))
+        let fault = kind(NodeSet::of([outage.node]));
+        Some((outage.when.side, Fault { at: outage.at, lasts: Some(outage.lasts), fault }))
     }
 
     /// Returns what happens to the message, given what would happen to it without the deviation.
-    pub(super) fn fate(&self, fate: Delivery) -> Delivery {
-        let due = match fate {
+    pub(super) fn delivery(&self, delivery: Delivery) -> Delivery {
+        let due = match delivery {
             Delivery::Lost => return Delivery::Lost,
             Delivery::Once(due) | Delivery::Twice(due, _) => due,
         };
@@ -373,7 +368,7 @@ impl Deviation {
             Deviation::Lose(_) => Delivery::Lost,
             Deviation::Delay(late) => Delivery::Once(late.until.max(due)),
             Deviation::Duplicate(late) => Delivery::Twice(due, late.until.max(due)),
-            Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => fate,
+            Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => delivery,
         }
     }
 }

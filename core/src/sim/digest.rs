@@ -38,15 +38,15 @@ impl fmt::Display for Digest {
 const RESPONSE: u64 = 11;
 
 /// Returns one word for the time at which a message was sent and the kind of its event, because one word is hashed faster than two.
-const fn sent_at(sent: Time, kind: u64) -> u64 {
+const fn pack_time_and_kind(sent: Time, kind: u64) -> u64 {
     sent.as_nanos() << 5 | kind
 }
 
 /// Returns a hash state that contains only the time. The hashes of all events of this instant continue from it.
 #[inline]
-pub(super) fn begun(at: Time) -> WordHasher {
+pub(super) fn hash_time(now: Time) -> WordHasher {
     let mut state = WordHasher::default();
-    state.write_u64(at.as_nanos());
+    state.write_u64(now.as_nanos());
     state
 }
 
@@ -54,14 +54,14 @@ impl TraceEvent<'_> {
     /// Returns the hash of the event: its time, its kind, two identifiers in one word, and its payload. The payload is passed with its
     /// concrete type to avoid dynamic dispatch. Always inlined, so that only one arm of the `match` is left where the kind is known.
     #[inline(always)]
-    pub(super) fn hash(&self, at: Time, carried: &impl Serialize) -> u64 {
-        self.hash_from(&begun(at), carried)
+    pub(super) fn hash(&self, now: Time, payload: &impl Serialize) -> u64 {
+        self.hash_from(&hash_time(now), payload)
     }
 
-    /// Returns the same hash as [`hash`](TraceEvent::hash), continued from the state that [`begun`] returned for the instant.
+    /// Returns the same hash as [`hash`](TraceEvent::hash), continued from the state that [`hash_time`] returned for the instant.
     #[inline(always)]
-    pub(super) fn hash_from(&self, begun: &WordHasher, carried: &impl Serialize) -> u64 {
-        let (kind, one, other) = match self {
+    pub(super) fn hash_from(&self, time_hash: &WordHasher, payload: &impl Serialize) -> u64 {
+        let (kind, high, low) = match self {
             TraceEvent::FaultBegins(fault, _) => (1, 0, *fault as u32),
             TraceEvent::FaultEnds(fault, _) => (2, 0, *fault as u32),
             TraceEvent::Start(node, incarnation) => (3, node.0, *incarnation),
@@ -75,8 +75,12 @@ impl TraceEvent<'_> {
             TraceEvent::Response(_, client, node, _) => (RESPONSE, client.0, node.0),
             TraceEvent::Late(_, client, node) => (12, client.0, node.0),
             TraceEvent::TimedOut(_, client, node) => (13, client.0, node.0),
-            TraceEvent::Deliver(Envelope { src, dst, sent }, _) => (sent_at(*sent, 14), src.0, dst.0),
-            TraceEvent::Drop(Envelope { src, dst, sent }, ..) => (sent_at(*sent, 15), src.0, dst.0),
+            TraceEvent::Deliver(Envelope { src, dst, sent }, _) => {
+                (pack_time_and_kind(*sent, 14), src.0, dst.0)
+            }
+            TraceEvent::Drop(Envelope { src, dst, sent }, ..) => {
+                (pack_time_and_kind(*sent, 15), src.0, dst.0)
+            }
             TraceEvent::Timer(node, _) => (16, node.0, 0),
             TraceEvent::Event(node, _) => (17, node.0, 0),
             TraceEvent::Asks(node, service, _) => (18, node.0, *service as u32),
@@ -86,54 +90,54 @@ impl TraceEvent<'_> {
             TraceEvent::AnswerDropped(node, service, _) => (22, node.0, *service as u32),
             TraceEvent::RequestUnread(_, client, node) => (23, client.0, node.0),
         };
-        let mut state = begun.clone();
+        let mut state = time_hash.clone();
         state.write_u64(kind);
-        state.write_u64(u64::from(one) << 32 | u64::from(other));
-        absorb(carried, &mut state);
+        state.write_u64(u64::from(high) << 32 | u64::from(low));
+        absorb(payload, &mut state);
         state.finish()
     }
 }
 
-/// Returns the hash of the event that a response arrives and the hash of its history entry, or `None` if the operation did not succeed. Both
-/// hashes end with the response, which may be long, so it is read only once for both.
-pub(super) fn hashes_of_answer<Q: Serialize, A: Serialize>(
-    at: Time,
+/// Returns the hashes of a response's event and of its history entry, or `None` if the operation did not succeed. Both hashes end with the response,
+/// which may be long, so it is read only once.
+pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
+    now: Time,
     entry: &Entry<Q, A>,
 ) -> Option<(u64, u64)> {
     let Outcome::Ok(response) = &entry.outcome else { return None };
-    let mut of_record = begun(at);
-    of_record.write_u64(RESPONSE);
-    of_record.write_u64(u64::from(entry.client.0) << 32 | u64::from(entry.node.0));
-    of_record.write_u64(ANSWERED);
-    let mut of_entry = beginning_of(entry);
-    of_entry.write_u64(SUCCEEDED);
-    let mut both = DualHasher::new(&of_record, &of_entry);
-    absorb(response, &mut both);
-    Some(both.finish_both())
+    let mut event_hash = hash_time(now);
+    event_hash.write_u64(RESPONSE);
+    event_hash.write_u64(u64::from(entry.client.0) << 32 | u64::from(entry.node.0));
+    event_hash.write_u64(RESULT_OK);
+    let mut entry_hash = hash_entry_prefix(entry);
+    entry_hash.write_u64(OUTCOME_OK);
+    let mut hasher = DualHasher::new(&event_hash, &entry_hash);
+    absorb(response, &mut hasher);
+    Some(hasher.finish_both())
 }
 
 /// Position of `Ok` in [`Result`], as serde numbers it.
-const ANSWERED: u64 = 0;
+const RESULT_OK: u64 = 0;
 /// Number of [`Outcome::Ok`] in the hash of a history entry.
-const SUCCEEDED: u64 = 1;
+const OUTCOME_OK: u64 = 1;
 
 /// Returns the hash of a history entry.
 pub(super) fn hash_of_entry<Q: Serialize, A: Serialize>(entry: &Entry<Q, A>) -> u64 {
-    let mut state = beginning_of(entry);
+    let mut state = hash_entry_prefix(entry);
     match &entry.outcome {
         Outcome::Open => state.write_u64(0),
         Outcome::Ok(response) => {
-            state.write_u64(SUCCEEDED);
+            state.write_u64(OUTCOME_OK);
             absorb(response, &mut state);
         }
-        Outcome::Fail(reason) => absorb(&(2, parts_of_reason(reason)), &mut state),
-        Outcome::Info(reason) => absorb(&(3, parts_of_reason(reason)), &mut state),
+        Outcome::Fail(reason) => absorb(&(2, reason_parts(reason)), &mut state),
+        Outcome::Info(reason) => absorb(&(3, reason_parts(reason)), &mut state),
     }
     state.finish()
 }
 
 /// Returns a hash state that contains all fields of a history entry except the outcome.
-fn beginning_of<Q: Serialize, A>(entry: &Entry<Q, A>) -> WordHasher {
+fn hash_entry_prefix<Q: Serialize, A>(entry: &Entry<Q, A>) -> WordHasher {
     let Entry { client, node, request, phase, invoked, completed, outcome: _ } = entry;
     let mut state = WordHasher::default();
     state.write_u64(u64::from(client.0) << 32 | u64::from(node.0));
@@ -142,24 +146,24 @@ fn beginning_of<Q: Serialize, A>(entry: &Entry<Q, A>) -> WordHasher {
         Phase::Storm => 0,
         Phase::Final => 1,
     });
-    for moment in [invoked, completed] {
-        state.write_u64(moment.index);
-        state.write_u64(moment.at.as_nanos());
+    for position in [invoked, completed] {
+        state.write_u64(position.index);
+        state.write_u64(position.at.as_nanos());
     }
     state
 }
 
-/// Returns what the hash of a history entry covers of the reason: its number, and the response of the node.
-fn parts_of_reason(reason: &Reason) -> (u32, Option<(u32, &str)>) {
+/// Returns the hashed parts of a reason: its variant number and the node's error response.
+fn reason_parts(reason: &Reason) -> (u32, Option<(u32, &str)>) {
     match reason {
         Reason::TimedOut => (0, None),
-        Reason::Rejected(rejection) => (1, Some(parts_of_rejection(rejection))),
+        Reason::Rejected(rejection) => (1, Some(rejection_parts(rejection))),
         Reason::NoAnswer => (2, None),
     }
 }
 
-/// Returns what hashes cover of an error response: its code and its text.
-pub(super) fn parts_of_rejection(rejection: &Rejection) -> (u32, &str) {
+/// Returns the hashed parts of an error response: its code and its text.
+pub(super) fn rejection_parts(rejection: &Rejection) -> (u32, &str) {
     let (code, text) = rejection.code_and_text();
     (code as u32, text)
 }
@@ -184,8 +188,8 @@ pub(super) fn hash_of_counters(counters: &Counters) -> u64 {
 }
 
 /// Returns the hash of the faults, of the deviations that were not injected, and of the end of the run.
-pub(super) fn hash_of_schedule(faults: &[Fault], missed: &[usize], ended: Time) -> u64 {
-    stable_hash(&(faults, missed, ended.as_nanos()))
+pub(super) fn hash_of_schedule(faults: &[Fault], missed: &[usize], end: Time) -> u64 {
+    stable_hash(&(faults, missed, end.as_nanos()))
 }
 
 #[cfg(test)]
@@ -197,7 +201,7 @@ mod tests {
 
     #[test]
     fn both_hashes_of_a_response_equal_the_separate_hashes() {
-        let (client, node, at) = (ClientId(7), NodeId(3), Time::from_nanos(5_000));
+        let (client, node, now) = (ClientId(7), NodeId(3), Time::from_nanos(5_000));
         let (invoked, completed) = (
             HistoryIndex { index: 4, at: Time::from_nanos(9) },
             HistoryIndex { index: 8, at: Time::from_nanos(5_000) },
@@ -211,11 +215,11 @@ mod tests {
                 messages: messages.into_iter().map(crate::base::value::Value::from).collect(),
             };
             let answer = Ok::<_, Rejection>(response.clone());
-            let record = TraceEvent::Response(6, client, node, Ok(&response))
-                .hash(at, &answer.as_ref().map_err(parts_of_rejection));
+            let event_hash = TraceEvent::Response(6, client, node, Ok(&response))
+                .hash(now, &answer.as_ref().map_err(rejection_parts));
             let entry = entry(Outcome::Ok(response));
-            assert_eq!(hashes_of_answer(at, &entry), Some((record, hash_of_entry(&entry))));
+            assert_eq!(response_hashes(now, &entry), Some((event_hash, hash_of_entry(&entry))));
         }
-        assert_eq!(hashes_of_answer(at, &entry(Outcome::<Response>::Info(Reason::TimedOut))), None);
+        assert_eq!(response_hashes(now, &entry(Outcome::<Response>::Info(Reason::TimedOut))), None);
     }
 }

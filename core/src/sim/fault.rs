@@ -23,7 +23,9 @@ pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
 
 use partition::draw_partition;
-pub use schedule::{FaultTransition, Side, add_edge, end_pulses, next_pulse, schedule_transitions};
+pub use schedule::{
+    FaultTransition, TransitionKind, end_pulses, insert_transition, next_pulse, schedule_transitions,
+};
 
 /// A fault in a scenario file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -123,7 +125,7 @@ impl FaultKind {
 #[cfg(feature = "cli")]
 impl FaultKind {
     /// Returns what the fault does, in words for readers who do not know scenario files.
-    pub fn words(&self) -> &'static str {
+    pub fn description(&self) -> &'static str {
         match self {
             FaultKind::Link(change) if change.loss.is_some() => "lossy links",
             FaultKind::Link(change) if change.latency.is_some() => "slow links",
@@ -143,11 +145,11 @@ impl FaultKind {
 
 impl Fault {
     /// Returns the fault with all random choices made. The draws are keyed by the kind and the start of the fault, so removing another
-    /// fault does not change them. `twin` is the number of earlier faults with the same start.
-    pub fn drawn(&self, seed: u64, members: &Members, twin: u64) -> Fault {
+    /// fault does not change them. `ordinal` is the number of earlier faults with the same start.
+    pub fn drawn(&self, seed: u64, members: &Members, ordinal: u64) -> Fault {
         let FaultKind::Partition(Partition::Drawn(kind)) = &self.fault else { return self.clone() };
         let mut stream =
-            Key::new(seed, "fault").with(self.at.as_nanos()).with(*kind as u64).with(twin).stream();
+            Key::new(seed, "fault").with(self.at.as_nanos()).with(*kind as u64).with(ordinal).stream();
         Fault { fault: FaultKind::Partition(draw_partition(*kind, members, &mut stream)), ..self.clone() }
     }
 
@@ -162,38 +164,37 @@ impl Fault {
                 "a fault that lasts 0s has no effect; write a longer duration, or leave out `for`".into(),
             ));
         }
-        let path = |rest: &str| format!("fault.{}{rest}", self.fault.name());
-        let check = |rest: String, nodes: &NodeSet| match nodes.greatest() {
-            None => Some((path(&rest), "no node is named".to_owned())),
+        let path = |suffix: &str| format!("fault.{}{suffix}", self.fault.name());
+        let check = |suffix: String, nodes: &NodeSet| match nodes.greatest() {
+            None => Some((path(&suffix), "no node is named".to_owned())),
             Some(node) if node.0 >= members.count() => Some((
-                path(&rest),
+                path(&suffix),
                 format!("there is no {node}; the nodes are n0 to n{}", members.count() - 1),
             )),
             Some(_) => None,
         };
         match &self.fault {
             FaultKind::Partition(Partition::Drawn(_)) => None,
-            FaultKind::Partition(Partition::Ring { ring }) => {
-                check(".ring".into(), ring).or_else(|| repeated(ring).map(|text| (path(".ring"), text)))
-            }
+            FaultKind::Partition(Partition::Ring { ring }) => check(".ring".into(), ring)
+                .or_else(|| duplicate_error(ring).map(|text| (path(".ring"), text))),
             FaultKind::Partition(Partition::Groups(groups)) => {
-                let mut named = NodeSet::default();
-                let mut rests = 0;
-                for (at, group) in groups.iter().enumerate() {
+                let mut listed = NodeSet::default();
+                let mut rest_count = 0;
+                for (index, group) in groups.iter().enumerate() {
                     match group {
-                        Group::Rest => rests += 1,
+                        Group::Rest => rest_count += 1,
                         Group::Nodes(nodes) => {
-                            if let Some(problem) = check(format!(".{at}"), nodes) {
+                            if let Some(problem) = check(format!(".{index}"), nodes) {
                                 return Some(problem);
                             }
-                            named = NodeSet::of(named.iter().chain(nodes.iter()));
-                            if let Some(text) = repeated(&named) {
-                                return Some((path(&format!(".{at}")), text));
+                            listed = NodeSet::of(listed.iter().chain(nodes.iter()));
+                            if let Some(text) = duplicate_error(&listed) {
+                                return Some((path(&format!(".{index}")), text));
                             }
                         }
                     }
                 }
-                match rests > 1 {
+                match rest_count > 1 {
                     true => Some((path(""), "only one group can be \"rest\"".into())),
                     false if groups.len() < 2 => {
                         Some((path(""), "a partition needs two groups or more".into()))
@@ -203,25 +204,26 @@ impl Fault {
             }
             FaultKind::Cut { from, to } => check(".from".into(), from).or_else(|| check(".to".into(), to)),
             FaultKind::Link(change) => {
-                if let Some([one, other]) = &change.between {
+                if let Some([a, b]) = &change.between {
                     if change.from.is_some() || change.to.is_some() {
                         let text = "write either `between` or `from` and `to`".to_owned();
                         return Some((path(".between"), text));
                     }
-                    let group = check(".between.0".into(), one).or_else(|| check(".between.1".into(), other));
-                    if group.is_some() {
-                        return group;
+                    let problem = check(".between.0".into(), a).or_else(|| check(".between.1".into(), b));
+                    if problem.is_some() {
+                        return problem;
                     }
                 }
                 let from = change.from.as_ref().and_then(|nodes| check(".from".into(), nodes));
                 let to = change.to.as_ref().and_then(|nodes| check(".to".into(), nodes));
                 let latency =
                     change.latency.and_then(|latency| latency.problem()).map(|text| (path(".latency"), text));
-                let nothing = change.latency.is_none() && change.loss.is_none() && change.duplicate.is_none();
-                let nothing = nothing.then(|| {
+                let is_empty =
+                    change.latency.is_none() && change.loss.is_none() && change.duplicate.is_none();
+                let no_effect = is_empty.then(|| {
                     (path(""), "the fault changes nothing; add latency, loss or duplicate".to_owned())
                 });
-                from.or(to).or(latency).or(nothing)
+                from.or(to).or(latency).or(no_effect)
             }
             FaultKind::Crash(nodes)
             | FaultKind::Wipe(nodes)
@@ -230,13 +232,14 @@ impl Fault {
             | FaultKind::Join(nodes)
             | FaultKind::Suspend(nodes) => check(String::new(), nodes),
             FaultKind::Busy(Busy { nodes, every }) => {
-                let zero = || (path(".every"), "0s has no effect; write a longer duration".to_owned());
-                check(".nodes".into(), nodes).or_else(|| every.is_zero().then(zero))
+                let zero_error = || (path(".every"), "0s has no effect; write a longer duration".to_owned());
+                check(".nodes".into(), nodes).or_else(|| every.is_zero().then(zero_error))
             }
             FaultKind::Skew(Skew { nodes, offset, rate }) => {
-                let right = *offset == Offset::ZERO && *rate == Rate::TRUE;
-                let nothing = || (path(""), "the fault changes nothing; add an offset or a rate".to_owned());
-                check(".nodes".into(), nodes).or_else(|| right.then(nothing))
+                let is_correct = *offset == Offset::ZERO && *rate == Rate::TRUE;
+                let no_effect =
+                    || (path(""), "the fault changes nothing; add an offset or a rate".to_owned());
+                check(".nodes".into(), nodes).or_else(|| is_correct.then(no_effect))
             }
         }
     }
@@ -252,30 +255,30 @@ impl Fault {
                 unreachable!("the random choices of a fault are made before the run")
             }
             FaultKind::Partition(Partition::Groups(groups)) => {
-                let rest = groups.iter().position(|group| *group == Group::Rest).map(|at| at as u32);
-                let mut of = vec![rest; count as usize];
-                for (at, group) in groups.iter().enumerate() {
+                let rest = groups.iter().position(|group| *group == Group::Rest).map(|index| index as u32);
+                let mut group_of = vec![rest; count as usize];
+                for (index, group) in groups.iter().enumerate() {
                     if let Group::Nodes(nodes) = group {
-                        nodes.iter().for_each(|node| of[node.index()] = Some(at as u32));
+                        nodes.iter().for_each(|node| group_of[node.index()] = Some(index as u32));
                     }
                 }
-                Some(Cut::Groups(of))
+                Some(Cut::Groups(group_of))
             }
             FaultKind::Partition(Partition::Ring { ring }) => {
-                let mut place = vec![None; count as usize];
-                let mut places = 0;
+                let mut positions = vec![None; count as usize];
+                let mut len = 0;
                 for node in ring.iter() {
-                    place[node.index()] = Some(places);
-                    places += 1;
+                    positions[node.index()] = Some(len);
+                    len += 1;
                 }
-                if places == 3 {
+                if len == 3 {
                     // With three nodes, the nearest majority would be all of them. So cut one link, and the ring becomes a path.
                     return Some(Cut::Groups(
-                        place.iter().map(|place| place.filter(|place| *place != 1)).collect(),
+                        positions.iter().map(|position| position.filter(|position| *position != 1)).collect(),
                     ));
                 }
                 // A majority of p nodes is a node and floor(p/2) others: half of them on each side, rounded up.
-                Some(Cut::Ring { place, places, reach: (places / 2).div_ceil(2) })
+                Some(Cut::Ring { place: positions, len, reach: (len / 2).div_ceil(2) })
             }
             FaultKind::Cut { from, to } => {
                 Some(Cut::OneWay(NodeBits::of(from.iter(), count), NodeBits::of(to.iter(), count)))
@@ -298,45 +301,45 @@ impl Fault {
             _ if matches!(self.fault, FaultKind::Join(_)) => return (Time::ZERO, self.at),
             None => storm_end,
             Some(Span::EVER) => Time::MAX,
-            Some(lasts) => (self.at + lasts).min(storm_end),
+            Some(duration) => (self.at + duration).min(storm_end),
         };
         (self.at, end)
     }
 
     /// Returns the fault with its nodes renumbered. All random choices must be made.
     #[cfg(all(unix, feature = "cli"))]
-    pub fn renamed(self, name: impl Fn(NodeId) -> NodeId) -> Fault {
-        let set = |nodes: NodeSet| NodeSet::of(nodes.iter().map(&name));
+    pub fn map_nodes(self, map: impl Fn(NodeId) -> NodeId) -> Fault {
+        let map_set = |nodes: NodeSet| NodeSet::of(nodes.iter().map(&map));
         let fault = match self.fault {
             FaultKind::Partition(Partition::Groups(groups)) => {
                 let group = |group| match group {
-                    Group::Nodes(nodes) => Group::Nodes(set(nodes)),
+                    Group::Nodes(nodes) => Group::Nodes(map_set(nodes)),
                     Group::Rest => Group::Rest,
                 };
                 FaultKind::Partition(Partition::Groups(groups.into_iter().map(group).collect()))
             }
             FaultKind::Partition(Partition::Ring { ring }) => {
-                FaultKind::Partition(Partition::Ring { ring: set(ring) })
+                FaultKind::Partition(Partition::Ring { ring: map_set(ring) })
             }
             drawn @ FaultKind::Partition(Partition::Drawn(_)) => drawn,
-            FaultKind::Cut { from, to } => FaultKind::Cut { from: set(from), to: set(to) },
+            FaultKind::Cut { from, to } => FaultKind::Cut { from: map_set(from), to: map_set(to) },
             FaultKind::Link(change) => {
-                let between = change.between.map(|groups| groups.map(set));
+                let between = change.between.map(|groups| groups.map(map_set));
                 FaultKind::Link(LinkOverride {
                     between,
-                    from: change.from.map(set),
-                    to: change.to.map(set),
+                    from: change.from.map(map_set),
+                    to: change.to.map(map_set),
                     ..change
                 })
             }
-            FaultKind::Crash(nodes) => FaultKind::Crash(set(nodes)),
-            FaultKind::Wipe(nodes) => FaultKind::Wipe(set(nodes)),
-            FaultKind::Pause(nodes) => FaultKind::Pause(set(nodes)),
-            FaultKind::Skew(skew) => FaultKind::Skew(Skew { nodes: set(skew.nodes), ..skew }),
-            FaultKind::Kill(nodes) => FaultKind::Kill(set(nodes)),
-            FaultKind::Suspend(nodes) => FaultKind::Suspend(set(nodes)),
-            FaultKind::Join(nodes) => FaultKind::Join(set(nodes)),
-            FaultKind::Busy(busy) => FaultKind::Busy(Busy { nodes: set(busy.nodes), ..busy }),
+            FaultKind::Crash(nodes) => FaultKind::Crash(map_set(nodes)),
+            FaultKind::Wipe(nodes) => FaultKind::Wipe(map_set(nodes)),
+            FaultKind::Pause(nodes) => FaultKind::Pause(map_set(nodes)),
+            FaultKind::Skew(skew) => FaultKind::Skew(Skew { nodes: map_set(skew.nodes), ..skew }),
+            FaultKind::Kill(nodes) => FaultKind::Kill(map_set(nodes)),
+            FaultKind::Suspend(nodes) => FaultKind::Suspend(map_set(nodes)),
+            FaultKind::Join(nodes) => FaultKind::Join(map_set(nodes)),
+            FaultKind::Busy(busy) => FaultKind::Busy(Busy { nodes: map_set(busy.nodes), ..busy }),
         };
         Fault { fault, ..self }
     }
@@ -347,13 +350,14 @@ impl Fault {
         matches!(self.fault, FaultKind::Partition(_) | FaultKind::Cut { .. })
     }
 
-    /// Returns the nodes that the fault takes down or stops for ever. A busy node still answers, and one that never joins is no member.
+    /// Returns the nodes that the fault takes down or stops for ever. Busy nodes do not count, because they still answer; nor do nodes that never
+    /// join, because they are not members.
     pub fn gone(&self) -> Option<&NodeSet> {
         let stops = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
         self.hosts().filter(|_| stops && self.lasts == Some(Span::EVER))
     }
 
-    /// Returns the nodes that the fault takes down, pauses or keeps away, if it is of such a kind.
+    /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links and clocks.
     pub fn hosts(&self) -> Option<&NodeSet> {
         match &self.fault {
             FaultKind::Crash(nodes)
@@ -374,8 +378,8 @@ impl Fault {
     }
 }
 
-fn repeated(nodes: &NodeSet) -> Option<String> {
-    let mut all: Vec<NodeId> = nodes.iter().collect();
-    all.sort_unstable();
-    all.windows(2).find(|pair| pair[0] == pair[1]).map(|pair| format!("{} is named twice", pair[0]))
+fn duplicate_error(nodes: &NodeSet) -> Option<String> {
+    let mut sorted: Vec<NodeId> = nodes.iter().collect();
+    sorted.sort_unstable();
+    sorted.windows(2).find(|pair| pair[0] == pair[1]).map(|pair| format!("{} is named twice", pair[0]))
 }

@@ -1,11 +1,11 @@
 //! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the handler requested.
 
-use super::host::Life;
+use super::host::NodeState;
 use super::{Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::{
-    self, Context, Earlier, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
+    self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
     QueuedEffect, RngScope, Source,
 };
 use crate::workload::EventCollector;
@@ -29,40 +29,42 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Prepares a new input at this instant: the messages and the random draws of its handler are counted from here.
     #[inline(always)]
     fn begin_input(&mut self, id: NodeId, source: Source) {
-        let before = self.hosts[id.index()].record_input_time(self.now);
-        self.network.begin_sends(self.now, before);
-        self.inputs.compare(self.now, before);
+        let may_repeat = self.hosts[id.index()].record_input_time(self.now);
+        self.network.begin_sends(self.now, may_repeat);
+        self.inputs.compare(self.now, may_repeat);
         self.inputs.note((u64::from(id.0), source.word()));
     }
 
     #[inline(always)]
-    pub(super) fn run_handler(&mut self, id: NodeId, given: InputRef<N>, source: Source) {
+    pub(super) fn run_handler(&mut self, id: NodeId, input: InputRef<N>, source: Source) {
         self.begin_input(id, source);
         let host = &mut self.hosts[id.index()];
-        let earlier = Earlier::Noted(&mut self.inputs);
-        let draws = RngScope { run: &self.node_keys, incarnation: host.incarnation, source, earlier };
-        let moment = HandlerEnv {
+        let earlier = EarlierInputs::Lazy(&mut self.inputs);
+        let rng = RngScope { run: &self.node_keys, incarnation: host.incarnation, source, earlier };
+        let env = HandlerEnv {
             me: id,
             at: self.now,
             now: self.clocks.local_time(id, self.now),
             members: &self.members,
-            layout: &self.layout,
-            draws,
+            adjacency: &self.adjacency,
+            rng,
         };
-        let Life::Up(node) = &mut host.life else { unreachable!("only a node that is up is given input") };
+        let NodeState::Up(node) = &mut host.state else {
+            unreachable!("only a node that is up is given input")
+        };
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        match given {
+        match input {
             InputRef::InSlot(from, slot) => {
-                self.handling = Some((id, "a message"));
-                let ctx = &mut Context::new(&self.config, moment, &mut outbox);
+                self.active_handler = Some((id, "a message"));
+                let ctx = &mut Context::new(&self.config, env, &mut outbox);
                 node.on_message(from, self.in_flight.remove(slot).1, ctx);
             }
             InputRef::Input(input) => {
-                self.handling = Some((id, describe_input(&input)));
-                node::dispatch(node, &self.config, input, moment, &mut outbox);
+                self.active_handler = Some((id, describe_input(&input)));
+                node::dispatch(node, &self.config, input, env, &mut outbox);
             }
         }
-        self.handling = None;
+        self.active_handler = None;
         self.apply_effects(id, outbox);
     }
 
@@ -70,26 +72,28 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let incarnation = self.hosts[id.index()].incarnation;
         self.record_rare(TraceEvent::Start(id, incarnation), &());
         if self.now > Time::ZERO {
-            self.witness.rise(self.now, id);
+            self.collector.rise(self.now, id);
         }
         self.begin_input(id, Source::Start);
         let host = &mut self.hosts[id.index()];
-        let earlier = Earlier::Noted(&mut self.inputs);
-        let Life::Down(disk) = &mut host.life else { unreachable!("only a node that is down is started") };
+        let earlier = EarlierInputs::Lazy(&mut self.inputs);
+        let NodeState::Down(disk) = &mut host.state else {
+            unreachable!("only a node that is down is started")
+        };
         let disk = std::mem::take(disk);
-        let draws = RngScope { run: &self.node_keys, incarnation, source: Source::Start, earlier };
-        let moment = HandlerEnv {
+        let rng = RngScope { run: &self.node_keys, incarnation, source: Source::Start, earlier };
+        let env = HandlerEnv {
             me: id,
             at: self.now,
             now: self.clocks.local_time(id, self.now),
             members: &self.members,
-            layout: &self.layout,
-            draws,
+            adjacency: &self.adjacency,
+            rng,
         };
-        self.handling = Some((id, "its start"));
+        self.active_handler = Some((id, "its start"));
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        host.life = Life::Up(node::start(&self.config, disk, moment, &mut outbox));
-        self.handling = None;
+        host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
+        self.active_handler = None;
         self.counters.restarts += u64::from(incarnation > 0);
         self.apply_effects(id, outbox);
     }
@@ -97,14 +101,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Applies the effects of a handler. Meanwhile the outbox is not part of the simulator, so its messages need not be moved.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
-        let mut told = outbox.receivers.iter();
-        for asked in &mut outbox.effects {
-            match asked {
+        let mut receivers = outbox.receivers.iter();
+        for effect in &mut outbox.effects {
+            match effect {
                 QueuedEffect::Tell(count, message) => {
                     // All receivers are different. So it is enough to check once, before the first one, whether an earlier message of this
                     // instant may have used the same link.
-                    let before = self.network.sent_before();
-                    told.by_ref().take(*count as usize).for_each(|to| self.send(id, *to, before, message));
+                    let may_repeat = self.network.may_repeat();
+                    receivers
+                        .by_ref()
+                        .take(*count as usize)
+                        .for_each(|to| self.send_copy(id, *to, may_repeat, message));
                 }
                 QueuedEffect::Emit(event) => self.emit_event(id, event),
                 QueuedEffect::Effect(effect) => {
@@ -119,19 +126,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     fn emit_event(&mut self, id: NodeId, event: &EventOf<N>) {
         self.record(TraceEvent::Event(id, event), event);
-        self.witness.see_among(self.now, id, event, self.counters.sent - self.counters.services);
+        self.collector.see_among(self.now, id, event, self.counters.sent - self.counters.services);
     }
 
     #[inline(never)]
     fn apply_effect(&mut self, id: NodeId, effect: EffectOf<N>) {
         match effect {
-            Effect::Send(to, message) => self.send_alone(id, to, message),
+            Effect::Send(to, message) => self.send_owned(id, to, message),
             Effect::Reply(call, response) => self.send_response(&call, Ok(response)),
             Effect::Reject(call, rejection) => self.send_response(&call, Err(rejection)),
-            Effect::SetTimer(timer, after) => self.set_timer(id, timer, after),
+            Effect::SetTimer(timer, delay) => self.set_timer(id, timer, delay),
             Effect::CancelTimer(timer) => self.hosts[id.index()].cold_state_mut().timers.cancel(timer),
             Effect::Emit(event) => self.emit_event(id, &event),
-            Effect::Ask(service, question, ask) => self.ask_service(id, service, question, ask),
+            Effect::Ask(service, request_id, ask) => self.ask_service(id, service, request_id, ask),
         }
     }
 }

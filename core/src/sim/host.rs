@@ -54,7 +54,7 @@ impl<N: Node> Clone for QueuedInput<N> {
 #[derive(Debug)]
 #[repr(align(64))]
 pub(crate) struct Host<N: Node> {
-    pub(crate) life: Life<N>,
+    pub(crate) state: NodeState<N>,
     /// Number of times that the node has gone down. This number identifies the node's present or next start.
     pub(crate) incarnation: u32,
     /// Time of the last input.
@@ -71,13 +71,13 @@ pub(crate) struct Host<N: Node> {
 
 #[derive(Debug)]
 pub(crate) struct HostColdState<N: Node> {
-    pub(crate) timers: Timers<N::Timer>,
+    pub(crate) timers: HostTimers<N::Timer>,
     pub(crate) inbox: Vec<QueuedInput<N>>,
 }
 
 /// The state of a node: running, or only its disk.
 #[derive(Debug)]
-pub(crate) enum Life<N: Node> {
+pub(crate) enum NodeState<N: Node> {
     Up(N),
     Down(N::Durable),
 }
@@ -85,7 +85,7 @@ pub(crate) enum Life<N: Node> {
 impl<N: Node> Host<N> {
     pub(crate) fn new() -> Host<N> {
         Host {
-            life: Life::Down(N::Durable::default()),
+            state: NodeState::Down(N::Durable::default()),
             incarnation: 0,
             last_input: Time::MAX,
             down_faults: 0,
@@ -97,15 +97,15 @@ impl<N: Node> Host<N> {
 
     /// Returns a copy, or `None` if the node cannot be copied.
     pub(crate) fn snapshot(&self) -> Option<Host<N>> {
-        let life = match &self.life {
-            Life::Up(node) => Life::Up(node.snapshot()?),
-            Life::Down(disk) => Life::Down(disk.clone()),
+        let state = match &self.state {
+            NodeState::Up(node) => NodeState::Up(node.snapshot()?),
+            NodeState::Down(disk) => NodeState::Down(disk.clone()),
         };
         let cold_state = self
             .cold_state()
             .map(|cold| Box::new(HostColdState { timers: cold.timers.clone(), inbox: cold.inbox.clone() }));
         let Host { incarnation, last_input, down_faults, pause_faults, resumes, .. } = *self;
-        Some(Host { life, incarnation, last_input, down_faults, pause_faults, resumes, cold_state })
+        Some(Host { state, incarnation, last_input, down_faults, pause_faults, resumes, cold_state })
     }
 
     /// Records the time of an input. Returns whether the host may have received another input at the same instant.
@@ -130,14 +130,15 @@ impl<N: Node> Host<N> {
     }
 
     pub(crate) fn cold_state_mut(&mut self) -> &mut HostColdState<N> {
-        self.cold_state
-            .get_or_insert_with(|| Box::new(HostColdState { timers: Timers::default(), inbox: Vec::new() }))
+        self.cold_state.get_or_insert_with(|| {
+            Box::new(HostColdState { timers: HostTimers::default(), inbox: Vec::new() })
+        })
     }
 
     /// Returns whether the node can receive inputs immediately.
     #[inline]
     pub(crate) fn is_ready(&self) -> bool {
-        self.pause_faults == 0 && matches!(self.life, Life::Up(_))
+        self.pause_faults == 0 && matches!(self.state, NodeState::Up(_))
     }
 
     /// Returns whether the host is paused but not down. Such a host keeps its inputs until it resumes.
@@ -147,51 +148,51 @@ impl<N: Node> Host<N> {
 
     /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
     pub(crate) fn crash(&mut self) -> Vec<QueuedInput<N>> {
-        if let Life::Up(node) = &self.life {
-            self.life = Life::Down(node.durable().clone());
+        if let NodeState::Up(node) = &self.state {
+            self.state = NodeState::Down(node.durable().clone());
             self.incarnation += 1;
         }
-        self.cold_state.take().map(|aside| aside.inbox).unwrap_or_default()
+        self.cold_state.take().map(|cold| cold.inbox).unwrap_or_default()
     }
 
     /// Erases the disk of a node that is down.
     pub(crate) fn wipe(&mut self) {
-        assert!(matches!(self.life, Life::Down(_)), "a disk is only wiped while its node is down");
-        self.life = Life::Down(N::Durable::default());
+        assert!(matches!(self.state, NodeState::Down(_)), "a disk is only wiped while its node is down");
+        self.state = NodeState::Down(N::Durable::default());
     }
 }
 
-/// The pending timers of one host, sorted by hash. Setting a timer again replaces it.
+/// The pending timers of one host as (hash, timer, generation), sorted by hash. Setting a timer again replaces it.
 #[derive(Clone, Debug)]
-pub(crate) struct Timers<T>(Vec<(u64, T, u64)>);
+pub(crate) struct HostTimers<T>(Vec<(u64, T, u64)>);
 
-impl<T> Default for Timers<T> {
-    fn default() -> Timers<T> {
-        Timers(Vec::new())
+impl<T> Default for HostTimers<T> {
+    fn default() -> HostTimers<T> {
+        HostTimers(Vec::new())
     }
 }
 
-impl<T: Copy + Eq + Hash> Timers<T> {
+impl<T: Copy + Eq + Hash> HostTimers<T> {
     /// Sets a timer. `generation` is the number of this setting, which replaces an earlier setting of the same timer.
     pub(crate) fn set(&mut self, timer: T, generation: u64) {
         match self.find(timer) {
-            Ok(at) => self.0[at].2 = generation,
-            Err(at) => self.0.insert(at, (hash_of(&timer), timer, generation)),
+            Ok(i) => self.0[i].2 = generation,
+            Err(i) => self.0.insert(i, (hash_of(&timer), timer, generation)),
         }
     }
 
     /// Removes a timer.
     pub(crate) fn cancel(&mut self, timer: T) {
-        if let Ok(at) = self.find(timer) {
-            self.0.remove(at);
+        if let Ok(i) = self.find(timer) {
+            self.0.remove(i);
         }
     }
 
     /// Removes a timer that fires. Returns `false` if the timer is stale: the node has set it again, with a new generation, or cancelled it.
     pub(crate) fn fire(&mut self, timer: T, generation: u64) -> bool {
         match self.find(timer) {
-            Ok(at) if self.0[at].2 == generation => {
-                self.0.remove(at);
+            Ok(i) if self.0[i].2 == generation => {
+                self.0.remove(i);
                 true
             }
             Ok(_) | Err(_) => false,
@@ -200,14 +201,14 @@ impl<T: Copy + Eq + Hash> Timers<T> {
 
     /// Returns whether the timer is pending, and was not set again since it got this generation number.
     pub(crate) fn is_pending(&self, timer: T, generation: u64) -> bool {
-        self.find(timer).is_ok_and(|at| self.0[at].2 == generation)
+        self.find(timer).is_ok_and(|i| self.0[i].2 == generation)
     }
 
     fn find(&self, timer: T) -> Result<usize, usize> {
         let hash = hash_of(&timer);
         let first = self.0.partition_point(|(other, _, _)| *other < hash);
-        let equals = self.0[first..].iter().take_while(|(other, _, _)| *other == hash);
-        equals.enumerate().find(|(_, (_, other, _))| *other == timer).map(|(at, _)| first + at).ok_or(first)
+        let same_hash = self.0[first..].iter().take_while(|(other, _, _)| *other == hash);
+        same_hash.enumerate().find(|(_, (_, other, _))| *other == timer).map(|(i, _)| first + i).ok_or(first)
     }
 }
 
@@ -216,13 +217,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_gossiping_host_is_one_cache_line() {
+    fn a_gossip_host_fits_one_cache_line() {
         assert_eq!(std::mem::size_of::<Host<crate::protocol::gossip::Gossip>>(), 64);
     }
 
     #[test]
     fn a_timer_that_moved_or_was_cancelled_does_not_fire() {
-        let mut timers = Timers::default();
+        let mut timers = HostTimers::default();
         timers.set("a", 1);
         timers.set("b", 2);
         timers.set("a", 3);

@@ -2,7 +2,7 @@
 
 use std::hash::Hasher;
 
-use super::digest::parts_of_rejection;
+use super::digest::rejection_parts;
 use super::host::QueuedInput;
 use super::{Cause, Envelope, Observer, Sim, TraceEvent, call_observer};
 use crate::base::hash::{WordHasher, absorb};
@@ -52,19 +52,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             state.write_u64(sent.as_nanos());
             absorb(message, &mut state);
         }
-        for (operation, answer) in self.answers.iter() {
-            absorb(
-                &(self.clients.ordinal(*operation), answer.as_ref().map_err(parts_of_rejection)),
-                &mut state,
-            );
+        for (operation, answer) in self.responses.iter() {
+            absorb(&(self.clients.ordinal(*operation), answer.as_ref().map_err(rejection_parts)), &mut state);
         }
         state.write_u64(self.service_queue.hash_of_in_flight());
         state.finish()
     }
 }
 
-/// Reports messages as still in flight, in the order of sending. It has no type parameter, because sorting is much code to compile for each node
-/// type.
+/// Reports messages as still in flight, in the order of sending. Not generic, so that the sort is compiled only once.
 fn report_in_order(mut messages: Vec<(Envelope, &dyn Payload)>, now: Time, observer: &mut dyn Observer) {
     messages.sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
     for (envelope, message) in messages {

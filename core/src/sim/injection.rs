@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use super::deviations::{Deviation, InjectionPointId, InjectionTarget, InputSource, Side};
 use super::fault::{self, FaultTransition};
-use super::host::Life;
+use super::host::NodeState;
 use super::network::Delivery;
 use super::{Envelope, RunOutcome, Sim, TraceEvent};
 use crate::base::hash::hash_of;
@@ -33,7 +33,7 @@ pub(super) struct FaultInjector {
     deviations: Vec<Deviation>,
     was_injected: Vec<bool>,
     /// Number of deviations that have not been injected yet.
-    left: usize,
+    remaining: usize,
     /// Injection points in this range are recorded, once all deviations have been injected.
     recorded_range: Range<Time>,
     recorded: Vec<InjectionPoint>,
@@ -43,7 +43,7 @@ pub(super) struct FaultInjector {
     counts: Vec<(InjectionTarget, u32)>,
     /// Index of the last recorded input, and the hash of the node's disk before this input. A later comparison shows whether the disk
     /// changed.
-    last: Option<(usize, u64)>,
+    last_input: Option<(usize, u64)>,
 }
 
 /// What happens at an injection point.
@@ -59,37 +59,40 @@ enum InjectionResult {
 
 impl FaultInjector {
     /// Returns `None` if there are no deviations.
-    pub(super) fn of(wanted: Vec<Deviation>) -> Option<Box<FaultInjector>> {
-        (!wanted.is_empty()).then(|| Box::new(FaultInjector::new(wanted, Time::ZERO..Time::ZERO)))
+    pub(super) fn for_deviations(deviations: Vec<Deviation>) -> Option<Box<FaultInjector>> {
+        (!deviations.is_empty()).then(|| Box::new(FaultInjector::new(deviations, Time::ZERO..Time::ZERO)))
     }
 
-    fn new(wanted: Vec<Deviation>, noted_within: Range<Time>) -> FaultInjector {
+    fn new(deviations: Vec<Deviation>, recorded_range: Range<Time>) -> FaultInjector {
         FaultInjector {
-            was_injected: vec![false; wanted.len()],
-            left: wanted.len(),
-            deviations: wanted,
-            recorded_range: noted_within,
+            was_injected: vec![false; deviations.len()],
+            remaining: deviations.len(),
+            deviations,
+            recorded_range,
             recorded: Vec::new(),
             now: Time::ZERO,
             counts: Vec::new(),
-            last: None,
+            last_input: None,
         }
     }
 
     /// Looks for a deviation at this injection point, and otherwise records the point. `due` is `None` if the message is lost anyway.
     fn inject_or_record(&mut self, now: Time, what: InjectionTarget, due: Option<Time>) -> InjectionResult {
-        let notes = self.recorded_range.contains(&now);
-        let is_wanted = self.left > 0 && self.deviations.iter().any(|it| it.decided().at == now);
-        if !notes && !is_wanted {
+        let is_recording = self.recorded_range.contains(&now);
+        let has_deviation =
+            self.remaining > 0 && self.deviations.iter().any(|deviation| deviation.decided().at == now);
+        if !is_recording && !has_deviation {
             return InjectionResult::NotInjected;
         }
-        let decided = InjectionPointId { at: now, what, nth: self.count(now, what) };
-        if is_wanted && let Some(place) = self.deviations.iter().position(|it| it.decided() == decided) {
-            self.left -= usize::from(!std::mem::replace(&mut self.was_injected[place], true));
-            return InjectionResult::Injected(place, self.deviations[place]);
+        let decided = InjectionPointId { at: now, what, nth: self.count_occurrence(now, what) };
+        if has_deviation
+            && let Some(index) = self.deviations.iter().position(|deviation| deviation.decided() == decided)
+        {
+            self.remaining -= usize::from(!std::mem::replace(&mut self.was_injected[index], true));
+            return InjectionResult::Injected(index, self.deviations[index]);
         }
         match due {
-            Some(due) if notes && self.left == 0 => {
+            Some(due) if is_recording && self.remaining == 0 => {
                 self.recorded.push(InjectionPoint { decided, due, bears: false });
                 InjectionResult::Recorded(self.recorded.len() - 1)
             }
@@ -98,64 +101,65 @@ impl FaultInjector {
     }
 
     /// Counts a message or an input. Returns its number among the equal ones of this instant, from 1.
-    fn count(&mut self, now: Time, what: InjectionTarget) -> u32 {
+    fn count_occurrence(&mut self, now: Time, target: InjectionTarget) -> u32 {
         if self.now != now {
             self.now = now;
             self.counts.clear();
         }
-        if let Some((_, count)) = self.counts.iter_mut().find(|(other, _)| *other == what) {
+        if let Some((_, count)) = self.counts.iter_mut().find(|(other, _)| *other == target) {
             *count += 1;
             return *count;
         }
-        self.counts.push((what, 1));
+        self.counts.push((target, 1));
         1
     }
 
     /// Marks an input that changed the node's durable state, and the message that caused it.
-    fn mark_state_changed(&mut self, place: usize) {
-        self.recorded[place].bears = true;
-        let InjectionPointId { at, what, .. } = self.recorded[place].decided;
+    fn mark_state_changed(&mut self, index: usize) {
+        self.recorded[index].bears = true;
+        let InjectionPointId { at, what, .. } = self.recorded[index].decided;
         let InjectionTarget::Input { node: to, input: InputSource::Peer(from) } = what else { return };
-        let is_it = |it: &&mut InjectionPoint| {
-            it.decided.what == InjectionTarget::Message { from, to } && it.due == at
+        let is_match = |point: &&mut InjectionPoint| {
+            point.decided.what == InjectionTarget::Message { from, to } && point.due == at
         };
-        if let Some(message) = self.recorded[..place].iter_mut().rev().find(is_it) {
+        if let Some(message) = self.recorded[..index].iter_mut().rev().find(is_match) {
             message.bears = true;
         }
     }
 
     /// Corrects when a recorded message is due, after it has waited for a link between regions.
-    pub(super) fn postpone(&mut self, envelope: Envelope, before: Delivery, later: Delivery) {
+    pub(super) fn postpone(&mut self, envelope: Envelope, old: Delivery, new: Delivery) {
         let Envelope { src: from, dst: to, sent } = envelope;
-        let (Some(before), Some(later)) = (before.first(), later.first()) else { return };
-        let is_it = |point: &&mut InjectionPoint| {
+        let (Some(old), Some(new)) = (old.first_due(), new.first_due()) else { return };
+        let is_match = |point: &&mut InjectionPoint| {
             let InjectionPointId { at, what, .. } = point.decided;
-            (at, what, point.due) == (sent, InjectionTarget::Message { from, to }, before)
+            (at, what, point.due) == (sent, InjectionTarget::Message { from, to }, old)
         };
-        if let Some(message) = self.recorded.iter_mut().rev().find(is_it) {
-            message.due = later;
+        if let Some(message) = self.recorded.iter_mut().rev().find(is_match) {
+            message.due = new;
         }
     }
 
     /// Returns the indices of the deviations that were not injected.
     fn missed(&self) -> Vec<usize> {
-        (0..self.was_injected.len()).filter(|place| !self.was_injected[*place]).collect()
+        (0..self.was_injected.len()).filter(|index| !self.was_injected[*index]).collect()
     }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Records the injection points within this time range, once all deviations have been injected.
     #[must_use]
-    pub fn noting(mut self, within: Range<Time>) -> Self {
-        let wanted = self.fault_injector.take().map_or_else(Vec::new, |deciding| deciding.deviations);
-        self.fault_injector = Some(Box::new(FaultInjector::new(wanted, within)));
+    pub fn noting(mut self, range: Range<Time>) -> Self {
+        let deviations = self.fault_injector.take().map_or_else(Vec::new, |injector| injector.deviations);
+        self.fault_injector = Some(Box::new(FaultInjector::new(deviations, range)));
         self.adjusts_deliveries = true;
         self
     }
 
     /// Runs until the end of the recorded time range.
     pub fn run_recording(&mut self) -> RunOutcome {
-        self.until = self.fault_injector.as_ref().map_or(Time::ZERO, |deciding| deciding.recorded_range.end);
+        self.stops_at =
+            self.fault_injector.as_ref().map_or(Time::ZERO, |injector| injector.recorded_range.end);
         // This function shares the loop of `run`, because a second copy of the loop makes each event about 7% slower.
         self.run()
     }
@@ -163,26 +167,27 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the recorded injection points, in the order of their occurrence.
     pub fn decisions(&mut self) -> &[InjectionPoint] {
         self.check_last_input();
-        self.fault_injector.as_ref().map_or(&[], |deciding| &deciding.recorded)
+        self.fault_injector.as_ref().map_or(&[], |injector| &injector.recorded)
     }
 
     /// Returns the indices of the deviations that were not injected, because their message or input did not occur.
     pub fn missed(&self) -> Vec<usize> {
-        self.fault_injector.as_ref().map_or_else(Vec::new, |deciding| deciding.missed())
+        self.fault_injector.as_ref().map_or_else(Vec::new, |injector| injector.missed())
     }
 
     /// Returns what happens to a message that is sent now, given what would happen to it without deviations.
     #[cold]
     #[inline(never)]
-    pub(super) fn inject_message_fault(&mut self, from: NodeId, to: NodeId, fate: Delivery) -> Delivery {
+    pub(super) fn inject_message_fault(&mut self, from: NodeId, to: NodeId, delivery: Delivery) -> Delivery {
         self.check_last_input();
-        let Some(deciding) = &mut self.fault_injector else { return fate };
-        match deciding.inject_or_record(self.now, InjectionTarget::Message { from, to }, fate.first()) {
-            InjectionResult::NotInjected | InjectionResult::Recorded(_) => fate,
-            InjectionResult::Injected(place, it) => {
-                self.record(TraceEvent::Deviates(place, &it), &it);
+        let Some(injector) = &mut self.fault_injector else { return delivery };
+        match injector.inject_or_record(self.now, InjectionTarget::Message { from, to }, delivery.first_due())
+        {
+            InjectionResult::NotInjected | InjectionResult::Recorded(_) => delivery,
+            InjectionResult::Injected(index, deviation) => {
+                self.record(TraceEvent::Deviates(index, &deviation), &deviation);
                 self.drop_finished_injector();
-                self.network.in_order(from, to, it.fate(fate))
+                self.network.enforce_fifo(from, to, deviation.delivery(delivery))
             }
         }
     }
@@ -193,18 +198,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn inject_input_fault(&mut self, node: NodeId, input: InputSource) {
         self.check_last_input();
         let host = &self.hosts[node.index()];
-        let Some(deciding) = &mut self.fault_injector else { return };
-        if matches!(host.life, Life::Down(_)) || host.is_paused_and_up() {
+        let Some(injector) = &mut self.fault_injector else { return };
+        if matches!(host.state, NodeState::Down(_)) || host.is_paused_and_up() {
             return;
         }
-        match deciding.inject_or_record(self.now, InjectionTarget::Input { node, input }, Some(self.now)) {
+        match injector.inject_or_record(self.now, InjectionTarget::Input { node, input }, Some(self.now)) {
             InjectionResult::NotInjected => {}
-            InjectionResult::Recorded(place) => {
-                let before = self.disk(node);
-                self.fault_injector.iter_mut().for_each(|deciding| deciding.last = Some((place, before)));
+            InjectionResult::Recorded(index) => {
+                let old_hash = self.disk_hash(node);
+                self.fault_injector
+                    .iter_mut()
+                    .for_each(|injector| injector.last_input = Some((index, old_hash)));
             }
-            InjectionResult::Injected(place, it) => {
-                self.inject_node_fault(place, &it);
+            InjectionResult::Injected(index, deviation) => {
+                self.inject_node_fault(index, &deviation);
                 self.drop_finished_injector();
             }
         }
@@ -212,16 +219,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Removes the injector when it has nothing left to inject or to record, so that the rest of the run is faster.
     fn drop_finished_injector(&mut self) {
-        let is_done = |deciding: &FaultInjector| deciding.left == 0 && deciding.recorded_range.is_empty();
+        let is_done =
+            |injector: &FaultInjector| injector.remaining == 0 && injector.recorded_range.is_empty();
         if self.fault_injector.as_deref().is_some_and(is_done) {
             self.fault_injector = None;
             self.adjusts_deliveries = self.send_queues.is_some();
         }
     }
 
-    fn inject_node_fault(&mut self, place: usize, it: &Deviation) {
-        self.record(TraceEvent::Deviates(place, it), it);
-        let Some((side, fault)) = it.fault() else { return };
+    fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
+        self.record(TraceEvent::Deviates(index, deviation), deviation);
+        let Some((side, fault)) = deviation.fault() else { return };
         // No fault lasts longer than the storm.
         let end = fault.lasts.map_or(self.storm_end, |lasts| self.now + lasts).min(self.storm_end);
         if self.now >= end {
@@ -232,42 +240,43 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.cut_by.push(0);
             self.faults.len() - 1
         };
-        fault::add_edge(
+        fault::insert_transition(
             &mut self.fault_transitions,
-            FaultTransition { at: end, side: fault::Side::End, fault },
+            FaultTransition { at: end, side: fault::TransitionKind::End, fault },
         );
         match side {
             Side::Before => self.begin_fault(fault),
             // The fault begins after this input and before all other events of this instant.
             Side::After => {
-                fault::add_edge(
+                fault::insert_transition(
                     &mut self.fault_transitions,
-                    FaultTransition { at: self.now, side: fault::Side::Begin, fault },
+                    FaultTransition { at: self.now, side: fault::TransitionKind::Begin, fault },
                 );
             }
         }
-        self.set_limit();
+        self.update_limit();
     }
 
     /// Checks whether the last recorded input has changed its node's disk.
     fn check_last_input(&mut self) {
-        let Some((place, before)) = self.fault_injector.as_mut().and_then(|deciding| deciding.last.take())
+        let Some((index, old_hash)) =
+            self.fault_injector.as_mut().and_then(|injector| injector.last_input.take())
         else {
             return;
         };
-        let Some(deciding) = &self.fault_injector else { return };
-        let InjectionTarget::Input { node, .. } = deciding.recorded[place].decided.what else { return };
-        let has_changed = self.disk(node) != before;
-        if has_changed && let Some(deciding) = &mut self.fault_injector {
-            deciding.mark_state_changed(place);
+        let Some(injector) = &self.fault_injector else { return };
+        let InjectionTarget::Input { node, .. } = injector.recorded[index].decided.what else { return };
+        let has_changed = self.disk_hash(node) != old_hash;
+        if has_changed && let Some(injector) = &mut self.fault_injector {
+            injector.mark_state_changed(index);
         }
     }
 
     /// Returns the hash of the state that a node keeps through a crash.
-    fn disk(&self, node: NodeId) -> u64 {
-        match &self.hosts[node.index()].life {
-            Life::Up(node) => hash_of(node.durable()),
-            Life::Down(disk) => hash_of(disk),
+    fn disk_hash(&self, node: NodeId) -> u64 {
+        match &self.hosts[node.index()].state {
+            NodeState::Up(node) => hash_of(node.durable()),
+            NodeState::Down(disk) => hash_of(disk),
         }
     }
 }

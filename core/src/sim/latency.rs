@@ -12,7 +12,7 @@ use crate::base::time::Span;
 /// Time from the sending of a message until its arrival. A duration without a distribution means a constant latency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[schemars(transform = or_a_length)]
+#[schemars(transform = allow_plain_duration)]
 pub enum Latency {
     /// Always the same duration.
     Constant(Span),
@@ -38,8 +38,8 @@ pub enum Latency {
 }
 
 /// Makes the schema accept a duration in place of a distribution.
-fn or_a_length(schema: &mut Schema) {
-    if let Some(one_of) = schema.get_mut("oneOf").and_then(|it| it.as_array_mut()) {
+fn allow_plain_duration(schema: &mut Schema) {
+    if let Some(one_of) = schema.get_mut("oneOf").and_then(|value| value.as_array_mut()) {
         one_of
             .push(json_schema!({ "type": "string", "description": "Always the same duration." }).to_value());
     }
@@ -65,8 +65,8 @@ impl From<Span> for Latency {
 
 impl<'de> Deserialize<'de> for Latency {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Latency, D::Error> {
-        struct Either;
-        impl<'de> Visitor<'de> for Either {
+        struct LatencyVisitor;
+        impl<'de> Visitor<'de> for LatencyVisitor {
             type Value = Latency;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("a duration such as \"10ms\", or a distribution such as { \"exponential\": { \"mean\": \"20ms\" } }")
@@ -89,58 +89,60 @@ impl<'de> Deserialize<'de> for Latency {
                     median: Span,
                     sigma: f64,
                 }
-                let (word, content): (Word, _) = data.variant()?;
-                match word {
-                    Word::Constant => content.newtype_variant().map(Latency::Constant),
-                    Word::Uniform => {
+                let (tag, content): (LatencyTag, _) = data.variant()?;
+                match tag {
+                    LatencyTag::Constant => content.newtype_variant().map(Latency::Constant),
+                    LatencyTag::Uniform => {
                         content.newtype_variant().map(|Uniform { min, max }| Latency::Uniform { min, max })
                     }
-                    Word::Exponential => {
+                    LatencyTag::Exponential => {
                         content.newtype_variant().map(|Exponential { mean }| Latency::Exponential { mean })
                     }
-                    Word::Lognormal => content
+                    LatencyTag::Lognormal => content
                         .newtype_variant()
                         .map(|Lognormal { median, sigma }| Latency::Lognormal { median, sigma }),
-                    Word::Length(length) => content.unit_variant().map(|()| Latency::Constant(length)),
+                    LatencyTag::Duration(duration) => {
+                        content.unit_variant().map(|()| Latency::Constant(duration))
+                    }
                 }
             }
         }
-        deserializer.deserialize_enum("Latency", &DISTRIBUTIONS, Either)
+        deserializer.deserialize_enum("Latency", &DISTRIBUTIONS, LatencyVisitor)
     }
 }
 
 /// First word of a latency in a file.
-enum Word {
+enum LatencyTag {
     Constant,
     Uniform,
     Exponential,
     Lognormal,
     /// A duration without a distribution.
-    Length(Span),
+    Duration(Span),
 }
 
-impl<'de> Deserialize<'de> for Word {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Word, D::Error> {
-        struct Text;
-        impl Visitor<'_> for Text {
-            type Value = Word;
+impl<'de> Deserialize<'de> for LatencyTag {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<LatencyTag, D::Error> {
+        struct LatencyTagVisitor;
+        impl Visitor<'_> for LatencyTagVisitor {
+            type Value = LatencyTag;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("a distribution or a duration")
             }
-            fn visit_str<E: de::Error>(self, text: &str) -> Result<Word, E> {
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<LatencyTag, E> {
                 match text {
-                    "constant" => Ok(Word::Constant),
-                    "uniform" => Ok(Word::Uniform),
-                    "exponential" => Ok(Word::Exponential),
-                    "lognormal" => Ok(Word::Lognormal),
-                    length if length.starts_with(|c: char| c.is_ascii_digit()) => {
-                        length.parse().map(Word::Length).map_err(E::custom)
+                    "constant" => Ok(LatencyTag::Constant),
+                    "uniform" => Ok(LatencyTag::Uniform),
+                    "exponential" => Ok(LatencyTag::Exponential),
+                    "lognormal" => Ok(LatencyTag::Lognormal),
+                    duration if duration.starts_with(|c: char| c.is_ascii_digit()) => {
+                        duration.parse().map(LatencyTag::Duration).map_err(E::custom)
                     }
                     other => Err(E::unknown_variant(other, &DISTRIBUTIONS)),
                 }
             }
         }
-        deserializer.deserialize_identifier(Text)
+        deserializer.deserialize_identifier(LatencyTagVisitor)
     }
 }
 

@@ -15,9 +15,10 @@ use serde::Serialize;
 use crate::base::hash::WordHasher;
 use crate::base::hash::fold;
 use crate::base::id::{Members, NodeId};
-use crate::base::rng::{Keys, OccurrenceCounter};
+use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
+pub use crate::former_names::sim::*;
 use crate::node::{EventOf, Node, Outbox, RequestOf, ResponseOf};
 use crate::workload::EventCollector;
 
@@ -70,12 +71,12 @@ pub use outcome::RunOutcome;
 pub use pacing::Pace;
 pub use setup::Setup;
 #[cfg(all(unix, feature = "cli"))]
-pub use setup::absent;
+pub use setup::size_and_absent;
 pub use when_busy::WhenBusy;
 
 use backlog::Backlogs;
 use bandwidth::SendQueues;
-use client::{Answer, Clients};
+use client::{ClientResponse, Clients};
 use clock::Clocks;
 use deliverer::Deliverers;
 use fault::{Fault, FaultTransition, schedule_transitions};
@@ -83,18 +84,11 @@ use host::{Host, QueuedInput};
 use injection::FaultInjector;
 use livelock::Waves;
 use network::{Network, Profile};
-use pending::{Alarm, Due, ScheduledEvent, Slab};
+use pending::{Alarm, PackedEvent, ScheduledEvent, Slab};
 use pipes::Pipes;
 use queue::Queue;
 pub use serialization_check::SerializationCheck;
 use services::ServiceQueue;
-
-/// The names of these types in earlier versions.
-#[doc(hidden)]
-pub use self::{
-    Envelope as Passage, InjectionPoint as Decision, MultiObserver as Several, Observer as Onlooker,
-    RunOutcome as Stop, TraceEvent as Record,
-};
 
 /// Version of everything that determines a digest: the simulator, the protocols and workloads of this crate, and the way in which
 /// events are hashed. Increase it when an unchanged scenario gets another digest. Version 1 is commit c4fe1c9, version 2 is 4655519, version 3
@@ -106,10 +100,10 @@ pub struct Sim<'a, N: Node, W = ()> {
     now: Time,
     /// Hash state that contains the present time. The hashes of all events of this instant continue from it.
     time_hash: WordHasher,
-    node_keys: Keys,
+    node_keys: DomainKeys,
     config: N::Config,
     members: Members,
-    layout: Adjacency,
+    adjacency: Adjacency,
     hosts: Vec<Host<N>>,
     inputs: OccurrenceCounter,
     network: Network,
@@ -117,10 +111,10 @@ pub struct Sim<'a, N: Node, W = ()> {
     /// `None` in the ideal profile.
     deliverers: Option<Deliverers>,
     pipes: Pipes,
-    queue: Queue<Due>,
+    queue: Queue<PackedEvent>,
     in_flight: Slab<(Envelope, N::Message)>,
     alarms: Slab<Alarm<N::Timer>>,
-    answers: Slab<(usize, Answer<ResponseOf<N>>)>,
+    responses: Slab<(usize, ClientResponse<ResponseOf<N>>)>,
     clients: Clients<RequestOf<N>, ResponseOf<N>>,
     faults: Vec<Fault>,
     /// Starts and ends of faults, sorted by time, the latest first.
@@ -136,7 +130,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     adjusts_deliveries: bool,
     end: Time,
     timeout: Span,
-    generation: u64,
+    timer_generation: u64,
     /// `None` while a handler runs and while its effects are applied.
     outbox: Option<Box<Outbox<N>>>,
     /// Hash of all events so far.
@@ -145,14 +139,14 @@ pub struct Sim<'a, N: Node, W = ()> {
     skips_digest: bool,
     counters: Counters,
     max_events: u64,
-    at_this_instant: u64,
-    most_at_one_instant: u64,
+    instant_events: u64,
+    livelock_threshold: u64,
     waves: Waves,
     /// The run stops after the first event at this instant or later. [`Time::MAX`] means no such limit.
-    until: Time,
+    stops_at: Time,
     /// The run stops before the first event at this instant or later. [`Time::MAX`] means no such limit.
     pauses_at: Time,
-    handling: Option<(NodeId, &'static str)>,
+    active_handler: Option<(NodeId, &'static str)>,
     booted: bool,
     /// Nodes that lost their disks, with the times.
     wipes: Vec<(NodeId, Time)>,
@@ -163,7 +157,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     backlogs: Backlogs<QueuedInput<N>>,
     /// For each fault, the number of messages that were dropped because the fault cut their links.
     cut_by: Vec<u64>,
-    witness: W,
+    collector: W,
     observer: Option<&'a mut dyn Observer>,
     serialization_check: SerializationCheck,
     service_queue: ServiceQueue,
@@ -174,9 +168,9 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     ///
     /// # Panics
     /// If an operation or a fault refers to a node outside the cluster, or if a fault still has parts to be drawn from the seed.
-    pub fn new(setup: Setup<N>, witness: W) -> Sim<'a, N, W> {
+    pub fn new(setup: Setup<N>, collector: W) -> Sim<'a, N, W> {
         let count = setup.members.count();
-        let is_closed = setup.profile == Profile::Maelstrom && setup.when_busy != WhenBusy::StandIn;
+        let is_closed_loop = setup.profile == Profile::Maelstrom && setup.when_busy != WhenBusy::StandIn;
         assert!(
             setup.operations.iter().all(|operation| operation.node.0 < count),
             "every operation is for a node of the cluster"
@@ -186,9 +180,9 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             .with_sessions((setup.memory)(), setup.workers);
         Sim {
             now: Time::ZERO,
-            time_hash: digest::begun(Time::ZERO),
-            node_keys: Keys::new(setup.seed, setup.reseed, "node"),
-            layout: setup
+            time_hash: digest::hash_time(Time::ZERO),
+            node_keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
+            adjacency: setup
                 .neighbours
                 .map_or_else(|| Adjacency::new(setup.topology, &setup.members), Arc::unwrap_or_clone),
             hosts: (0..count).map(|_| Host::new()).collect(),
@@ -200,8 +194,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             queue: Queue::new(),
             in_flight: Slab::new(),
             alarms: Slab::new(),
-            answers: Slab::new(),
-            clients: if is_closed {
+            responses: Slab::new(),
+            clients: if is_closed_loop {
                 clients.in_closed_loop(setup.load_start..setup.storm_end)
             } else {
                 clients
@@ -218,27 +212,27 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 .network
                 .bandwidth
                 .map(|limits| Box::new(SendQueues::new(limits, setup.network.regions))),
-            fault_injector: FaultInjector::of(setup.deviations),
+            fault_injector: FaultInjector::for_deviations(setup.deviations),
             end: setup.end,
             timeout: setup.timeout,
-            generation: 0,
+            timer_generation: 0,
             outbox: Some(Box::new(Outbox::new())),
             digest: 0,
             skips_digest: false,
             counters: Counters::default(),
             max_events: setup.max_events,
-            at_this_instant: 0,
-            most_at_one_instant: livelock::MANY,
+            instant_events: 0,
+            livelock_threshold: livelock::LIVELOCK_THRESHOLD,
             waves: Waves::default(),
-            until: Time::MAX,
+            stops_at: Time::MAX,
             pauses_at: Time::MAX,
-            handling: None,
+            active_handler: None,
             booted: false,
             wipes: Vec::new(),
             crashes: Vec::new(),
             kills: Vec::new(),
             backlogs: Backlogs::default(),
-            witness,
+            collector,
             observer: None,
             serialization_check: SerializationCheck::default(),
             service_queue: ServiceQueue::new(setup.seed, setup.reseed),
@@ -247,8 +241,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Reports every event of the run to this observer.
     #[must_use]
-    pub fn watched_by(mut self, onlooker: &'a mut dyn Observer) -> Sim<'a, N, W> {
-        self.observer = Some(onlooker);
+    pub fn watched_by(mut self, observer: &'a mut dyn Observer) -> Sim<'a, N, W> {
+        self.observer = Some(observer);
         self
     }
 
@@ -262,8 +256,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Sets the number of events at one instant after which the run is checked for a [livelock](RunOutcome::Livelock). Use a lower number
     /// for nodes with slow handlers.
     #[must_use]
-    pub fn most_at_one_instant(mut self, most_at_one_instant: u64) -> Self {
-        self.most_at_one_instant = most_at_one_instant;
+    pub fn most_at_one_instant(mut self, livelock_threshold: u64) -> Self {
+        self.livelock_threshold = livelock_threshold;
         self
     }
 
@@ -273,14 +267,14 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if !std::mem::replace(&mut self.booted, true) {
             self.boot();
         }
-        while self.now < self.until {
+        while self.now < self.stops_at {
             if self.counters.events >= self.max_events {
                 return self
                     .serialization_check
-                    .stranded()
+                    .error()
                     .map_or(RunOutcome::MaxEvents(self.now), RunOutcome::Stranded);
             }
-            if self.at_this_instant > self.most_at_one_instant && self.is_livelocked() {
+            if self.instant_events > self.livelock_threshold && self.is_livelocked() {
                 return RunOutcome::Livelock(self.now);
             }
             if !self.step() {
@@ -296,9 +290,9 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     }
 
     fn boot(&mut self) {
-        if !self.clients.are_in_closed_loop() {
-            for (number, operation) in self.clients.schedule().iter().enumerate() {
-                self.queue.push(operation.at, ScheduledEvent::Invoke(number as u32).into());
+        if !self.clients.is_closed_loop() {
+            for (index, operation) in self.clients.schedule().iter().enumerate() {
+                self.queue.push(operation.at, ScheduledEvent::Invoke(index as u32).into());
             }
         }
         self.apply_fault_transitions(Time::ZERO);
@@ -307,70 +301,70 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 self.start_or_defer(id);
             }
         }
-        self.set_limit();
+        self.update_limit();
     }
 
-    fn next_edge(&self) -> Time {
-        self.fault_transitions.last().map_or(Time::MAX, |edge| edge.at)
+    fn next_transition(&self) -> Time {
+        self.fault_transitions.last().map_or(Time::MAX, |transition| transition.at)
     }
 
-    fn set_limit(&mut self) {
-        let end = if self.clients.unresolved() { Time::MAX } else { self.end + Span::from_nanos(1) };
-        self.limit = self.next_edge().min(self.clients.due()).min(end).min(self.pauses_at);
+    fn update_limit(&mut self) {
+        let end = if self.clients.has_unfinished() { Time::MAX } else { self.end + Span::from_nanos(1) };
+        self.limit = self.next_transition().min(self.clients.due()).min(end).min(self.pauses_at);
     }
 
     /// Processes the next event, fault transition or operation of a closed loop. Returns `false` if the run is over.
     fn step(&mut self) -> bool {
-        if let Some((at, due)) = self.queue.pop_before(self.limit) {
+        if let Some((time, event)) = self.queue.pop_before(self.limit) {
             self.prefetch();
-            self.move_to(at);
-            match due.what() {
+            self.advance_to(time);
+            match event.unpack() {
                 Ok((slot, dst)) => self.deliver_fast_path(slot, dst),
-                Err(pending) => {
-                    self.process_event(pending);
-                    self.set_limit();
+                Err(event) => {
+                    self.process_event(event);
+                    self.update_limit();
                 }
             }
             return true;
         }
-        let (edge, operation) = (self.next_edge(), self.clients.due());
-        let next = edge.min(operation);
-        if next >= self.pauses_at || (!self.clients.unresolved() && next > self.end) {
+        let (transition, next_invoke) = (self.next_transition(), self.clients.due());
+        let next = transition.min(next_invoke);
+        if next >= self.pauses_at || (!self.clients.has_unfinished() && next > self.end) {
             return false;
         }
-        self.move_to(next);
-        if next == edge {
+        self.advance_to(next);
+        if next == transition {
             self.apply_fault_transitions(next);
         } else if let Some(operation) = self.clients.take_due(&self.members, next) {
             self.invoke(operation);
         }
-        self.set_limit();
+        self.update_limit();
         true
     }
 
-    fn move_to(&mut self, at: Time) {
-        if at != self.now {
-            self.now = at;
-            self.time_hash = digest::begun(at);
-            self.at_this_instant = 0;
+    fn advance_to(&mut self, time: Time) {
+        if time != self.now {
+            self.now = time;
+            self.time_hash = digest::hash_time(time);
+            self.instant_events = 0;
         }
-        self.at_this_instant += 1;
+        self.instant_events += 1;
     }
 
     #[inline(never)]
-    fn process_event(&mut self, pending: ScheduledEvent) {
-        match pending {
+    fn process_event(&mut self, event: ScheduledEvent) {
+        match event {
             ScheduledEvent::FinishDelivery(node) => self.finish_delivery(node),
             ScheduledEvent::ReachLink(uplink) => self.reach_link(uplink),
             ScheduledEvent::WaveEnd => self.end_wave(),
             ScheduledEvent::Alarm(slot) => {
                 let Alarm { host, timer, generation } = self.alarms.remove(slot);
-                self.fire(host, timer, generation);
+                self.fire_timer(host, timer, generation);
             }
             ScheduledEvent::Invoke(operation) => self.invoke(operation as usize),
             ScheduledEvent::Request(operation) => self.receive_request(operation as usize),
             ScheduledEvent::Response(slot) => {
-                let (operation, answer) = self.answers.remove(slot);
+                let (operation, answer) = self.responses.remove(slot);
                 self.receive_response(operation, answer);
             }
             ScheduledEvent::ServiceRequest(slot) => self.forward_service_request(slot),
@@ -391,10 +385,10 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Folds the hash of an event and its payload into the digest, and reports the event to the observer.
     #[inline(always)]
-    fn record(&mut self, record: TraceEvent<'_>, carried: &impl Serialize) {
+    fn record(&mut self, record: TraceEvent<'_>, payload: &impl Serialize) {
         self.counters.events += 1;
         if !self.skips_digest {
-            self.digest = extend(self.digest, record.hash_from(&self.time_hash, carried));
+            self.digest = fold_digest(self.digest, record.hash_from(&self.time_hash, payload));
         }
         self.notify_observer(record);
     }
@@ -402,28 +396,28 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// As [`record`](Sim::record), for events that are less frequent than messages. Not inlined, because each copy is code to compile for each node
     /// type.
     #[inline(never)]
-    fn record_rare(&mut self, record: TraceEvent<'_>, carried: &impl Serialize) {
-        self.record(record, carried);
+    fn record_rare(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
+        self.record(event, payload);
     }
 
     /// Reports an event to the observer. Inlined, so that the event is never written to memory if there is no observer.
     #[inline(always)]
-    fn notify_observer(&mut self, record: TraceEvent<'_>) {
-        if let Some(onlooker) = &mut self.observer {
-            call_observer(*onlooker, self.now, record);
+    fn notify_observer(&mut self, event: TraceEvent<'_>) {
+        if let Some(observer) = &mut self.observer {
+            call_observer(*observer, self.now, event);
         }
     }
 }
 
 /// Folds the hash of one event into the digest.
 #[inline(always)]
-const fn extend(digest: u64, hash: u64) -> u64 {
+const fn fold_digest(digest: u64, hash: u64) -> u64 {
     fold(digest.rotate_left(17) ^ hash)
 }
 
 /// Calls the observer. Kept out of the hot path, because most runs have no observer.
 #[cold]
 #[inline(never)]
-fn call_observer(onlooker: &mut dyn Observer, at: Time, record: TraceEvent<'_>) {
-    onlooker.see(at, &record);
+fn call_observer(observer: &mut dyn Observer, time: Time, event: TraceEvent<'_>) {
+    observer.see(time, &event);
 }

@@ -12,9 +12,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::{NodeId, NodeSet, or_rest};
-use crate::base::ratio::{Chance, Odds};
-use crate::base::rng::{Keys, MayRepeat, OccurrenceCounter, Reseed, Stream};
+use crate::base::ratio::{Chance, ChanceThreshold};
+use crate::base::rng::{DomainKeys, MayRepeat, OccurrenceCounter, Reseed, Stream};
 use crate::base::time::{Span, Time};
+pub use crate::former_names::network::*;
 use crate::node::Node;
 use crate::node::service::Service;
 use crate::sim::Setup;
@@ -26,10 +27,6 @@ mod changed_links;
 pub use changed_links::{Cut, NodeBits, Override};
 
 pub use super::latency::Latency;
-
-/// The name of [`LinkOverride`] in earlier versions.
-#[doc(hidden)]
-pub use self::LinkOverride as LinkChange;
 
 /// The order in which messages of one link arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
@@ -60,7 +57,7 @@ pub enum Profile {
 impl Profile {
     /// Returns the latency that this profile applies: in "maelstrom", it is rounded down to whole milliseconds.
     #[inline]
-    fn whole(self, latency: Span) -> Span {
+    fn quantize(self, latency: Span) -> Span {
         match self {
             Profile::Ideal => latency,
             Profile::Maelstrom => Span::from_millis(latency.as_millis()),
@@ -146,7 +143,7 @@ pub enum Delivery {
 
 impl Delivery {
     /// Returns when the message is due, or its first copy. `None` if the message is lost.
-    pub(crate) fn first(self) -> Option<Time> {
+    pub(crate) fn first_due(self) -> Option<Time> {
         match self {
             Delivery::Lost => None,
             Delivery::Once(due) | Delivery::Twice(due, _) => Some(due),
@@ -154,11 +151,11 @@ impl Delivery {
     }
 
     /// Returns the delivery of a message that leaves its sender this much later.
-    pub(crate) fn later(self, wait: Span) -> Delivery {
+    pub(crate) fn delayed_by(self, delay: Span) -> Delivery {
         match self {
             Delivery::Lost => Delivery::Lost,
-            Delivery::Once(due) => Delivery::Once(due + wait),
-            Delivery::Twice(due, again) => Delivery::Twice(due + wait, again + wait),
+            Delivery::Once(due) => Delivery::Once(due + delay),
+            Delivery::Twice(due, copy_due) => Delivery::Twice(due + delay, copy_due + delay),
         }
     }
 }
@@ -169,20 +166,20 @@ pub type FaultIndex = usize;
 /// The state of the network.
 #[derive(Clone, Debug)]
 pub struct Network {
-    keys: Keys,
-    client_keys: Keys,
-    base: Link,
+    keys: DomainKeys,
+    client_keys: DomainKeys,
+    base: LinkModel,
     client_latency: Latency,
-    permanent: Vec<Override>,
+    static_overrides: Vec<Override>,
     regions: Option<Arc<RegionLinks>>,
     /// Whether all links have the same properties at present.
     is_uniform: bool,
     /// Sorted by the index of the fault, because the last one that matches a link applies.
     overrides: BTreeMap<FaultIndex, Override>,
     cuts: BTreeMap<FaultIndex, Cut>,
-    is_plain: bool,
+    is_direct: bool,
     sends: OccurrenceCounter,
-    asks: OccurrenceCounter,
+    requests: OccurrenceCounter,
     /// For each link that was used, the latest arrival time. `None` unless links keep the order of messages.
     fifo: Option<BTreeMap<(NodeId, NodeId), Time>>,
     /// Whether messages may wait for bandwidth.
@@ -191,37 +188,39 @@ pub struct Network {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-struct Link {
+struct LinkModel {
     latency: Latency,
-    loss: Odds,
-    duplicate: Odds,
+    loss: ChanceThreshold,
+    duplicate: ChanceThreshold,
     /// The latency, if messages of this link need no random draw.
-    certain: Option<Span>,
+    fixed_latency: Option<Span>,
 }
 
-impl Link {
-    fn new(latency: Latency, loss: Odds, duplicate: Odds) -> Link {
-        let certain = match latency {
-            Latency::Constant(span) => (loss == Odds::NONE && duplicate == Odds::NONE).then_some(span),
+impl LinkModel {
+    fn new(latency: Latency, loss: ChanceThreshold, duplicate: ChanceThreshold) -> LinkModel {
+        let fixed_latency = match latency {
+            Latency::Constant(span) => {
+                (loss == ChanceThreshold::NONE && duplicate == ChanceThreshold::NONE).then_some(span)
+            }
             Latency::Uniform { .. } | Latency::Exponential { .. } | Latency::Lognormal { .. } => None,
         };
-        Link { latency, loss, duplicate, certain }
+        LinkModel { latency, loss, duplicate, fixed_latency }
     }
 
     /// Draws the delivery of a message. The draws have a fixed order (loss, duplicate, latency, latency of the copy). So with a higher
     /// probability of loss, the same messages are lost, and others in addition.
     #[inline(always)]
     fn draw(&self, profile: Profile, now: Time, mut stream: Stream) -> Delivery {
-        let lost = self.loss.happen(stream.word());
+        let is_lost = self.loss.happens(stream.word());
         let word = stream.word();
         // Without duplicates the word is not used, and the compiler can skip computing it.
-        let twice = self.duplicate != Odds::NONE && self.duplicate.happen(word);
-        if lost {
+        let is_duplicated = self.duplicate != ChanceThreshold::NONE && self.duplicate.happens(word);
+        if is_lost {
             return Delivery::Lost;
         }
-        let due = now + profile.whole(self.latency.draw(&mut stream));
-        if twice {
-            Delivery::Twice(due, now + profile.whole(self.latency.draw(&mut stream)))
+        let due = now + profile.quantize(self.latency.draw(&mut stream));
+        if is_duplicated {
+            Delivery::Twice(due, now + profile.quantize(self.latency.draw(&mut stream)))
         } else {
             Delivery::Once(due)
         }
@@ -232,18 +231,18 @@ impl Network {
     pub fn new<N: Node>(setup: &Setup<N>) -> Network {
         let Setup { seed, reseed, network: config, profile, members, .. } = setup;
         Network {
-            keys: Keys::new(*seed, *reseed, "net"),
-            client_keys: Keys::new(*seed, *reseed, "client"),
-            base: Link::new(config.latency, config.loss.odds(), config.duplicate.odds()),
+            keys: DomainKeys::new(*seed, *reseed, "net"),
+            client_keys: DomainKeys::new(*seed, *reseed, "client"),
+            base: LinkModel::new(config.latency, config.loss.threshold(), config.duplicate.threshold()),
             client_latency: config.client_latency,
-            permanent: config.links.iter().map(|change| Override::new(change, members)).collect(),
+            static_overrides: config.links.iter().map(|change| Override::new(change, members)).collect(),
             regions: config.regions.clone(),
             is_uniform: config.links.is_empty() && config.regions.is_none(),
             overrides: BTreeMap::new(),
             cuts: BTreeMap::new(),
-            is_plain: *profile == Profile::Ideal,
+            is_direct: *profile == Profile::Ideal,
             sends: OccurrenceCounter::default(),
-            asks: OccurrenceCounter::default(),
+            requests: OccurrenceCounter::default(),
             fifo: (config.order == Order::Fifo).then(BTreeMap::new),
             has_bandwidth: config.bandwidth.is_some(),
             profile: *profile,
@@ -252,7 +251,7 @@ impl Network {
 
     pub fn begin_cut(&mut self, fault: FaultIndex, cut: Cut) {
         self.cuts.insert(fault, cut);
-        self.is_plain = false;
+        self.is_direct = false;
     }
 
     pub fn begin_override(&mut self, fault: FaultIndex, change: Override) {
@@ -262,9 +261,10 @@ impl Network {
 
     pub fn end(&mut self, fault: FaultIndex) {
         self.cuts.remove(&fault);
-        self.is_plain = self.profile == Profile::Ideal && self.cuts.is_empty();
+        self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
         self.overrides.remove(&fault);
-        self.is_uniform = self.permanent.is_empty() && self.overrides.is_empty() && self.regions.is_none();
+        self.is_uniform =
+            self.static_overrides.is_empty() && self.overrides.is_empty() && self.regions.is_none();
     }
 
     /// Returns the fault that cuts the link now. If there are several, returns the first in the schedule.
@@ -275,8 +275,8 @@ impl Network {
 
     /// Returns whether every message that is due reaches its node immediately: no link is cut, and the profile has no deliverers.
     #[inline(always)]
-    pub fn is_plain(&self) -> bool {
-        self.is_plain
+    pub fn is_direct(&self) -> bool {
+        self.is_direct
     }
 
     #[cold]
@@ -285,19 +285,22 @@ impl Network {
     }
 
     #[cold]
-    fn changed_link(&self, src: NodeId, dst: NodeId) -> Link {
-        let Link { mut latency, mut loss, mut duplicate, .. } = self.base;
+    fn effective_link(&self, src: NodeId, dst: NodeId) -> LinkModel {
+        let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
         if let Some(link) = self.regions.as_ref().and_then(|regions| regions.link(src, dst)) {
-            (latency, loss) = (link.latency, link.loss.map_or(loss, Chance::odds));
+            (latency, loss) = (link.latency, link.loss.map_or(loss, Chance::threshold));
         }
-        for change in
-            self.permanent.iter().chain(self.overrides.values()).filter(|change| change.covers(src, dst))
+        for change in self
+            .static_overrides
+            .iter()
+            .chain(self.overrides.values())
+            .filter(|change| change.covers(src, dst))
         {
             latency = change.latency.unwrap_or(latency);
-            loss = change.loss.map_or(loss, Chance::odds);
-            duplicate = change.duplicate.map_or(duplicate, Chance::odds);
+            loss = change.loss.map_or(loss, Chance::threshold);
+            duplicate = change.duplicate.map_or(duplicate, Chance::threshold);
         }
-        Link::new(latency, loss, duplicate)
+        LinkModel::new(latency, loss, duplicate)
     }
 
     /// Changes the seed from a given time on.
@@ -308,13 +311,13 @@ impl Network {
 
     /// Begins the messages of a handler. `before` says whether its node may have sent messages at the same instant before.
     #[inline]
-    pub fn begin_sends(&mut self, now: Time, before: MayRepeat) {
-        self.sends.compare(now, before);
+    pub fn begin_sends(&mut self, now: Time, may_repeat: MayRepeat) {
+        self.sends.compare(now, may_repeat);
     }
 
     /// Returns whether the present sender may have sent messages at the same instant before.
     #[inline(always)]
-    pub fn sent_before(&self) -> MayRepeat {
+    pub fn may_repeat(&self) -> MayRepeat {
         self.sends.before()
     }
 
@@ -325,100 +328,112 @@ impl Network {
         self.route_next(src, dst, now, MayRepeat::Possibly)
     }
 
-    /// Draws the delivery of a message that is sent now, after [`begin_sends`](Network::begin_sends). `before` says whether another message may have
+    /// Draws the delivery of a message that is sent now, after [`begin_sends`](Network::begin_sends). `may_repeat` says whether another message may have
     /// been sent over the same link at the same instant.
     #[inline(always)]
-    pub fn route_next(&mut self, src: NodeId, dst: NodeId, now: Time, before: MayRepeat) -> Delivery {
-        let changed;
+    pub fn route_next(&mut self, src: NodeId, dst: NodeId, now: Time, may_repeat: MayRepeat) -> Delivery {
+        let effective;
         let link = if self.is_uniform {
             &self.base
         } else {
-            changed = self.changed_link(src, dst);
-            &changed
+            effective = self.effective_link(src, dst);
+            &effective
         };
-        let fate = match link.certain {
+        let delivery = match link.fixed_latency {
             // A message without random draws is not counted. No later message of this instant needs the count, because links change only
             // before the first message of an instant.
-            Some(latency) => Delivery::Once(now + self.profile.whole(latency)),
+            Some(latency) => Delivery::Once(now + self.profile.quantize(latency)),
             None => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
                 self.sends.note((pair, 0));
-                let earlier = match before {
+                let occurrence = match may_repeat {
                     MayRepeat::No => 0,
-                    MayRepeat::Possibly => self.sends.earlier(),
+                    MayRepeat::Possibly => self.sends.count_earlier(),
                 };
-                let key = self.keys.at(now).with(pair).with(now.as_nanos()).with(earlier);
+                let key = self.keys.at(now).with(pair).with(now.as_nanos()).with(occurrence);
                 link.draw(self.profile, now, key.stream())
             }
         };
-        if self.fifo.is_none() { fate } else { self.in_order_of_sending(src, dst, fate) }
+        if self.fifo.is_none() { delivery } else { self.enforce_fifo_on_send(src, dst, delivery) }
     }
 
-    /// As [`in_order`](Network::in_order), for a message that is sent now. With limited bandwidth, the order is decided after the wait.
+    /// As [`enforce_fifo`](Network::enforce_fifo), for a message that is sent now. With limited bandwidth, the order is decided after the wait.
     #[cold]
-    fn in_order_of_sending(&mut self, src: NodeId, dst: NodeId, delivery: Delivery) -> Delivery {
-        if self.has_bandwidth { delivery } else { self.in_order(src, dst, delivery) }
+    fn enforce_fifo_on_send(&mut self, src: NodeId, dst: NodeId, delivery: Delivery) -> Delivery {
+        if self.has_bandwidth { delivery } else { self.enforce_fifo(src, dst, delivery) }
     }
 
     /// Delays a message that would overtake an earlier one, if links keep the order of messages.
     #[cold]
-    pub fn in_order(&mut self, src: NodeId, dst: NodeId, fate: Delivery) -> Delivery {
-        match fate {
+    pub fn enforce_fifo(&mut self, src: NodeId, dst: NodeId, delivery: Delivery) -> Delivery {
+        match delivery {
             Delivery::Lost => Delivery::Lost,
-            Delivery::Once(due) => Delivery::Once(self.after_earlier(src, dst, due)),
+            Delivery::Once(due) => Delivery::Once(self.fifo_arrival(src, dst, due)),
             Delivery::Twice(a, b) => {
-                let first = self.after_earlier(src, dst, a.min(b));
-                Delivery::Twice(first, self.after_earlier(src, dst, a.max(b)))
+                let first = self.fifo_arrival(src, dst, a.min(b));
+                Delivery::Twice(first, self.fifo_arrival(src, dst, a.max(b)))
             }
         }
     }
 
     /// Returns the arrival time of a message. If links keep the order of messages, the message does not overtake an earlier one.
-    pub(super) fn after_earlier(&mut self, src: NodeId, dst: NodeId, due: Time) -> Time {
-        let Some(last) = &mut self.fifo else { return due };
-        let last = last.entry((src, dst)).or_default();
+    pub(super) fn fifo_arrival(&mut self, src: NodeId, dst: NodeId, due: Time) -> Time {
+        let Some(arrivals) = &mut self.fifo else { return due };
+        let last = arrivals.entry((src, dst)).or_default();
         *last = due.max(*last);
         *last
     }
 
     /// Returns the arrival time of a request or response between a client and a node. No fault affects these links.
-    pub fn client_due(&mut self, client: u32, node: NodeId, way: Direction, now: Time) -> Time {
+    pub fn client_due(&mut self, client: u32, node: NodeId, direction: RpcDirection, now: Time) -> Time {
         if let Latency::Constant(span) = self.client_latency {
             return now + span;
         }
         let pair = u64::from(client) << 32 | u64::from(node.0);
-        let earlier = self.asks.next(now, (pair, way as u64));
-        let mut stream =
-            self.client_keys.at(now).with(pair).with(way as u64).with(now.as_nanos()).with(earlier).stream();
+        let occurrence = self.requests.next(now, (pair, direction as u64));
+        let mut stream = self
+            .client_keys
+            .at(now)
+            .with(pair)
+            .with(direction as u64)
+            .with(now.as_nanos())
+            .with(occurrence)
+            .stream();
         now + self.client_latency.draw(&mut stream)
     }
 
     /// Returns the arrival time of a request or response between a node and a service. These links have the same latency as those between
     /// nodes, but no fault affects them.
-    pub fn service_due(&mut self, service: Service, node: NodeId, way: Direction, now: Time) -> Time {
+    pub fn service_due(
+        &mut self,
+        service: Service,
+        node: NodeId,
+        direction: RpcDirection,
+        now: Time,
+    ) -> Time {
         // Services use the highest numbers, which no client has.
         let service = NodeId(u32::MAX - service as u32);
-        let (src, dst) = match way {
-            Direction::Request => (node, service),
-            Direction::Response => (service, node),
+        let (src, dst) = match direction {
+            RpcDirection::Request => (node, service),
+            RpcDirection::Response => (service, node),
         };
         let latency = match self.base.latency {
             Latency::Constant(span) => span,
             latency => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
-                let earlier = self.asks.next(now, (pair, 0));
+                let occurrence = self.requests.next(now, (pair, 0));
                 latency.draw(
-                    &mut self.client_keys.at(now).with(pair).with(now.as_nanos()).with(earlier).stream(),
+                    &mut self.client_keys.at(now).with(pair).with(now.as_nanos()).with(occurrence).stream(),
                 )
             }
         };
-        self.after_earlier(src, dst, now + self.profile.whole(latency))
+        self.fifo_arrival(src, dst, now + self.profile.quantize(latency))
     }
 }
 
 /// The direction between a client and a node, or between a node and a service.
 #[derive(Clone, Copy, Debug)]
-pub enum Direction {
+pub enum RpcDirection {
     Request,
     Response,
 }

@@ -7,14 +7,14 @@ use crate::base::time::Time;
 /// the types of nodes, so it is compiled only once.
 pub trait Observer {
     /// Called for each event, in order.
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>);
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>);
 }
 
 /// Without an observer, events are ignored.
 impl Observer for Option<&mut dyn Observer> {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
-        if let Some(onlooker) = self {
-            onlooker.see(at, record);
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if let Some(observer) = self {
+            observer.see(now, event);
         }
     }
 }
@@ -31,7 +31,7 @@ impl MultiObserver<'_> {
 }
 
 impl Observer for MultiObserver<'_> {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
-        self.0.iter_mut().for_each(|onlooker| onlooker.see(at, record));
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        self.0.iter_mut().for_each(|observer| observer.see(now, event));
     }
 }

@@ -39,42 +39,42 @@ impl Pace {
 #[derive(Clone, Debug)]
 pub(super) struct Pacing {
     /// Number of operations that have not ended, whether or not they have begun.
-    unresolved: usize,
+    unfinished: usize,
     /// Operations of a closed loop that have not begun, with their scheduled times, the next one last.
     upcoming: Vec<(Time, u32)>,
     /// Time of the next operation, or [`Time::MAX`] if there is no next operation or if it waits for a client.
     due: Time,
     /// `None` in an open loop.
-    closed: Option<Closed>,
+    closed: Option<ClosedLoop>,
 }
 
 /// The state of a closed loop.
 #[derive(Clone, Debug)]
-struct Closed {
+struct ClosedLoop {
     /// End of the load. If the load is late, the requests that are left are not sent.
     load_end: Time,
     /// Current delay of the upcoming operations, compared with the schedule.
-    late: Span,
+    delay: Span,
     /// Time since which the next operation has been waiting for any idle client.
-    blocked: Option<Time>,
+    blocked_since: Option<Time>,
     /// For each worker, the operations that wait for this worker.
     waiting: Vec<VecDeque<u32>>,
     /// Operations that waited for a worker that is now idle.
     ready: VecDeque<u32>,
     /// Number of operations of the load that have not ended.
-    in_load: usize,
+    load_remaining: usize,
     /// Operations of the final phase, the first one last. They begin after the load has ended.
-    finals: Vec<(Time, u32)>,
+    final_ops: Vec<(Time, u32)>,
     pace: Pace,
 }
 
 /// An operation that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Next {
+pub(super) enum DueOperation {
     /// The operation with this index begins now.
-    Asked(usize),
+    Ready(usize),
     /// The operation with this index begins now if a client is idle.
-    IfFree(usize),
+    IfIdle(usize),
 }
 
 /// Sorts by time and then by index in the schedule, both descending.
@@ -85,40 +85,40 @@ fn latest_first(mut operations: Vec<(Time, u32)>) -> Vec<(Time, u32)> {
 
 impl Pacing {
     /// Returns an open loop with this number of operations. The caller keeps the times of the operations.
-    pub(super) fn open(operations: usize) -> Pacing {
-        Pacing { upcoming: Vec::new(), due: Time::MAX, unresolved: operations, closed: None }
+    pub(super) fn open_loop(operations: usize) -> Pacing {
+        Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed: None }
     }
 
-    /// Returns a closed loop. In the schedule, the final phase follows some time after the end of `load`. In the run, it follows the same time after
-    /// the last response of the load.
-    pub(super) fn closed(
+    /// Returns a closed loop. The scheduled gap between the end of the load and the final phase is kept, but counts from the last response of the
+    /// load.
+    pub(super) fn closed_loop(
         schedule: impl Iterator<Item = (Time, Phase)>,
         workers: usize,
         Range { start, end: load_end }: Range<Time>,
     ) -> Pacing {
-        let (load, finals): (Vec<_>, Vec<_>) =
+        let (load, final_ops): (Vec<_>, Vec<_>) =
             schedule.zip(0..).partition(|((_, phase), _)| *phase == Phase::Storm);
-        let timed = |operations: Vec<((Time, Phase), u32)>| {
-            latest_first(operations.into_iter().map(|((at, _), operation)| (at, operation)).collect())
+        let sort_by_time = |operations: Vec<((Time, Phase), u32)>| {
+            latest_first(operations.into_iter().map(|((time, _), operation)| (time, operation)).collect())
         };
-        let (load, finals) = (timed(load), timed(finals));
-        let closed = Closed {
+        let (load, final_ops) = (sort_by_time(load), sort_by_time(final_ops));
+        let closed = ClosedLoop {
             load_end,
-            late: Span::ZERO,
-            blocked: None,
+            delay: Span::ZERO,
+            blocked_since: None,
             waiting: vec![VecDeque::new(); workers],
             ready: VecDeque::new(),
-            in_load: load.len(),
-            finals,
+            load_remaining: load.len(),
+            final_ops,
             pace: Pace { clients: workers as u32, lasts: load_end.since(start), ..Pace::default() },
         };
         let mut pacing = Pacing {
-            unresolved: load.len() + closed.finals.len(),
+            unfinished: load.len() + closed.final_ops.len(),
             upcoming: load,
             due: Time::MAX,
             closed: Some(closed),
         };
-        pacing.plan(Time::ZERO);
+        pacing.update_due(Time::ZERO);
         pacing
     }
 
@@ -129,8 +129,8 @@ impl Pacing {
     }
 
     /// Returns whether any operation has not ended.
-    pub(super) fn is_unresolved(&self) -> bool {
-        self.unresolved > 0
+    pub(super) fn has_unfinished(&self) -> bool {
+        self.unfinished > 0
     }
 
     pub(super) fn is_closed(&self) -> bool {
@@ -143,11 +143,11 @@ impl Pacing {
     }
 
     /// Returns the next operation of a closed loop.
-    pub(super) fn next(&self) -> Option<Next> {
+    pub(super) fn next(&self) -> Option<DueOperation> {
         let ready = self.closed.as_ref()?.ready.front();
         match ready {
-            Some(operation) => Some(Next::Asked(*operation as usize)),
-            None => self.upcoming.last().map(|(_, operation)| Next::IfFree(*operation as usize)),
+            Some(operation) => Some(DueOperation::Ready(*operation as usize)),
+            None => self.upcoming.last().map(|(_, operation)| DueOperation::IfIdle(*operation as usize)),
         }
     }
 
@@ -155,25 +155,25 @@ impl Pacing {
     pub(super) fn begin_next(&mut self, now: Time) {
         let Some(closed) = &mut self.closed else { return };
         if closed.ready.pop_front().is_none()
-            && let Some((at, _)) = self.upcoming.pop()
+            && let Some((time, _)) = self.upcoming.pop()
         {
-            closed.late = self.due.since(at);
-            if closed.in_load > 0 {
-                closed.pace.late = closed.late;
+            closed.delay = self.due.since(time);
+            if closed.load_remaining > 0 {
+                closed.pace.late = closed.delay;
             }
         }
-        self.plan(now);
+        self.update_due(now);
     }
 
     /// Counts a request of the load.
-    pub(super) fn count(&mut self) {
+    pub(super) fn count_request(&mut self) {
         self.closed.iter_mut().for_each(|closed| closed.pace.asked += 1);
     }
 
     /// Delays the next operation, and with it the whole load, until any client is idle.
     pub(super) fn wait_for_any(&mut self) {
         if let Some(closed) = &mut self.closed {
-            closed.blocked = Some(self.due);
+            closed.blocked_since = Some(self.due);
             self.due = Time::MAX;
         }
     }
@@ -182,7 +182,7 @@ impl Pacing {
     pub(super) fn wait_for(&mut self, worker: usize, now: Time) {
         if let (Some(closed), Some((_, operation))) = (&mut self.closed, self.upcoming.pop()) {
             closed.waiting[worker].push_back(operation);
-            self.plan(now);
+            self.update_due(now);
         }
     }
 
@@ -190,51 +190,51 @@ impl Pacing {
     pub(super) fn mark_idle(&mut self, worker: usize, now: Time) {
         let Some(closed) = &mut self.closed else { return };
         closed.ready.extend(closed.waiting[worker].pop_front());
-        if let Some(since) = closed.blocked.take() {
+        if let Some(since) = closed.blocked_since.take() {
             closed.pace.all_waited = closed.pace.all_waited + now.min(closed.load_end).since(since);
         }
-        self.plan(now);
+        self.update_due(now);
     }
 
     /// Adds an operation. The caller keeps its time.
-    pub(super) fn add(&mut self) {
-        self.unresolved += 1;
+    pub(super) fn add_operation(&mut self) {
+        self.unfinished += 1;
     }
 
     /// Marks an operation as ended. After the last operation of the load, the final phase follows.
-    pub(super) fn end(&mut self, phase: Phase, now: Time) {
-        self.unresolved -= 1;
+    pub(super) fn end_operation(&mut self, phase: Phase, now: Time) {
+        self.unfinished -= 1;
         if let Some(closed) = self.closed.as_mut().filter(|_| phase == Phase::Storm) {
-            closed.in_load -= 1;
-            self.plan(now);
+            closed.load_remaining -= 1;
+            self.update_due(now);
         }
     }
 
     /// Computes the time of the next operation.
-    fn plan(&mut self, now: Time) {
+    fn update_due(&mut self, now: Time) {
         let Some(closed) = &mut self.closed else { return };
         if !closed.ready.is_empty() {
             self.due = now;
             return;
         }
-        let due = |at: Time, late: Span| (at + late).max(now);
-        if let Some((at, _)) = self.upcoming.last()
-            && closed.in_load > 0
-            && due(*at, closed.late) > *at
-            && due(*at, closed.late) >= closed.load_end
+        let due = |time: Time, delay: Span| (time + delay).max(now);
+        if let Some((time, _)) = self.upcoming.last()
+            && closed.load_remaining > 0
+            && due(*time, closed.delay) > *time
+            && due(*time, closed.delay) >= closed.load_end
         {
             // The load has ended before all its requests were sent.
-            closed.pace.late = closed.load_end.since(*at);
-            let left = std::mem::take(&mut self.upcoming).len();
-            closed.in_load -= left;
-            self.unresolved -= left;
+            closed.pace.late = closed.load_end.since(*time);
+            let unsent = std::mem::take(&mut self.upcoming).len();
+            closed.load_remaining -= unsent;
+            self.unfinished -= unsent;
         }
-        if closed.in_load == 0 && !closed.finals.is_empty() {
-            self.upcoming = std::mem::take(&mut closed.finals);
-            closed.late = now.since(closed.load_end);
+        if closed.load_remaining == 0 && !closed.final_ops.is_empty() {
+            self.upcoming = std::mem::take(&mut closed.final_ops);
+            closed.delay = now.since(closed.load_end);
         }
-        let next = self.upcoming.last().filter(|_| closed.blocked.is_none());
-        self.due = next.map_or(Time::MAX, |(at, _)| due(*at, closed.late));
+        let next = self.upcoming.last().filter(|_| closed.blocked_since.is_none());
+        self.due = next.map_or(Time::MAX, |(time, _)| due(*time, closed.delay));
     }
 }
 
@@ -247,14 +247,15 @@ mod tests {
     }
 
     /// Returns a load that ends after 100 ms, with one final operation after 110 ms.
-    fn closed(load: &[u64], workers: usize) -> Pacing {
-        let load = load.iter().map(|at| (millis(*at), Phase::Storm));
-        Pacing::closed(load.chain([(millis(110), Phase::Final)]), workers, Time::ZERO..millis(100))
+    fn closed_loop(load: &[u64], workers: usize) -> Pacing {
+        let load = load.iter().map(|time| (millis(*time), Phase::Storm));
+        Pacing::closed_loop(load.chain([(millis(110), Phase::Final)]), workers, Time::ZERO..millis(100))
     }
 
     /// Begins the next operation, and returns it with its time.
-    fn ask(pacing: &mut Pacing) -> (usize, Time) {
-        let (due, Some(Next::Asked(operation) | Next::IfFree(operation))) = (pacing.due(), pacing.next())
+    fn begin_next(pacing: &mut Pacing) -> (usize, Time) {
+        let (due, Some(DueOperation::Ready(operation) | DueOperation::IfIdle(operation))) =
+            (pacing.due(), pacing.next())
         else {
             panic!("no operation is due")
         };
@@ -264,26 +265,26 @@ mod tests {
 
     #[test]
     fn the_interval_after_a_late_request_counts_from_that_request() {
-        let mut pacing = closed(&[10, 20, 30, 70], 1);
-        assert_eq!(ask(&mut pacing), (0, millis(10)));
+        let mut pacing = closed_loop(&[10, 20, 30, 70], 1);
+        assert_eq!(begin_next(&mut pacing), (0, millis(10)));
         pacing.wait_for_any();
         assert_eq!(pacing.due(), Time::MAX, "no client is idle");
         pacing.mark_idle(0, millis(45));
-        assert_eq!(ask(&mut pacing), (1, millis(45)), "the request is 25 ms late");
-        assert_eq!(ask(&mut pacing), (2, millis(55)));
-        assert_eq!(ask(&mut pacing), (3, millis(95)), "the load does not catch up");
+        assert_eq!(begin_next(&mut pacing), (1, millis(45)), "the request is 25 ms late");
+        assert_eq!(begin_next(&mut pacing), (2, millis(55)));
+        assert_eq!(begin_next(&mut pacing), (3, millis(95)), "the load does not catch up");
         let pace = pacing.pace().unwrap();
         assert_eq!((pace.late, pace.all_waited), (Span::from_millis(25), Span::from_millis(25)));
     }
 
     #[test]
     fn a_late_load_ends_in_time_and_the_final_operations_follow_its_last_answer() {
-        let mut pacing = closed(&[10, 20, 90], 1);
-        ask(&mut pacing);
+        let mut pacing = closed_loop(&[10, 20, 90], 1);
+        begin_next(&mut pacing);
         pacing.wait_for_any();
         pacing.mark_idle(0, millis(60));
-        pacing.end(Phase::Storm, millis(60));
-        assert_eq!(ask(&mut pacing), (1, millis(60)));
+        pacing.end_operation(Phase::Storm, millis(60));
+        assert_eq!(begin_next(&mut pacing), (1, millis(60)));
         assert_eq!(pacing.due(), Time::MAX, "the third request would be sent after 130 ms");
         assert_eq!(
             pacing.pace().unwrap().late,
@@ -291,21 +292,21 @@ mod tests {
             "the load ends 10 ms after the third request's time"
         );
         pacing.mark_idle(0, millis(105));
-        pacing.end(Phase::Storm, millis(105));
-        assert_eq!(ask(&mut pacing), (3, millis(115)), "10 ms after the last response");
-        assert!(pacing.is_unresolved());
-        pacing.end(Phase::Final, millis(116));
-        assert!(!pacing.is_unresolved());
+        pacing.end_operation(Phase::Storm, millis(105));
+        assert_eq!(begin_next(&mut pacing), (3, millis(115)), "10 ms after the last response");
+        assert!(pacing.has_unfinished());
+        pacing.end_operation(Phase::Final, millis(116));
+        assert!(!pacing.has_unfinished());
     }
 
     #[test]
     fn an_operation_that_waits_for_one_worker_holds_up_no_other() {
-        let mut pacing = closed(&[10, 10, 20], 2);
-        assert_eq!(ask(&mut pacing), (0, millis(10)));
+        let mut pacing = closed_loop(&[10, 10, 20], 2);
+        assert_eq!(begin_next(&mut pacing), (0, millis(10)));
         pacing.wait_for(0, millis(10));
-        assert_eq!(ask(&mut pacing), (2, millis(20)));
+        assert_eq!(begin_next(&mut pacing), (2, millis(20)));
         pacing.mark_idle(0, millis(35));
-        assert_eq!(pacing.next(), Some(Next::Asked(1)), "the worker of operation 1 is idle");
-        assert_eq!(ask(&mut pacing), (1, millis(35)));
+        assert_eq!(pacing.next(), Some(DueOperation::Ready(1)), "the worker of operation 1 is idle");
+        assert_eq!(begin_next(&mut pacing), (1, millis(35)));
     }
 }

@@ -6,48 +6,52 @@ use crate::base::id::NodeId;
 ///
 /// For a message, the token also holds the receiver, so that the message and its host can be prefetched at the same time.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Due {
-    /// Slot of a message, or `MOST_MESSAGES` plus the kind of another event.
-    word: u32,
+pub(super) struct PackedEvent {
+    /// Slot of a message, or `MAX_MESSAGE_SLOTS` plus the kind of another event.
+    tag: u32,
     /// Receiver of a message, or the content of another event.
-    of: u32,
+    data: u32,
 }
 
 /// Maximum number of message slots. Greater values stand for other events.
-const MOST_MESSAGES: u32 = u32::MAX - 10;
+const MAX_MESSAGE_SLOTS: u32 = u32::MAX - 10;
 
-impl Due {
+impl PackedEvent {
     #[inline]
-    pub(super) fn message(slot: u32, dst: NodeId) -> Due {
-        assert!(slot < MOST_MESSAGES, "fewer than 2^32 - 11 messages are in flight");
-        Due { word: slot, of: dst.0 }
+    pub(super) fn message(slot: u32, dst: NodeId) -> PackedEvent {
+        assert!(slot < MAX_MESSAGE_SLOTS, "fewer than 2^32 - 11 messages are in flight");
+        PackedEvent { tag: slot, data: dst.0 }
     }
 
     /// Returns the slot and the receiver of a message, or else the other event.
     #[inline]
-    pub(super) fn what(self) -> Result<(u32, NodeId), ScheduledEvent> {
-        if self.word < MOST_MESSAGES { Ok((self.word, NodeId(self.of))) } else { Err(self.other()) }
+    pub(super) fn unpack(self) -> Result<(u32, NodeId), ScheduledEvent> {
+        if self.tag < MAX_MESSAGE_SLOTS {
+            Ok((self.tag, NodeId(self.data)))
+        } else {
+            Err(self.unpack_event())
+        }
     }
 
-    fn other(self) -> ScheduledEvent {
-        match self.word - MOST_MESSAGES {
-            0 => ScheduledEvent::Alarm(self.of),
-            1 => ScheduledEvent::Invoke(self.of),
-            2 => ScheduledEvent::Request(self.of),
-            3 => ScheduledEvent::Response(self.of),
-            4 => ScheduledEvent::Expire(self.of),
-            5 => ScheduledEvent::ServiceRequest(self.of),
-            6 => ScheduledEvent::ServiceResponse(self.of),
-            7 => ScheduledEvent::FinishDelivery(NodeId(self.of)),
-            8 => ScheduledEvent::ReachLink(self.of),
+    fn unpack_event(self) -> ScheduledEvent {
+        match self.tag - MAX_MESSAGE_SLOTS {
+            0 => ScheduledEvent::Alarm(self.data),
+            1 => ScheduledEvent::Invoke(self.data),
+            2 => ScheduledEvent::Request(self.data),
+            3 => ScheduledEvent::Response(self.data),
+            4 => ScheduledEvent::Expire(self.data),
+            5 => ScheduledEvent::ServiceRequest(self.data),
+            6 => ScheduledEvent::ServiceResponse(self.data),
+            7 => ScheduledEvent::FinishDelivery(NodeId(self.data)),
+            8 => ScheduledEvent::ReachLink(self.data),
             _ => ScheduledEvent::WaveEnd,
         }
     }
 }
 
-impl From<ScheduledEvent> for Due {
-    fn from(pending: ScheduledEvent) -> Due {
-        let (kind, of) = match pending {
+impl From<ScheduledEvent> for PackedEvent {
+    fn from(event: ScheduledEvent) -> PackedEvent {
+        let (kind, data) = match event {
             ScheduledEvent::Alarm(slot) => (0, slot),
             ScheduledEvent::Invoke(operation) => (1, operation),
             ScheduledEvent::Request(operation) => (2, operation),
@@ -59,7 +63,7 @@ impl From<ScheduledEvent> for Due {
             ScheduledEvent::ReachLink(uplink) => (8, uplink),
             ScheduledEvent::WaveEnd => (9, 0),
         };
-        Due { word: MOST_MESSAGES + kind, of }
+        PackedEvent { tag: MAX_MESSAGE_SLOTS + kind, data }
     }
 }
 
@@ -79,7 +83,7 @@ pub(super) enum ScheduledEvent {
     FinishDelivery(NodeId),
     /// A node has sent a message to a link between regions.
     ReachLink(u32),
-    /// All events of this instant are done that were pending when `WaveEnd` was pushed. See [`livelock`](super::livelock).
+    /// The end of a wave: all events of this instant that were queued before it have been processed. See [`livelock`](super::livelock).
     WaveEnd,
 }
 
@@ -125,11 +129,11 @@ impl<T> Slab<T> {
     /// Adds free slots and returns the first of them.
     #[inline(never)]
     fn grow(&mut self) -> u32 {
-        let begin = self.slots.len();
-        self.slots.resize_with(begin + SLAB_GROWTH, || None);
+        let start = self.slots.len();
+        self.slots.resize_with(start + SLAB_GROWTH, || None);
         let end = u32::try_from(self.slots.len()).expect("fewer than 2^32 slots are in use");
-        self.free.extend((begin as u32 + 1..end).rev());
-        begin as u32
+        self.free.extend((start as u32 + 1..end).rev());
+        start as u32
     }
 
     #[inline(always)]
@@ -159,8 +163,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn events_are_unchanged_after_conversion_to_due_and_back() {
-        let all = [
+    fn events_survive_packing_and_unpacking() {
+        let events = [
             ScheduledEvent::Alarm(1),
             ScheduledEvent::Invoke(u32::MAX),
             ScheduledEvent::Request(0),
@@ -172,8 +176,8 @@ mod tests {
             ScheduledEvent::ReachLink(4),
             ScheduledEvent::WaveEnd,
         ];
-        all.into_iter().for_each(|pending| assert_eq!(Due::from(pending).what(), Err(pending)));
-        assert_eq!(Due::message(9, NodeId(u32::MAX)).what(), Ok((9, NodeId(u32::MAX))));
-        assert_eq!(std::mem::size_of::<Due>(), 8);
+        events.into_iter().for_each(|event| assert_eq!(PackedEvent::from(event).unpack(), Err(event)));
+        assert_eq!(PackedEvent::message(9, NodeId(u32::MAX)).unpack(), Ok((9, NodeId(u32::MAX))));
+        assert_eq!(std::mem::size_of::<PackedEvent>(), 8);
     }
 }

@@ -5,30 +5,30 @@
 //! nodes that rely on both messages being sent at once. A node's messages leave in the order in which it printed them.
 
 use super::Sim;
-use super::deliverer::Item;
+use super::deliverer::DeliveryItem;
 use super::network::Profile;
-use super::pending::Due;
+use super::pending::PackedEvent;
 use crate::base::id::{Members, NodeId};
-use crate::base::rng::{Keys, Reseed};
+use crate::base::rng::{DomainKeys, Reseed};
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 /// Minimum delay between a node's handler and the network. Half of all messages take one to two times this long, a
 /// quarter two to four times, and so on.
-const SHORTEST: Span = Span::from_nanos(10_000);
-/// Maximum number of times that [`SHORTEST`] is doubled for a message. So the longest delay is about 5 ms, unless earlier messages are in
+const MIN_PIPE_DELAY: Span = Span::from_nanos(10_000);
+/// Maximum number of times that [`MIN_PIPE_DELAY`] is doubled for a message. So the longest delay is about 5 ms, unless earlier messages are in
 /// the pipe.
-const MOST_DOUBLINGS: u32 = 8;
+const MAX_DOUBLINGS: u32 = 8;
 /// Maximum gap between two messages of a node that leave one after the other.
-const LONGEST_GAP: Span = Span::from_nanos(10_000);
+const MAX_PIPE_GAP: Span = Span::from_nanos(10_000);
 /// Maximum delay caused by earlier messages in the pipe. Once this delay is reached, messages leave without gaps.
-const LONGEST_QUEUE: Span = Span::from_millis(10);
+const MAX_QUEUE_DELAY: Span = Span::from_millis(10);
 
 /// The stdout pipes of all nodes.
 #[derive(Clone, Debug)]
 pub(super) struct Pipes {
-    keys: Keys,
+    keys: DomainKeys,
     /// Empty in the ideal profile, in which messages leave immediately.
     nodes: Vec<Pipe>,
     /// For each message slot, the time at which the message is due at its receiver.
@@ -38,7 +38,7 @@ pub(super) struct Pipes {
 #[derive(Clone, Copy, Debug, Default)]
 struct Pipe {
     /// Time at which the last message leaves.
-    last: Time,
+    leaves_at: Time,
     /// Time of the last handler that printed a message.
     now: Time,
     /// Number of messages that the last handler has printed.
@@ -51,7 +51,7 @@ impl Pipes {
             Profile::Ideal => 0,
             Profile::Maelstrom => members.count() as usize,
         };
-        let keys = Keys::new(seed, reseed, "pipes");
+        let keys = DomainKeys::new(seed, reseed, "pipes");
         Pipes { keys, nodes: vec![Pipe::default(); nodes], deadlines: Vec::new() }
     }
 
@@ -68,18 +68,18 @@ impl Pipes {
         }
         pipe.lines += 1;
         let key = self.keys.at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
-        let mut chance = key.stream();
-        let shortest = SHORTEST.as_nanos() << chance.word().trailing_zeros().min(MOST_DOUBLINGS);
-        let alone = now + Span::from_nanos(shortest + chance.below(shortest));
-        let behind = pipe.last + Span::from_nanos(1 + chance.below(LONGEST_GAP.as_nanos()));
-        pipe.last = alone.max(behind.min(pipe.last.max(now + LONGEST_QUEUE)));
-        pipe.last.since(now)
+        let mut rng = key.stream();
+        let min_delay = MIN_PIPE_DELAY.as_nanos() << rng.word().trailing_zeros().min(MAX_DOUBLINGS);
+        let if_empty = now + Span::from_nanos(min_delay + rng.below(min_delay));
+        let if_queued = pipe.leaves_at + Span::from_nanos(1 + rng.below(MAX_PIPE_GAP.as_nanos()));
+        pipe.leaves_at = if_empty.max(if_queued.min(pipe.leaves_at.max(now + MAX_QUEUE_DELAY)));
+        pipe.leaves_at.since(now)
     }
 
     fn set_deadline(&mut self, slot: u32, deadline: Time) {
-        let place = slot as usize;
-        self.deadlines.resize(self.deadlines.len().max(place + 1), Time::ZERO);
-        self.deadlines[place] = deadline;
+        let index = slot as usize;
+        self.deadlines.resize(self.deadlines.len().max(index + 1), Time::ZERO);
+        self.deadlines[index] = deadline;
     }
 }
 
@@ -87,13 +87,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Puts a message into the stdout pipe of its sender.
     pub(super) fn enter_stdout_pipe(&mut self, src: NodeId, dst: NodeId, due: Time, slot: u32) {
         let delay = self.pipes.delay(src, self.now);
-        let deadline = self.network.after_earlier(src, dst, due + delay);
+        let deadline = self.network.fifo_arrival(src, dst, due + delay);
         self.pipes.set_deadline(slot, deadline);
-        self.queue.push(self.now + delay, Due::message(slot, dst));
+        self.queue.push(self.now + delay, PackedEvent::message(slot, dst));
     }
 
     /// Moves a message from its sender's stdout to the queue of the receiver's deliverer.
     pub(super) fn leave_stdout_pipe(&mut self, slot: u32, dst: NodeId) {
-        self.enqueue_delivery(dst, self.pipes.deadlines[slot as usize], Item::Message(slot));
+        self.enqueue_delivery(dst, self.pipes.deadlines[slot as usize], DeliveryItem::Message(slot));
     }
 }

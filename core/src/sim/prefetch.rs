@@ -8,20 +8,20 @@ use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 /// Number of hosts from which on prefetching pays off. Fewer hosts fit into the cache.
-const FEW_HOSTS: usize = 8_192;
+const MIN_PREFETCH_HOSTS: usize = 8_192;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Reads the messages that are due next and their hosts, so that the cache misses overlap.
     #[inline]
     pub(super) fn prefetch(&mut self) {
-        let Some(items) = self.queue.new_in_view() else { return };
-        if self.hosts.len() < FEW_HOSTS {
+        let Some(events) = self.queue.new_in_view() else { return };
+        if self.hosts.len() < MIN_PREFETCH_HOSTS {
             return;
         }
-        let messages = items.filter_map(|due| due.what().ok());
-        let seen = messages.fold(0, |seen, (slot, dst)| {
-            seen ^ self.hosts[dst.index()].prefetch() ^ self.in_flight.get(slot).0.sent.as_nanos()
+        let messages = events.filter_map(|event| event.unpack().ok());
+        let checksum = messages.fold(0, |checksum, (slot, dst)| {
+            checksum ^ self.hosts[dst.index()].prefetch() ^ self.in_flight.get(slot).0.sent.as_nanos()
         });
-        std::hint::black_box(seen);
+        std::hint::black_box(checksum);
     }
 }

@@ -12,25 +12,25 @@ use crate::base::time::Time;
 
 mod chunks;
 
-use chunks::{Chain, Chunks};
+use chunks::{ChunkChain, Chunks};
 
 const BITS: u32 = 6;
 const SLOTS: usize = 1 << BITS;
 const LEVELS: usize = 64_usize.div_ceil(BITS as usize);
 /// Maximum number of events in a slot that is sorted at once. A slot with more events is spread over lower levels. The position of each
 /// event in the slot must fit into a byte.
-const FEW: usize = 128;
+const MAX_BATCH: usize = 128;
 /// Neighbouring slots are sorted together until they hold this many events, because a refill costs more than sorting a few events.
-const ENOUGH: usize = 16;
+const MIN_BATCH: usize = 16;
 /// Maximum length of `near`, the sorted list from which events are popped.
-const MANY: usize = 1_024;
+const MAX_NEAR: usize = 1_024;
 /// Number of events in `near` that an insertion may move. If all messages take equally long, each new event is due after all others, and would
 /// move the whole list.
-const MOST_MOVED: usize = 128;
+const MAX_SHIFTED: usize = 128;
 
 #[derive(Clone, Copy, Debug)]
-struct Pending<T> {
-    at: u64,
+struct TimedItem<T> {
+    time: u64,
     item: T,
 }
 
@@ -44,22 +44,22 @@ pub struct Queue<T> {
     /// Events before this time are in `near`, all others in the levels.
     near_end: u64,
     /// Sorted by time, the next event last.
-    near: Vec<Pending<T>>,
+    near: Vec<TimedItem<T>>,
     /// Whether `near` was refilled since the last call of `new_in_view`.
     refilled: bool,
     /// For each level, one bit for each slot that is not empty.
     occupied: [u64; LEVELS],
-    slots: Box<[[Chain; SLOTS]; LEVELS]>,
-    chunks: Chunks<Pending<T>>,
+    slots: Box<[[ChunkChain; SLOTS]; LEVELS]>,
+    chunks: Chunks<TimedItem<T>>,
     /// Buffers for sorting: the events, and for each one a word with its time and its position.
-    sorting: Vec<Pending<T>>,
-    order: Vec<u64>,
-    /// How many more times [`insertion_sort`] is not tried, because it gave up.
-    shuffled: u32,
+    batch: Vec<TimedItem<T>>,
+    sort_keys: Vec<u64>,
+    /// Number of upcoming sorts that skip [`insertion_sort`], because it gave up.
+    sort_backoff: u32,
 }
 
-/// How many times [`insertion_sort`] is not tried after it gave up.
-const SHUFFLED: u32 = 200;
+/// Number of sorts that skip [`insertion_sort`] after it gave up.
+const SORT_BACKOFF: u32 = 200;
 
 impl<T: Copy> Default for Queue<T> {
     fn default() -> Queue<T> {
@@ -74,14 +74,14 @@ impl<T: Copy> Queue<T> {
             now: 0,
             base: 0,
             near_end: 0,
-            near: Vec::with_capacity(MANY + 1),
+            near: Vec::with_capacity(MAX_NEAR + 1),
             refilled: false,
             occupied: [0; LEVELS],
-            slots: Box::new([[Chain::EMPTY; SLOTS]; LEVELS]),
+            slots: Box::new([[ChunkChain::EMPTY; SLOTS]; LEVELS]),
             chunks: Chunks::new(),
-            sorting: Vec::with_capacity(FEW),
-            order: Vec::with_capacity(FEW),
-            shuffled: 0,
+            batch: Vec::with_capacity(MAX_BATCH),
+            sort_keys: Vec::with_capacity(MAX_BATCH),
+            sort_backoff: 0,
         }
     }
 
@@ -94,23 +94,23 @@ impl<T: Copy> Queue<T> {
     /// Schedules an event. Events of the same instant are popped in the order in which they were pushed.
     ///
     /// # Panics
-    /// If `at` is earlier than the time of the last popped event.
+    /// If `time` is earlier than the time of the last popped event.
     #[inline]
-    pub fn push(&mut self, at: Time, item: T) {
-        let at = at.as_nanos();
-        assert!(at >= self.now, "an event cannot be due in the past");
-        let pending = Pending { at, item };
-        if at >= self.near_end { self.file(pending) } else { self.put_near(pending) }
+    pub fn push(&mut self, time: Time, item: T) {
+        let time = time.as_nanos();
+        assert!(time >= self.now, "an event cannot be due in the past");
+        let event = TimedItem { time, item };
+        if time >= self.near_end { self.push_to_levels(event) } else { self.push_near(event) }
     }
 
     #[inline(never)]
-    fn put_near(&mut self, pending: Pending<T>) {
-        let at = pending.at;
-        let place = self.near.partition_point(|other| other.at > at);
-        self.near.insert(place, pending);
-        let is_slow = self.near.len() > MANY || self.near.len() - place > MOST_MOVED;
+    fn push_near(&mut self, event: TimedItem<T>) {
+        let time = event.time;
+        let index = self.near.partition_point(|other| other.time > time);
+        self.near.insert(index, event);
+        let is_slow = self.near.len() > MAX_NEAR || self.near.len() - index > MAX_SHIFTED;
         // After a pop with a limit, events may be pushed before `base`. The levels cannot store those.
-        if is_slow && self.near.last().is_some_and(|next| next.at >= self.base) {
+        if is_slow && self.near.last().is_some_and(|next| next.time >= self.base) {
             self.spill();
         }
     }
@@ -122,33 +122,33 @@ impl<T: Copy> Queue<T> {
         if self.near.is_empty() && !self.refill(limit) {
             return None;
         }
-        let next = *self.near.last().filter(|next| next.at < limit)?;
+        let next = *self.near.last().filter(|next| next.time < limit)?;
         self.near.pop();
-        self.now = next.at;
-        Some((Time::from_nanos(next.at), next.item))
+        self.now = next.time;
+        Some((Time::from_nanos(next.time), next.item))
     }
 
     /// Returns the events that will be popped next, the latest first, if `near` was refilled since the last call. The caller can then
     /// prefetch the data of these events, so that the cache misses overlap.
     #[inline]
     pub fn new_in_view(&mut self) -> Option<impl Iterator<Item = T>> {
-        std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|pending| pending.item))
+        std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|event| event.item))
     }
 
     /// Returns all pending events, in no particular order.
     pub fn iter(&self) -> impl Iterator<Item = (Time, T)> {
-        let filed = self.slots.as_flattened().iter().flat_map(|chain| self.chunks.iter(*chain));
-        self.near.iter().copied().chain(filed).map(|pending| (Time::from_nanos(pending.at), pending.item))
+        let in_levels = self.slots.as_flattened().iter().flat_map(|chain| self.chunks.iter(*chain));
+        self.near.iter().copied().chain(in_levels).map(|event| (Time::from_nanos(event.time), event.item))
     }
 
     /// Stores an event in the levels.
     #[inline]
-    fn file(&mut self, pending: Pending<T>) {
-        let differs = pending.at ^ self.base;
-        let level = ((63 - (differs | 1).leading_zeros()) / BITS) as usize;
-        let slot = (pending.at >> (level as u32 * BITS)) as usize % SLOTS;
+    fn push_to_levels(&mut self, event: TimedItem<T>) {
+        let diff = event.time ^ self.base;
+        let level = ((63 - (diff | 1).leading_zeros()) / BITS) as usize;
+        let slot = (event.time >> (level as u32 * BITS)) as usize % SLOTS;
         self.occupied[level] |= 1 << slot;
-        self.chunks.push(&mut self.slots[level][slot], pending);
+        self.chunks.push(&mut self.slots[level][slot], event);
     }
 
     /// Moves the earliest events of the levels into `near`, which is empty. Returns `false` if no event is due before `limit`.
@@ -156,22 +156,22 @@ impl<T: Copy> Queue<T> {
     fn refill(&mut self, limit: u64) -> bool {
         while let Some(level) = self.occupied.iter().position(|occupied| *occupied != 0) {
             let slot = self.occupied[level].trailing_zeros();
-            let start = self.start_of(level, slot);
+            let start = self.slot_start(level, slot);
             if start >= limit {
                 return false;
             }
             self.base = start;
             // Events before `near_end` are pushed to `near`, all others to the levels. If the slot is a single instant, later events
-            // of this instant go to the levels, because they must follow all events of the slot. Otherwise `sort` raises `near_end`.
+            // of this instant go to the levels, because they must follow all events of the slot. Otherwise `sort_into_near` raises `near_end`.
             self.near_end = start;
             let events = self.take_slot(level, slot);
             if level == 0 {
-                self.each(events, |queue, event| queue.near.push(event));
+                self.drain_slot(events, |queue, event| queue.near.push(event));
                 self.near.reverse();
-            } else if events.len() <= FEW {
-                self.sort(level, slot, events);
+            } else if events.len() <= MAX_BATCH {
+                self.sort_into_near(level, slot, events);
             } else {
-                self.each(events, Queue::file);
+                self.drain_slot(events, Queue::push_to_levels);
                 continue;
             }
             self.refilled = true;
@@ -181,69 +181,69 @@ impl<T: Copy> Queue<T> {
     }
 
     /// Returns the earliest time that belongs to a slot.
-    fn start_of(&self, level: usize, slot: u32) -> u64 {
+    fn slot_start(&self, level: usize, slot: u32) -> u64 {
         let shift = level as u32 * BITS;
-        let above = u64::MAX.checked_shl(shift + BITS).unwrap_or(0);
-        (self.base & above) | (u64::from(slot) << shift)
+        let high_bits = u64::MAX.checked_shl(shift + BITS).unwrap_or(0);
+        (self.base & high_bits) | (u64::from(slot) << shift)
     }
 
-    fn take_slot(&mut self, level: usize, slot: u32) -> Chain {
+    fn take_slot(&mut self, level: usize, slot: u32) -> ChunkChain {
         self.occupied[level] &= !(1 << slot);
-        std::mem::replace(&mut self.slots[level][slot as usize], Chain::EMPTY)
+        std::mem::replace(&mut self.slots[level][slot as usize], ChunkChain::EMPTY)
     }
 
-    /// Calls `act` for each event of a slot, in the order of pushing.
+    /// Calls `action` for each event of a slot, in the order of pushing.
     #[inline]
-    fn each(&mut self, events: Chain, mut act: impl FnMut(&mut Queue<T>, Pending<T>)) {
+    fn drain_slot(&mut self, events: ChunkChain, mut action: impl FnMut(&mut Queue<T>, TimedItem<T>)) {
         let mut rest = events;
-        while let Some(places) = self.chunks.pass(&mut rest) {
-            for place in places {
-                let event = self.chunks[place];
-                act(self, event);
+        while let Some(range) = self.chunks.pop_chunk(&mut rest) {
+            for index in range {
+                let event = self.chunks[index];
+                action(self, event);
             }
         }
-        self.chunks.give_back(events);
+        self.chunks.free_chain(events);
     }
 
     /// Sorts the events of a slot into `near`, together with the next slots while there are few events.
-    fn sort(&mut self, level: usize, mut slot: u32, mut events: Chain) {
+    fn sort_into_near(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
         let (start, shift) = (self.base, level as u32 * BITS);
-        self.sorting.clear();
-        self.order.clear();
+        self.batch.clear();
+        self.sort_keys.clear();
         loop {
-            self.near_end = self.start_of(level, slot).saturating_add(1 << shift);
+            self.near_end = self.slot_start(level, slot).saturating_add(1 << shift);
             let mut rest = events;
-            while let Some(places) = self.chunks.pass(&mut rest) {
-                let events = &self.chunks[places];
+            while let Some(range) = self.chunks.pop_chunk(&mut rest) {
+                let events = &self.chunks[range];
                 // A word holds the time and the position, because words sort faster than events.
                 for event in events {
-                    let place = self.order.len() as u64;
-                    self.order.push((event.at - start) << 8 | place);
+                    let index = self.sort_keys.len() as u64;
+                    self.sort_keys.push((event.time - start) << 8 | index);
                 }
-                self.sorting.extend_from_slice(events);
+                self.batch.extend_from_slice(events);
             }
-            self.chunks.give_back(events);
-            let count = self.sorting.len();
-            if count >= ENOUGH || self.occupied[level] == 0 {
+            self.chunks.free_chain(events);
+            let count = self.batch.len();
+            if count >= MIN_BATCH || self.occupied[level] == 0 {
                 break;
             }
             slot = self.occupied[level].trailing_zeros();
-            if count + self.slots[level][slot as usize].len() > FEW {
+            if count + self.slots[level][slot as usize].len() > MAX_BATCH {
                 break;
             }
             events = self.take_slot(level, slot);
         }
         if shift + BITS > u64::BITS - 8 {
             // At the highest levels, time and position do not fit into one word.
-            self.near.extend(self.sorting.iter().rev());
-            self.near.sort_by_key(|event| std::cmp::Reverse(event.at));
+            self.near.extend(self.batch.iter().rev());
+            self.near.sort_by_key(|event| std::cmp::Reverse(event.time));
             return;
         }
-        if self.shuffled > 0 || !insertion_sort(&mut self.order) {
-            self.order.sort_unstable();
-            self.shuffled = self.shuffled.checked_sub(1).unwrap_or(SHUFFLED);
+        if self.sort_backoff > 0 || !insertion_sort(&mut self.sort_keys) {
+            self.sort_keys.sort_unstable();
+            self.sort_backoff = self.sort_backoff.checked_sub(1).unwrap_or(SORT_BACKOFF);
         }
-        self.near.extend(self.order.iter().rev().map(|word| self.sorting[(word & 0xFF) as usize]));
+        self.near.extend(self.sort_keys.iter().rev().map(|word| self.batch[(word & 0xFF) as usize]));
     }
 
     /// Moves all events of `near` back into the levels, because it takes too long to keep `near` sorted. They come back in smaller portions.
@@ -252,7 +252,7 @@ impl<T: Copy> Queue<T> {
         self.near_end = self.base;
         let mut near = std::mem::take(&mut self.near);
         // Slots must hold equal times in the order of pushing, so start with the earliest event.
-        near.drain(..).rev().for_each(|event| self.file(event));
+        near.drain(..).rev().for_each(|event| self.push_to_levels(event));
         self.near = near;
     }
 }
@@ -260,16 +260,16 @@ impl<T: Copy> Queue<T> {
 /// Sorts words if only a few of them are out of order, as is the case with constant delays. Then this takes linear time. Returns `false` if it
 /// gives up.
 fn insertion_sort(words: &mut [u64]) -> bool {
-    let mut moves = 6 * words.len();
-    for begin in 1..words.len() {
-        let (word, mut place) = (words[begin], begin);
-        while place > 0 && words[place - 1] > word {
-            words[place] = words[place - 1];
-            place -= 1;
+    let mut budget = 6 * words.len();
+    for start in 1..words.len() {
+        let (word, mut index) = (words[start], start);
+        while index > 0 && words[index - 1] > word {
+            words[index] = words[index - 1];
+            index -= 1;
         }
-        words[place] = word;
-        match moves.checked_sub(begin - place) {
-            Some(left) => moves = left,
+        words[index] = word;
+        match budget.checked_sub(start - index) {
+            Some(left) => budget = left,
             None => return false,
         }
     }
@@ -282,21 +282,21 @@ mod tests {
     use proptest::prelude::*;
 
     #[derive(Clone, Debug)]
-    enum Step {
+    enum QueueOp {
         Push(u64),
         Pop,
         PopBefore(u64),
     }
 
-    fn steps() -> impl Strategy<Value = Vec<Step>> {
+    fn ops() -> impl Strategy<Value = Vec<QueueOp>> {
         let delay =
             prop_oneof![Just(0), 0_u64..5, 0_u64..5_000, 0_u64..200_000_000, 0_u64..u64::MAX / 1_000_000];
-        let step = prop_oneof![
-            6 => delay.clone().prop_map(Step::Push),
-            4 => Just(Step::Pop),
-            1 => delay.prop_map(Step::PopBefore)
+        let op = prop_oneof![
+            6 => delay.clone().prop_map(QueueOp::Push),
+            4 => Just(QueueOp::Pop),
+            1 => delay.prop_map(QueueOp::PopBefore)
         ];
-        prop::collection::vec(step, 0..2_000)
+        prop::collection::vec(op, 0..2_000)
     }
 
     proptest! {
@@ -304,26 +304,26 @@ mod tests {
 
         /// Compares the queue with a list that is sorted by time and sequence number.
         #[test]
-        fn behaves_as_a_sorted_list(steps in steps()) {
+        fn behaves_as_a_sorted_list(ops in ops()) {
             let (mut queue, mut list, mut now) = (Queue::new(), Vec::<(u64, u64)>::new(), 0_u64);
-            for (sequence, step) in steps.into_iter().enumerate() {
-                let limit = match step {
-                    Step::Push(delay) => {
-                        let at = now + delay;
-                        queue.push(Time::from_nanos(at), sequence as u64);
-                        let place = list.partition_point(|other| *other < (at, sequence as u64));
-                        list.insert(place, (at, sequence as u64));
+            for (sequence, op) in ops.into_iter().enumerate() {
+                let limit = match op {
+                    QueueOp::Push(delay) => {
+                        let time = now + delay;
+                        queue.push(Time::from_nanos(time), sequence as u64);
+                        let index = list.partition_point(|other| *other < (time, sequence as u64));
+                        list.insert(index, (time, sequence as u64));
                         continue;
                     }
-                    Step::Pop => u64::MAX,
-                    Step::PopBefore(delay) => now + delay,
+                    QueueOp::Pop => u64::MAX,
+                    QueueOp::PopBefore(delay) => now + delay,
                 };
-                let expected = list.first().copied().filter(|(at, _)| *at < limit);
-                let popped = queue.pop_before(Time::from_nanos(limit)).map(|(at, item)| (at.as_nanos(), item));
+                let expected = list.first().copied().filter(|(time, _)| *time < limit);
+                let popped = queue.pop_before(Time::from_nanos(limit)).map(|(time, item)| (time.as_nanos(), item));
                 prop_assert_eq!(popped, expected);
-                if let Some((at, _)) = expected {
+                if let Some((time, _)) = expected {
                     list.remove(0);
-                    now = at;
+                    now = time;
                 }
                 prop_assert_eq!(queue.len(), list.len());
             }
@@ -333,18 +333,18 @@ mod tests {
     /// With constant delays nearly all events are pushed in the order in which they are due.
     #[test]
     fn constant_delays_among_a_few_others_keep_their_order() {
-        let (mut queue, mut due) = (Queue::new(), Vec::new());
+        let (mut queue, mut expected) = (Queue::new(), Vec::new());
         for step in 0..3_000_u64 {
             let now = step * 10_000;
             let delay = if step % 11 == 0 { 1 + step * 7_919 % 3_000_000 } else { 1_000_000 };
-            due.push((now + delay, step));
+            expected.push((now + delay, step));
             queue.push(Time::from_nanos(now + delay), step);
-            due.sort_unstable();
-            while let Some((at, item)) = queue.pop_before(Time::from_nanos(now + 10_000)) {
-                assert_eq!((at.as_nanos(), item), due.remove(0));
+            expected.sort_unstable();
+            while let Some((time, item)) = queue.pop_before(Time::from_nanos(now + 10_000)) {
+                assert_eq!((time.as_nanos(), item), expected.remove(0));
             }
         }
-        assert_eq!(queue.len(), due.len());
+        assert_eq!(queue.len(), expected.len());
     }
 
     #[test]
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn crowds_at_one_instant_and_bursts_into_the_near_window_keep_their_order() {
+    fn bursts_at_one_instant_keep_their_order() {
         let mut queue = Queue::new();
         (0..64).for_each(|item| queue.push(Time::from_nanos(1_000_000 + item), item));
         assert_eq!(queue.pop_before(Time::MAX).map(|(_, item)| item), Some(0));
@@ -375,7 +375,7 @@ mod tests {
     fn a_million_at_one_instant_and_some_at_the_end_of_time_keep_their_order() {
         let mut queue = Queue::new();
         let far = [u64::MAX - 1, u64::MAX / 2, u64::MAX - 2, 1 << 62].map(Time::from_nanos);
-        far.into_iter().zip(2_000_000..).for_each(|(at, item)| queue.push(at, item));
+        far.into_iter().zip(2_000_000..).for_each(|(time, item)| queue.push(time, item));
         (0..1_000_000).for_each(|item| queue.push(Time::from_nanos(7), item));
         for expected in 0..2_000_000 {
             if expected % 2 == 0 && expected < 1_000_000 {

@@ -9,25 +9,25 @@ use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether the nodes send messages without end. Continues the run without timers and clients, for at most `events`
+    /// Returns whether the nodes send messages without end. Continues the run without timers and clients, for at most `event_budget`
     /// events. This changes all results of the run, so read the results before.
-    pub fn sends_forever(&mut self, mut events: u64) -> bool {
+    pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {
         self.observer = None;
-        // Number of steps, greater than in any chain in which each node forwards a message once.
-        let chain = 2 * self.members.present() + 20;
-        for _ in 0..chain {
+        // More hops than any chain in which each node forwards a message once.
+        let max_hops = 2 * self.members.present() + 20;
+        for _ in 0..max_hops {
             // Once all messages that were sent until now have arrived, the remaining ones are responses to them.
-            let sent_by = self.now;
+            let cutoff = self.now;
             loop {
-                let left = self.in_flight.iter().filter(|(passage, _)| passage.sent <= sent_by).count();
-                if left == 0 {
+                let remaining = self.in_flight.iter().filter(|(envelope, _)| envelope.sent <= cutoff).count();
+                if remaining == 0 {
                     break;
                 }
-                for _ in 0..left {
-                    if events == 0 || !self.take_without_timers() {
+                for _ in 0..remaining {
+                    if event_budget == 0 || !self.step_without_timers() {
                         return false;
                     }
-                    events -= 1;
+                    event_budget -= 1;
                 }
             }
         }
@@ -35,18 +35,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Processes the next event, but ignores timers and clients. Returns `false` if there is no event.
-    fn take_without_timers(&mut self) -> bool {
-        let Some((at, due)) = self.queue.pop_before(Time::MAX) else { return false };
-        self.move_to(at);
-        match due.what() {
+    fn step_without_timers(&mut self) -> bool {
+        let Some((time, event)) = self.queue.pop_before(Time::MAX) else { return false };
+        self.advance_to(time);
+        match event.unpack() {
             Ok((slot, dst)) => self.deliver_fast_path(slot, dst),
             Err(
-                pending @ (ScheduledEvent::FinishDelivery(_)
+                event @ (ScheduledEvent::FinishDelivery(_)
                 | ScheduledEvent::ReachLink(_)
                 | ScheduledEvent::ServiceRequest(_)
                 | ScheduledEvent::ServiceResponse(_)),
             ) => {
-                self.process_event(pending);
+                self.process_event(event);
             }
             Err(
                 ScheduledEvent::WaveEnd

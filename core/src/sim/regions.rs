@@ -16,7 +16,7 @@ pub struct RegionLink {
 #[derive(Clone, Debug, PartialEq)]
 pub struct RegionLinks {
     /// The region of each node, indexed by node. `None` if it is in no region.
-    of: Vec<Option<u16>>,
+    node_regions: Vec<Option<u16>>,
     count: usize,
     /// For each region, the links to each region.
     links: Vec<RegionLink>,
@@ -25,18 +25,18 @@ pub struct RegionLinks {
 impl RegionLinks {
     /// Returns the links of regions with these nodes.
     pub fn new(nodes: u32, regions: &[&NodeSet], link: impl Fn(usize, usize) -> RegionLink) -> RegionLinks {
-        let mut of = vec![None; nodes as usize];
+        let mut node_regions = vec![None; nodes as usize];
         for (region, set) in (0..).zip(regions) {
-            set.iter().for_each(|node| of[node.index()] = Some(region));
+            set.iter().for_each(|node| node_regions[node.index()] = Some(region));
         }
         let count = regions.len();
         let links = (0..count).flat_map(|from| (0..count).map(move |to| (from, to)));
-        RegionLinks { of, count, links: links.map(|(from, to)| link(from, to)).collect() }
+        RegionLinks { node_regions, count, links: links.map(|(from, to)| link(from, to)).collect() }
     }
 
     /// Returns the region of a node.
     pub fn region(&self, node: NodeId) -> Option<usize> {
-        self.of.get(node.index()).copied().flatten().map(usize::from)
+        self.node_regions.get(node.index()).copied().flatten().map(usize::from)
     }
 
     /// Returns the link between two nodes, if both are in a region.

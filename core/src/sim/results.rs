@@ -2,8 +2,8 @@
 
 use super::client::Clients;
 use super::digest::{hash_of_counters, hash_of_schedule};
-use super::host::Life;
-use super::{Counters, Digest, Sim, extend};
+use super::host::NodeState;
+use super::{Counters, Digest, Sim, fold_digest};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
@@ -12,9 +12,9 @@ use crate::workload::{Entry, EventCollector};
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of all events so far, of everything that is in flight, and of the counters.
     pub fn digest(&self) -> Digest {
-        // Without what is counted for clients that had to wait: an explicit schedule of the same requests has no such waits.
+        // The counters of clients that had to wait are left out: an explicit schedule of the same requests has no such waits.
         let parts = [self.hash_of_in_flight(), hash_of_counters(&self.counters)];
-        Digest(parts.into_iter().fold(self.digest, extend))
+        Digest(parts.into_iter().fold(self.digest, fold_digest))
     }
 
     /// Returns the digest of a run that has ended: the hash of all that its trace and its report show.
@@ -23,7 +23,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return Digest::NONE;
         }
         let schedule = hash_of_schedule(&self.faults, &self.missed(), self.now);
-        Digest(self.clients.hashes().chain([schedule]).fold(self.digest().0, extend))
+        Digest(self.clients.hashes().chain([schedule]).fold(self.digest().0, fold_digest))
     }
 
     /// Returns the counters of the run so far.
@@ -39,15 +39,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the node, or `None` if it is down.
     pub fn node(&self, id: NodeId) -> Option<&N> {
-        match &self.hosts[id.index()].life {
-            Life::Up(node) => Some(node),
-            Life::Down(_) => None,
+        match &self.hosts[id.index()].state {
+            NodeState::Up(node) => Some(node),
+            NodeState::Down(_) => None,
         }
     }
 
     /// Returns the node whose handler is running, and a description of its input. After a panic, this is the node that panicked.
     pub fn handling(&self) -> Option<(NodeId, &'static str)> {
-        self.handling
+        self.active_handler
     }
 
     /// Returns the nodes that lost their disks, with the times.
@@ -72,6 +72,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the event collector of the run.
     pub fn witness(&self) -> &W {
-        &self.witness
+        &self.collector
     }
 }

@@ -6,29 +6,29 @@
 
 use super::Sim;
 use crate::base::id::max_node_id;
-use crate::node::wire::{NotSerializable, Seen, check_round_trip};
+use crate::node::wire::{CheckedVariants, NotSerializable, check_round_trip};
 use crate::node::{Data, Node};
 
 /// The variants that were checked, and the first payload that failed.
 #[derive(Clone, Debug)]
 pub struct SerializationCheck {
-    messages: Seen,
+    messages: CheckedVariants,
     /// Number of the next message that is checked even if an earlier message of its variant was checked.
-    next: u64,
-    pub(super) requests: Seen,
-    pub(super) responses: Seen,
-    stranded: Option<NotSerializable>,
+    next_check: u64,
+    pub(super) requests: CheckedVariants,
+    pub(super) responses: CheckedVariants,
+    error: Option<NotSerializable>,
 }
 
 /// The default checks nothing.
 impl Default for SerializationCheck {
     fn default() -> SerializationCheck {
         SerializationCheck {
-            messages: Seen::ALL,
-            next: u64::MAX,
-            requests: Seen::ALL,
-            responses: Seen::ALL,
-            stranded: None,
+            messages: CheckedVariants::ALL,
+            next_check: u64::MAX,
+            requests: CheckedVariants::ALL,
+            responses: CheckedVariants::ALL,
+            error: None,
         }
     }
 }
@@ -42,23 +42,23 @@ pub(super) enum IsSerializable {
 impl SerializationCheck {
     /// Returns a state in which no variant has been checked yet.
     pub fn check_all() -> SerializationCheck {
-        let none = Seen::default();
-        SerializationCheck { messages: none, next: 1, requests: none, responses: none, stranded: None }
+        let empty = CheckedVariants::default();
+        SerializationCheck { messages: empty, next_check: 1, requests: empty, responses: empty, error: None }
     }
 
     /// Returns whether to check this message. `sent` is the number of messages sent so far, including this one.
     #[inline(always)]
     pub(super) fn is_due<M>(&mut self, message: &M, sent: u64) -> bool {
-        self.messages.is_first(message) || sent >= self.next
+        self.messages.is_first(message) || sent >= self.next_check
     }
 
     /// Checks a message. The check also fails if the message names a node that is not in the cluster.
     pub(super) fn message<M: Data>(&mut self, message: &M, sent: u64, nodes: u32) -> IsSerializable {
-        self.next = sent + 1 + sent / 4;
+        self.next_check = sent + 1 + sent / 4;
         match max_node_id(message).filter(|node| node.0 >= nodes) {
             None => self.check_serializable(message),
             Some(node) => {
-                self.stranded.get_or_insert(NotSerializable::unknown_node(message, node));
+                self.error.get_or_insert(NotSerializable::unknown_node(message, node));
                 IsSerializable::No
             }
         }
@@ -67,16 +67,16 @@ impl SerializationCheck {
     pub(super) fn check_serializable<T: Data>(&mut self, payload: &T) -> IsSerializable {
         match check_round_trip(payload) {
             Ok(_) => IsSerializable::Yes,
-            Err(stranded) => {
-                self.stranded.get_or_insert(stranded);
+            Err(error) => {
+                self.error.get_or_insert(error);
                 IsSerializable::No
             }
         }
     }
 
     /// Returns the first payload that failed, if any.
-    pub(super) fn stranded(&self) -> Option<NotSerializable> {
-        self.stranded.clone()
+    pub(super) fn error(&self) -> Option<NotSerializable> {
+        self.error.clone()
     }
 }
 
@@ -85,13 +85,13 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     /// stops if the result differs.
     #[must_use]
     pub fn on_the_wire(self) -> Sim<'a, N, W> {
-        self.on_the_wire_with(SerializationCheck::check_all())
+        self.with_serialization_check(SerializationCheck::check_all())
     }
 
     /// Like [`on_the_wire`](Sim::on_the_wire), for repeated runs: skips the variants that an earlier run has checked.
     #[must_use]
-    pub fn on_the_wire_with(mut self, crossings: SerializationCheck) -> Sim<'a, N, W> {
-        self.serialization_check = crossings;
+    pub fn with_serialization_check(mut self, check: SerializationCheck) -> Sim<'a, N, W> {
+        self.serialization_check = check;
         self
     }
 
@@ -103,16 +103,16 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     /// Checks that a payload can be serialized for the wire. Stops the run if the payload cannot be serialized.
     #[cold]
     #[inline(never)]
-    pub(super) fn cross<T: Data>(&mut self, payload: &T) {
+    pub(super) fn check_payload<T: Data>(&mut self, payload: &T) {
         if self.serialization_check.check_serializable(payload) == IsSerializable::No {
             self.max_events = 0;
         }
     }
 
-    /// Like [`cross`](Sim::cross), for a message between nodes.
+    /// Like [`check_payload`](Sim::check_payload), for a message between nodes.
     #[cold]
     #[inline(never)]
-    pub(super) fn cross_message(&mut self, message: &N::Message) {
+    pub(super) fn check_message(&mut self, message: &N::Message) {
         if self.serialization_check.message(message, self.counters.sent, self.members.count())
             == IsSerializable::No
         {

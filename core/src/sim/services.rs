@@ -3,16 +3,16 @@
 //! Each direction takes as long as a message between nodes and counts as one message. Services never lose, duplicate or cut messages. A
 //! response is dropped if its node is down or has restarted; a paused node receives the response when it resumes.
 
-use super::deliverer::Item;
+use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
 use super::digest::{hash_of_ask, hash_of_reply};
 use super::host::QueuedInput;
-use super::network::Direction;
+use super::network::RpcDirection;
 use super::pending::{ScheduledEvent, Slab};
 use super::{Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
-use crate::base::rng::{Keys, OccurrenceCounter, Reseed};
+use crate::base::rng::{DomainKeys, OccurrenceCounter, Reseed};
 use crate::base::time::Time;
 use crate::node::service::{Answer, Ask, Reply, Service, Services};
 use crate::node::{EventOf, Input, Node, Rejection, Source};
@@ -22,15 +22,15 @@ use crate::workload::EventCollector;
 #[derive(Clone, Debug)]
 pub(super) struct ServiceQueue {
     services: Services,
-    keys: Keys,
-    asked: OccurrenceCounter,
-    requests: Slab<(Asker, Box<Ask>)>,
-    responses: Slab<(Asker, Box<Result<Answer, Rejection>>)>,
+    keys: DomainKeys,
+    occurrences: OccurrenceCounter,
+    requests: Slab<(RequestOrigin, Box<Ask>)>,
+    responses: Slab<(RequestOrigin, Box<Result<Answer, Rejection>>)>,
 }
 
-/// Origin of a request: the node, its number of crashes until then (incarnation), the service, and the number that the node gave to the request.
+/// The origin of a request to a service. The node chooses `request_id`.
 #[derive(Clone, Copy, Debug)]
-struct Asker {
+struct RequestOrigin {
     node: NodeId,
     incarnation: u32,
     service: Service,
@@ -46,8 +46,8 @@ impl ServiceQueue {
     pub(super) fn new(seed: u64, reseed: Option<Reseed>) -> ServiceQueue {
         ServiceQueue {
             services: Services::default(),
-            keys: Keys::new(seed, reseed, "services"),
-            asked: OccurrenceCounter::default(),
+            keys: DomainKeys::new(seed, reseed, "services"),
+            occurrences: OccurrenceCounter::default(),
             requests: Slab::new(),
             responses: Slab::new(),
         }
@@ -55,20 +55,25 @@ impl ServiceQueue {
 
     /// Returns the hash of the requests and responses in flight.
     pub(super) fn hash_of_in_flight(&self) -> u64 {
-        let from = |asker: &Asker| (asker.node.0, asker.service as u32, asker.request_id);
-        let requests: Vec<_> = self.requests.iter().map(|(asker, ask)| (from(asker), ask)).collect();
+        let key = |origin: &RequestOrigin| (origin.node.0, origin.service as u32, origin.request_id);
+        let requests: Vec<_> = self.requests.iter().map(|(origin, request)| (key(origin), request)).collect();
         let responses: Vec<_> =
-            self.responses.iter().map(|(asker, answer)| (from(asker), Reply::from(&**answer))).collect();
+            self.responses.iter().map(|(origin, answer)| (key(origin), Reply::from(&**answer))).collect();
         stable_hash(&(requests, responses))
     }
 
     /// Returns the service's response at this time. Random draws are keyed by node, service and time, so other requests do not change
     /// these draws.
-    fn answer(&mut self, asker: Asker, ask: &Ask, now: Time) -> Option<Result<Answer, Rejection>> {
-        let pair = u64::from(asker.node.0) << 32 | asker.service as u64;
-        let earlier = self.asked.next(now, (pair, 0));
-        let mut chance = self.keys.at(now).with(pair).with(now.as_nanos()).with(earlier).stream();
-        self.services.ask(asker.service, asker.node.0, ask, &mut chance)
+    fn answer(
+        &mut self,
+        origin: RequestOrigin,
+        request: &Ask,
+        now: Time,
+    ) -> Option<Result<Answer, Rejection>> {
+        let pair = u64::from(origin.node.0) << 32 | origin.service as u64;
+        let occurrence = self.occurrences.next(now, (pair, 0));
+        let mut rng = self.keys.at(now).with(pair).with(now.as_nanos()).with(occurrence).stream();
+        self.services.ask(origin.service, origin.node.0, request, &mut rng)
     }
 }
 
@@ -76,19 +81,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Sends a node's request to a service.
     #[cold]
     #[inline(never)]
-    pub(super) fn ask_service(&mut self, node: NodeId, service: Service, question: u64, ask: Box<Ask>) {
+    pub(super) fn ask_service(&mut self, node: NodeId, service: Service, request_id: u64, request: Box<Ask>) {
         self.counters.sent += 1;
         self.counters.services += 1;
         let incarnation = self.hosts[node.index()].incarnation;
         let slot = self
             .service_queue
             .requests
-            .insert((Asker { node, incarnation, service, request_id: question }, ask));
-        let leaves = match self.deliverers {
-            None => self.network.service_due(service, node, Direction::Request, self.now),
+            .insert((RequestOrigin { node, incarnation, service, request_id }, request));
+        let due = match self.deliverers {
+            None => self.network.service_due(service, node, RpcDirection::Request, self.now),
             Some(_) => self.now + self.pipes.delay(node, self.now),
         };
-        self.queue.push(leaves, ScheduledEvent::ServiceRequest(slot).into());
+        self.queue.push(due, ScheduledEvent::ServiceRequest(slot).into());
     }
 
     /// Delivers a request to its service. In the profile "maelstrom", the request only leaves its node here, and then waits
@@ -97,28 +102,28 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     pub(super) fn forward_service_request(&mut self, slot: u32) {
         let Some(deliverers) = &self.deliverers else { return self.answer_service_request(slot) };
-        let Asker { node, service, .. } = self.service_queue.requests.get(slot).0;
-        let place = deliverers.place_of(service);
-        let due = self.network.service_due(service, node, Direction::Request, self.now);
-        self.enqueue_delivery(place, due, Item::ServiceRequest(slot));
+        let RequestOrigin { node, service, .. } = self.service_queue.requests.get(slot).0;
+        let queue_id = deliverers.service_queue_id(service);
+        let due = self.network.service_due(service, node, RpcDirection::Request, self.now);
+        self.enqueue_delivery(queue_id, due, DeliveryItem::ServiceRequest(slot));
     }
 
     /// Delivers a request to its service, and sends the response immediately.
     #[cold]
     #[inline(never)]
     pub(super) fn answer_service_request(&mut self, slot: u32) {
-        let (asker, ask) = self.service_queue.requests.remove(slot);
-        let Asker { node, service, .. } = asker;
+        let (origin, request) = self.service_queue.requests.remove(slot);
+        let RequestOrigin { node, service, .. } = origin;
         self.counters.delivered += 1;
-        self.record_rare(TraceEvent::Asks(node, service, &*ask), &hash_of_ask(&ask));
-        let Some(answer) = self.service_queue.answer(asker, &ask, self.now) else { return };
+        self.record_rare(TraceEvent::Asks(node, service, &*request), &hash_of_ask(&request));
+        let Some(answer) = self.service_queue.answer(origin, &request, self.now) else { return };
         self.counters.sent += 1;
         self.counters.services += 1;
-        let slot = self.service_queue.responses.insert((asker, Box::new(answer)));
-        let due = self.network.service_due(service, node, Direction::Response, self.now);
+        let slot = self.service_queue.responses.insert((origin, Box::new(answer)));
+        let due = self.network.service_due(service, node, RpcDirection::Response, self.now);
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::ServiceResponse(slot).into()),
-            Some(_) => self.enqueue_delivery(node, due, Item::ServiceResponse(slot)),
+            Some(_) => self.enqueue_delivery(node, due, DeliveryItem::ServiceResponse(slot)),
         }
     }
 
@@ -126,7 +131,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn deliver_service_response(&mut self, slot: u32) {
-        let Asker { node, incarnation, service, request_id: question } =
+        let RequestOrigin { node, incarnation, service, request_id } =
             self.service_queue.responses.get(slot).0;
         if self.fault_injector.is_some() && self.hosts[node.index()].incarnation == incarnation {
             self.inject_input_fault(node, InputSource::Answer);
@@ -145,12 +150,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let reply = Reply::from(&*answer);
         self.counters.delivered += 1;
         self.record_rare(TraceEvent::Told(node, service, &reply), &hash_of_reply(&reply));
-        self.dispatch_input(node, Input::Answer(question, answer), Source::Service(service));
+        self.dispatch_input(node, Input::Answer(request_id, answer), Source::Service(service));
     }
 
     /// Drops a service's response, because its node is down or has restarted.
     pub(super) fn drop_service_response(&mut self, slot: u32) {
-        let (Asker { node, service, .. }, answer) = self.service_queue.responses.remove(slot);
+        let (RequestOrigin { node, service, .. }, answer) = self.service_queue.responses.remove(slot);
         self.counters.down += 1;
         let reply = Reply::from(&*answer);
         self.record_rare(TraceEvent::AnswerDropped(node, service, &reply), &hash_of_reply(&reply));

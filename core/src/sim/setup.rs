@@ -112,13 +112,13 @@ impl<N: Node> Setup<N> {
             self.members.count(),
             "the number of node names must equal the number of nodes in the run"
         );
-        let name = |node: NodeId| nodes[node.index()];
-        let (count, absent) = absent(nodes);
+        let rename = |node: NodeId| nodes[node.index()];
+        let (count, absent) = size_and_absent(nodes);
         let mut operations = self.operations;
-        operations.iter_mut().for_each(|operation| operation.node = name(operation.node));
+        operations.iter_mut().for_each(|operation| operation.node = rename(operation.node));
         Setup {
             members: Members::all(count).without(&absent),
-            faults: self.faults.into_iter().map(|fault| fault.renamed(name)).collect(),
+            faults: self.faults.into_iter().map(|fault| fault.map_nodes(rename)).collect(),
             operations,
             ..self
         }
@@ -127,7 +127,7 @@ impl<N: Node> Setup<N> {
 
 /// Returns the size of a cluster that contains the given nodes, and the node numbers that are unused.
 #[cfg(all(unix, feature = "cli"))]
-pub fn absent(nodes: &[NodeId]) -> (u32, NodeSet) {
+pub fn size_and_absent(nodes: &[NodeId]) -> (u32, NodeSet) {
     let count = nodes.iter().map(|node| node.0 + 1).max().unwrap_or_default();
     (count, NodeSet::of((0..count).map(NodeId).filter(|node| !nodes.contains(node))))
 }

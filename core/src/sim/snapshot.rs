@@ -18,18 +18,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// the clients or the event collector cannot be copied.
     pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
         let Sim { now, node_keys, limit, storm_end, adjusts_deliveries, end, timeout, .. } = *self;
-        let Sim { generation, digest, counters, max_events, at_this_instant, most_at_one_instant, .. } =
-            *self;
-        let Sim { waves, until, pauses_at, handling, booted, skips_digest, .. } = *self;
+        let Sim {
+            timer_generation, digest, counters, max_events, instant_events, livelock_threshold, ..
+        } = *self;
+        let Sim { waves, stops_at, pauses_at, active_handler, booted, skips_digest, .. } = *self;
         let hosts = self.hosts.iter().map(Host::snapshot).collect::<Option<_>>()?;
-        let (clients, witness) = (self.clients.snapshot()?, self.witness.snapshot()?);
+        let (clients, collector) = (self.clients.snapshot()?, self.collector.snapshot()?);
         Some(Sim {
             now,
             time_hash: copy(&self.time_hash),
             node_keys,
             config: copy(&self.config),
             members: copy(&self.members),
-            layout: copy(&self.layout),
+            adjacency: copy(&self.adjacency),
             hosts,
             inputs: copy(&self.inputs),
             network: copy(&self.network),
@@ -39,7 +40,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             queue: copy(&self.queue),
             in_flight: copy(&self.in_flight),
             alarms: copy(&self.alarms),
-            answers: copy(&self.answers),
+            responses: copy(&self.responses),
             clients,
             faults: copy(&self.faults),
             fault_transitions: copy(&self.fault_transitions),
@@ -50,43 +51,43 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             adjusts_deliveries,
             end,
             timeout,
-            generation,
+            timer_generation,
             outbox: Some(Box::new(Outbox::new())),
             digest,
             skips_digest,
             counters,
             max_events,
-            at_this_instant,
-            most_at_one_instant,
+            instant_events,
+            livelock_threshold,
             waves,
-            until,
+            stops_at,
             pauses_at,
-            handling,
+            active_handler,
             booted,
             wipes: copy(&self.wipes),
             crashes: copy(&self.crashes),
             kills: copy(&self.kills),
             backlogs: copy(&self.backlogs),
             cut_by: copy(&self.cut_by),
-            witness,
+            collector,
             observer: None,
             serialization_check: copy(&self.serialization_check),
             service_queue: copy(&self.service_queue),
         })
     }
 
-    /// Runs the cluster as far as it goes before the first event at this instant or later. A later [`run`](Sim::run) continues from there.
-    pub fn run_before(&mut self, at: Time) -> RunOutcome {
-        if at == Time::ZERO {
+    /// Processes all events before `time`. A later [`run`](Sim::run) continues from there.
+    pub fn run_before(&mut self, time: Time) -> RunOutcome {
+        if time == Time::ZERO {
             return RunOutcome::Done;
         }
-        self.pauses_at = at;
+        self.pauses_at = time;
         if self.booted {
-            self.set_limit();
+            self.update_limit();
         }
         let outcome = self.run();
         self.pauses_at = Time::MAX;
-        self.set_limit();
+        self.update_limit();
         outcome
     }
 

@@ -11,16 +11,16 @@ use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    pub(super) fn set_timer(&mut self, id: NodeId, timer: N::Timer, after: Span) {
-        self.generation += 1;
-        let generation = self.generation;
+    pub(super) fn set_timer(&mut self, id: NodeId, timer: N::Timer, delay: Span) {
+        self.timer_generation += 1;
+        let generation = self.timer_generation;
         self.hosts[id.index()].cold_state_mut().timers.set(timer, generation);
         let slot = self.alarms.insert(Alarm { host: id, timer, generation });
-        let due = self.now + self.clocks.takes(id, after);
+        let due = self.now + self.clocks.virtual_span(id, delay);
         self.queue.push(due, ScheduledEvent::Alarm(slot).into());
     }
 
-    pub(super) fn fire(&mut self, id: NodeId, timer: N::Timer, generation: u64) {
+    pub(super) fn fire_timer(&mut self, id: NodeId, timer: N::Timer, generation: u64) {
         if self.fault_injector.is_some()
             && self.hosts[id.index()].cold_state_mut().timers.is_pending(timer, generation)
         {

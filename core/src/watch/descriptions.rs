@@ -12,23 +12,23 @@ use crate::node::wire::Payload;
 use crate::sim::Cause;
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 
-/// Returns a payload's type and its fields that are not null, cut to `most` characters.
-pub(super) fn brief(payload: &dyn Payload, most: usize) -> String {
+/// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
+pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
-    let (tag, rest) = tag_and_rest(&body);
-    let text = match (tag.as_str(), rest.as_slice()) {
-        ("", []) => flat(&body),
-        ("", rest) => join_fields(rest),
+    let (tag, fields) = tag_and_fields(&body);
+    let text = match (tag.as_str(), fields.as_slice()) {
+        ("", []) => compact_json(&body),
+        ("", fields) => join_fields(fields),
         (tag, []) => tag.to_owned(),
         (tag, [(_, value)]) => format!("{tag} {value}"),
-        (tag, rest) => format!("{tag} {}", join_fields(rest)),
+        (tag, fields) => format!("{tag} {}", join_fields(fields)),
     };
-    cut_short(&printable(&text), most).into_owned()
+    cut_short(&printable(&text), max_chars).into_owned()
 }
 
 /// Returns a payload's type, or "message" if it has none.
 pub fn kind_of(payload: &dyn Payload) -> String {
-    match tag_and_rest(&payload.body()) {
+    match tag_and_fields(&payload.body()) {
         (tag, _) if tag.is_empty() => "message".to_owned(),
         (tag, _) => printable(&tag),
     }
@@ -36,15 +36,15 @@ pub fn kind_of(payload: &dyn Payload) -> String {
 
 type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
-fn tag_and_rest(body: &str) -> (String, Vec<(String, String)>) {
+fn tag_and_fields(body: &str) -> (String, Vec<(String, String)>) {
     let fields: Fields<'_> = serde_json::from_str(body).unwrap_or_default();
     let tag = fields.get("type").map_or("", |tag| tag.get().trim_matches('"')).to_owned();
-    (tag, carried(fields))
+    (tag, data_fields(fields))
 }
 
-fn carried(fields: Fields<'_>) -> Vec<(String, String)> {
-    let carried = fields.into_iter().filter(|(key, value)| key != "type" && value.get() != "null");
-    carried.map(|(key, value)| (key, flat(value.get()))).collect()
+fn data_fields(fields: Fields<'_>) -> Vec<(String, String)> {
+    let fields = fields.into_iter().filter(|(key, value)| key != "type" && value.get() != "null");
+    fields.map(|(key, value)| (key, compact_json(value.get()))).collect()
 }
 
 fn join_fields(fields: &[(String, String)]) -> String {
@@ -52,13 +52,13 @@ fn join_fields(fields: &[(String, String)]) -> String {
 }
 
 /// Returns JSON without quotes around keys and without null fields.
-fn flat(json: &str) -> String {
+fn compact_json(json: &str) -> String {
     if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
-        return format!("{{{}}}", join_fields(&carried(fields)));
+        return format!("{{{}}}", join_fields(&data_fields(fields)));
     }
     match serde_json::from_str::<Vec<&RawValue>>(json) {
         Ok(items) => {
-            let items: Vec<String> = items.iter().map(|item| flat(item.get())).collect();
+            let items: Vec<String> = items.iter().map(|item| compact_json(item.get())).collect();
             format!("[{}]", items.join(", "))
         }
         // The name of a node needs no quotes.
@@ -70,8 +70,8 @@ fn flat(json: &str) -> String {
 }
 
 /// Returns a fault's index in the schedule, its kind, and the nodes that it affects.
-pub fn fault(place: usize, fault: &Fault) -> String {
-    let whom = match &fault.fault {
+pub fn fault(index: usize, fault: &Fault) -> String {
+    let targets = match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => {
             let group = |group: &Group| match group {
                 Group::Nodes(nodes) => nodes.to_string(),
@@ -84,7 +84,7 @@ pub fn fault(place: usize, fault: &Fault) -> String {
         FaultKind::Cut { from, to } => format!("{from} to {to}"),
         FaultKind::Link(change) => {
             let json = serde_json::to_string(change).expect("a change of links can be written as JSON");
-            let text = flat(&json).replace('"', "");
+            let text = compact_json(&json).replace('"', "");
             text.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&text).to_owned()
         }
         FaultKind::Crash(nodes)
@@ -99,7 +99,7 @@ pub fn fault(place: usize, fault: &Fault) -> String {
             format!("{nodes}, offset {offset}, rate {rate}")
         }
     };
-    format!("fault {place}, {} {}", fault.fault.name(), cut_short(&whom, 60))
+    format!("fault {index}, {} {}", fault.fault.name(), cut_short(&targets, 60))
 }
 
 /// Returns why this message was dropped.
@@ -121,8 +121,8 @@ pub(super) fn describe_drop(cause: Cause) -> String {
 }
 
 /// Returns a timestamp in seconds with three decimals.
-pub fn seconds(at: Time) -> String {
-    format!("{:.3}s", at.as_nanos() as f64 / 1e9)
+pub fn seconds(time: Time) -> String {
+    format!("{:.3}s", time.as_nanos() as f64 / 1e9)
 }
 
 #[cfg(test)]
@@ -134,14 +134,14 @@ mod tests {
 
     #[test]
     fn payloads_are_described_by_type_and_fields() {
-        let told = |hops| Told { message: Value::from(3), hops };
+        let entry = |hops| Told { message: Value::from(3), hops };
         let tell = |messages: Vec<_>, receipt| Message::Tell { messages: messages.into(), receipt };
         let receipt = Receipt { disk: 12, numbers: vec![1, 2].into() };
         assert_eq!(brief(&Request::Read, 80), "read");
         assert_eq!(brief(&Request::Broadcast { message: Value::from(3) }, 80), "broadcast 3");
-        assert_eq!(brief(&tell(vec![told(None)], None), 80), "tell [{message 3}]");
+        assert_eq!(brief(&tell(vec![entry(None)], None), 80), "tell [{message 3}]");
         assert_eq!(
-            brief(&tell(vec![told(Some(1))], Some(receipt)), 80),
+            brief(&tell(vec![entry(Some(1))], Some(receipt)), 80),
             "tell messages [{message 3, hops 1}], receipt {disk 12, numbers [1, 2]}"
         );
         assert_eq!(
@@ -150,6 +150,6 @@ mod tests {
         );
         assert_eq!(brief(&vec![1, 2, 3], 80), "[1, 2, 3]");
         assert_eq!(brief(&(0..100).collect::<Vec<_>>(), 12), "[0, 1, 2, ..");
-        assert_eq!(kind_of(&tell(vec![told(None)], None)), "tell");
+        assert_eq!(kind_of(&tell(vec![entry(None)], None)), "tell");
     }
 }

@@ -40,27 +40,29 @@ pub struct Part {
 #[expect(missing_debug_implementations, reason = "a writer need not be printable")]
 pub struct Exporter<W: Write> {
     out: W,
-    part: Part,
-    form: Form,
+    filter: Part,
+    state: FormatState,
     error: Option<io::Error>,
 }
 
-enum Form {
+enum FormatState {
     Csv,
     Mermaid(mermaid::Diagram),
-    Perfetto(perfetto::Events),
+    Perfetto(perfetto::PerfettoEncoder),
 }
 
 impl<W: Write> Exporter<W> {
     /// Creates an exporter and writes the beginning of the file.
-    pub fn new(out: W, format: Format, part: Part) -> Exporter<W> {
-        let (form, head) = match format {
-            Format::Csv => (Form::Csv, csv::HEAD),
-            Format::Mermaid => (Form::Mermaid(mermaid::Diagram::default()), ""),
-            Format::Perfetto => (Form::Perfetto(perfetto::Events::default()), perfetto::HEAD),
+    pub fn new(out: W, format: Format, filter: Part) -> Exporter<W> {
+        let (state, header) = match format {
+            Format::Csv => (FormatState::Csv, csv::HEADER),
+            Format::Mermaid => (FormatState::Mermaid(mermaid::Diagram::default()), ""),
+            Format::Perfetto => {
+                (FormatState::Perfetto(perfetto::PerfettoEncoder::default()), perfetto::HEADER)
+            }
         };
-        let mut exporter = Exporter { out, part, form, error: None };
-        exporter.write(head);
+        let mut exporter = Exporter { out, filter, state, error: None };
+        exporter.write(header);
         exporter
     }
 
@@ -75,12 +77,12 @@ impl<W: Write> Exporter<W> {
     /// # Errors
     /// The first write error, or [`Unwritten::TooMuch`] if the format cannot hold all events.
     pub fn finish(mut self) -> Result<(), Unwritten> {
-        let rest = match &mut self.form {
-            Form::Csv => String::new(),
-            Form::Mermaid(diagram) => diagram.text().map_err(Unwritten::TooMuch)?,
-            Form::Perfetto(events) => events.end(),
+        let trailer = match &mut self.state {
+            FormatState::Csv => String::new(),
+            FormatState::Mermaid(diagram) => diagram.render().map_err(Unwritten::TooMuch)?,
+            FormatState::Perfetto(events) => events.finish(),
         };
-        self.write(&rest);
+        self.write(&trailer);
         match self.error {
             Some(error) => Err(error.into()),
             None => self.out.flush().map_err(Unwritten::from),
@@ -98,20 +100,20 @@ pub enum Unwritten {
     #[error(
         "{0} events are too many for a sequence diagram, which has at most {most}; select fewer with --from, --until, --node \
          or --value",
-        most = mermaid::MOST
+        most = mermaid::MAX_DIAGRAM_EVENTS
     )]
     TooMuch(usize),
 }
 
 impl Part {
-    fn has(&self, at: Time, record: &TraceEvent<'_>) -> bool {
+    fn matches(&self, now: Time, event: &TraceEvent<'_>) -> bool {
         let Window { from, until, node } = self.window;
         let concerns = |nodes: &[NodeId]| node.is_none_or(|node| nodes.contains(&node));
         let mentions = |payload: &dyn crate::node::wire::Payload| {
             self.value.as_ref().is_none_or(|value| payload.mentions(value))
         };
-        (from..=until).contains(&at)
-            && match record {
+        (from..=until).contains(&now)
+            && match event {
                 TraceEvent::Deviates(..) | TraceEvent::FaultBegins(..) | TraceEvent::FaultEnds(..) => true,
                 TraceEvent::Start(node, _)
                 | TraceEvent::Crash(node)
@@ -126,8 +128,8 @@ impl Part {
                 | TraceEvent::Response(_, _, node, _)
                 | TraceEvent::Late(_, _, node)
                 | TraceEvent::TimedOut(_, _, node) => concerns(&[*node]) && self.value.is_none(),
-                TraceEvent::Deliver(passage, payload) | TraceEvent::Drop(passage, _, payload) => {
-                    concerns(&[passage.src, passage.dst]) && mentions(*payload)
+                TraceEvent::Deliver(envelope, payload) | TraceEvent::Drop(envelope, _, payload) => {
+                    concerns(&[envelope.src, envelope.dst]) && mentions(*payload)
                 }
                 TraceEvent::Timer(node, _) => concerns(&[*node]) && self.value.is_none(),
                 TraceEvent::Asks(node, _, payload)
@@ -139,17 +141,17 @@ impl Part {
 }
 
 impl<W: Write> Observer for Exporter<W> {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
-        if !self.part.has(at, record) {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if !self.filter.matches(now, event) {
             return;
         }
-        let text = match &mut self.form {
-            Form::Csv => csv::row(at, record),
-            Form::Mermaid(diagram) => {
-                diagram.add(at, record);
+        let text = match &mut self.state {
+            FormatState::Csv => csv::row(now, event),
+            FormatState::Mermaid(diagram) => {
+                diagram.add(now, event);
                 return;
             }
-            Form::Perfetto(events) => events.of(at, record),
+            FormatState::Perfetto(events) => events.encode(now, event),
         };
         self.write(&text);
     }

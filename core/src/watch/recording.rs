@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::base::value::Value;
+pub use crate::former_names::recording::*;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope};
@@ -45,11 +46,11 @@ pub struct Recording {
     /// Messages that did not leave their sender, because they would have waited too long for bandwidth. They are lost, too.
     pub unsent: BTreeSet<u32>,
     /// The values that nodes learned, including those that they received again.
-    pub news: Vec<News>,
+    pub news: Vec<ValueUpdate>,
     /// Dropped messages with a value that the receiver lacked at that time: the index of the message and the index of the value.
     pub missed: Vec<(u32, u32)>,
     /// Starts, crashes and pauses of nodes.
-    pub lives: Vec<(Time, NodeId, Life)>,
+    pub lives: Vec<(Time, NodeId, Lifecycle)>,
     /// Timers that fired. The number is an index into `timers`.
     pub firings: Vec<(Time, NodeId, u16)>,
     /// Events of nodes about who is alive.
@@ -61,7 +62,7 @@ pub struct Recording {
     /// Injected deviations.
     pub deviations: Vec<(Time, Deviation)>,
     /// Faults, by their index in the schedule.
-    pub faults: BTreeMap<usize, Spell>,
+    pub faults: BTreeMap<usize, RecordedFault>,
     /// Message types.
     pub kinds: Names,
     /// Timer names.
@@ -109,7 +110,7 @@ pub struct Message {
 
 /// A node receives or loses a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct News {
+pub struct ValueUpdate {
     /// When it happens.
     pub at: Time,
     /// The node.
@@ -117,14 +118,14 @@ pub struct News {
     /// Index of the value in [`Recording::values`].
     pub value: u32,
     /// What happened.
-    pub how: How,
+    pub how: UpdateKind,
     /// Index of the message that delivered the value, if any.
     pub message: Option<u32>,
 }
 
 /// What happened to a value at a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum How {
+pub enum UpdateKind {
     /// The node did not have the value.
     New,
     /// The node did not have the value, and got it from anti-entropy repair.
@@ -137,16 +138,16 @@ pub enum How {
     Gone,
 }
 
-impl How {
+impl UpdateKind {
     /// Returns whether the node has the value since this event and did not have it before.
     pub const fn is_new(self) -> bool {
-        matches!(self, How::New | How::Repair)
+        matches!(self, UpdateKind::New | UpdateKind::Repair)
     }
 }
 
 /// A change of a node's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Life {
+pub enum Lifecycle {
     /// The node starts.
     Starts,
     /// The node crashes and keeps its disk.
@@ -203,7 +204,7 @@ pub enum Outcome {
 
 /// A fault and the time during which it was active.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Spell {
+pub struct RecordedFault {
     /// When the fault began.
     pub from: Time,
     /// When the fault ended, if it did.

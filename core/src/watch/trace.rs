@@ -10,6 +10,7 @@ use serde::Serialize;
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
+pub use crate::former_names::trace::*;
 use crate::node::service::Service;
 use crate::node::wire::Payload;
 use crate::sim::fault::Fault;
@@ -49,7 +50,7 @@ pub struct Header<'a> {
 
 /// The first line as it is serialized.
 #[derive(Serialize)]
-struct First<'a> {
+struct HeaderLine<'a> {
     #[serde(flatten)]
     header: &'a Header<'a>,
     engine: u32,
@@ -63,8 +64,8 @@ pub struct Tracer<W: Write> {
     out: W,
     line: Vec<u8>,
     /// The latest timestamp, and the beginning of a line with this timestamp.
-    instant: (Time, String),
-    /// Caches of serialized payloads, indexed by [`Repeated`].
+    prefix_cache: (Time, String),
+    /// Caches of serialized payloads, indexed by [`CacheKind`].
     payload_caches: [PayloadCache; 2],
     error: Option<io::Error>,
 }
@@ -75,19 +76,19 @@ impl<W: Write> Tracer<W> {
         let mut tracer = Tracer {
             out,
             line: Vec::new(),
-            instant: Default::default(),
+            prefix_cache: Default::default(),
             payload_caches: Default::default(),
             error: None,
         };
-        let first = First { header, engine: ENGINE };
-        tracer.line = serde_json::to_vec(&first).expect("a header can be written as JSON");
+        let line = HeaderLine { header, engine: ENGINE };
+        tracer.line = serde_json::to_vec(&line).expect("a header can be written as JSON");
         tracer.end_line();
         tracer
     }
 
     /// Writes the last line: the result of the run, which is already JSON.
-    pub fn result(&mut self, at: Time, result: &str) {
-        self.begin(at, RESULT);
+    pub fn result(&mut self, now: Time, result: &str) {
+        self.begin(now, RESULT);
         self.line.extend_from_slice(format!(", \"result\": {result}}}").as_bytes());
         self.end_line();
     }
@@ -121,42 +122,42 @@ impl<W: Write> Tracer<W> {
         self.add(itoa::Buffer::new().format(number));
     }
 
-    fn begin(&mut self, at: Time, kind: &str) {
+    fn begin(&mut self, now: Time, kind: &str) {
         // Many consecutive events have the same timestamp, so the beginning of the line is reused.
-        let (instant, begun) = &mut self.instant;
-        if *instant != at || begun.is_empty() {
-            *instant = at;
-            begun.clear();
-            begun.push_str("{\"at_ns\": ");
-            begun.push_str(itoa::Buffer::new().format(at.as_nanos()));
-            begun.push_str(", \"kind\": \"");
+        let (time, prefix) = &mut self.prefix_cache;
+        if *time != now || prefix.is_empty() {
+            *time = now;
+            prefix.clear();
+            prefix.push_str("{\"at_ns\": ");
+            prefix.push_str(itoa::Buffer::new().format(now.as_nanos()));
+            prefix.push_str(", \"kind\": \"");
         }
         self.line.clear();
-        self.line.extend_from_slice(self.instant.1.as_bytes());
+        self.line.extend_from_slice(self.prefix_cache.1.as_bytes());
         self.add(kind);
         self.add("\"");
     }
 
-    fn end(&mut self, end: End) {
-        match end {
-            End::Node(NodeId(number)) => {
+    fn endpoint(&mut self, endpoint: TraceEndpoint) {
+        match endpoint {
+            TraceEndpoint::Node(NodeId(id)) => {
                 self.add("n");
-                self.digits(u64::from(number));
+                self.digits(u64::from(id));
             }
-            End::Client(ClientId(number)) => {
+            TraceEndpoint::Client(ClientId(id)) => {
                 self.add("c");
-                self.digits(u64::from(number));
+                self.digits(u64::from(id));
             }
-            End::Service(service) => self.add(service.name()),
+            TraceEndpoint::Service(service) => self.add(service.name()),
         }
     }
 
     #[inline]
-    fn write_endpoints(&mut self, src: impl Into<End>, dst: impl Into<End>) {
+    fn write_endpoints(&mut self, src: impl Into<TraceEndpoint>, dst: impl Into<TraceEndpoint>) {
         self.add(", \"src\": \"");
-        self.end(src.into());
+        self.endpoint(src.into());
         self.add("\", \"dst\": \"");
-        self.end(dst.into());
+        self.endpoint(dst.into());
         self.add("\"");
     }
 
@@ -182,38 +183,38 @@ impl<W: Write> Tracer<W> {
     }
 
     /// Writes a body through the cache, because the same payload is usually written several times.
-    fn repeated(&mut self, of: Repeated, payload: &dyn Payload) {
+    fn cached_body(&mut self, kind: CacheKind, payload: &dyn Payload) {
         self.add(", \"body\": ");
-        self.payload_caches[of as usize].write(payload, &mut self.line);
+        self.payload_caches[kind as usize].write(payload, &mut self.line);
     }
 
-    fn node(&mut self, at: Time, kind: &str, node: NodeId) {
-        self.begin(at, kind);
+    fn node(&mut self, now: Time, kind: &str, node: NodeId) {
+        self.begin(now, kind);
         self.add(", \"node\": \"n");
         self.digits(u64::from(node.0));
         self.add("\"");
     }
 
-    fn passage(&mut self, at: Time, kind: &str, passage: &Envelope) {
-        self.begin(at, kind);
+    fn envelope(&mut self, now: Time, kind: &str, envelope: &Envelope) {
+        self.begin(now, kind);
         self.add(", \"src\": \"n");
-        self.digits(u64::from(passage.src.0));
+        self.digits(u64::from(envelope.src.0));
         self.add("\", \"dst\": \"n");
-        self.digits(u64::from(passage.dst.0));
+        self.digits(u64::from(envelope.dst.0));
         self.add("\", \"sent_ns\": ");
-        self.digits(passage.sent.as_nanos());
+        self.digits(envelope.sent.as_nanos());
     }
 
     /// Writes a fault in the format of scenario files, with all random choices resolved.
-    fn fault(&mut self, at: Time, kind: &str, place: usize, fault: &Fault) {
-        self.begin(at, kind);
-        self.number("fault", place as u64);
+    fn fault(&mut self, now: Time, kind: &str, index: usize, fault: &Fault) {
+        self.begin(now, kind);
+        self.number("fault", index as u64);
         self.line.extend_from_slice(b", \"what\": ");
         serde_json::to_writer(&mut self.line, fault).expect("a fault can be written as JSON");
     }
 
-    fn client(&mut self, at: Time, kind: &str, operation: usize, src: ClientId, dst: NodeId) {
-        self.begin(at, kind);
+    fn begin_op(&mut self, now: Time, kind: &str, operation: usize, src: ClientId, dst: NodeId) {
+        self.begin(now, kind);
         self.write_endpoints(src, dst);
         self.number("operation", operation as u64);
     }
@@ -221,7 +222,7 @@ impl<W: Write> Tracer<W> {
 
 /// Kinds of payloads that occur several times: a node sends the same message to several peers, and several nodes report the same event.
 #[derive(Clone, Copy, Debug)]
-enum Repeated {
+enum CacheKind {
     Message,
     Event,
 }
@@ -232,79 +233,79 @@ struct PayloadCache(Vec<(u64, Vec<u8>)>);
 
 impl PayloadCache {
     /// Number of cache slots. Payloads that map to the same slot replace each other.
-    const PLACES: usize = 1 << 10;
+    const SLOTS: usize = 1 << 10;
     /// Maximum length of a cached payload in bytes. Longer payloads rarely repeat.
-    const LONGEST: usize = 256;
+    const MAX_BYTES: usize = 256;
 
     /// Appends a payload to `text`. Payloads with the same hash count as equal, as in the digest.
     fn write(&mut self, payload: &dyn Payload, text: &mut Vec<u8>) {
-        self.0.resize_with(PayloadCache::PLACES, Default::default);
+        self.0.resize_with(PayloadCache::SLOTS, Default::default);
         let hash = payload.hashed();
-        let (of, said) = &mut self.0[hash as usize % PayloadCache::PLACES];
-        if *of == hash && !said.is_empty() {
-            return text.extend_from_slice(said);
+        let (cached_hash, json) = &mut self.0[hash as usize % PayloadCache::SLOTS];
+        if *cached_hash == hash && !json.is_empty() {
+            return text.extend_from_slice(json);
         }
         let start = text.len();
         payload.write(text);
-        said.clear();
-        if text.len() - start <= PayloadCache::LONGEST {
-            *of = hash;
-            said.extend_from_slice(&text[start..]);
+        json.clear();
+        if text.len() - start <= PayloadCache::MAX_BYTES {
+            *cached_hash = hash;
+            json.extend_from_slice(&text[start..]);
         }
     }
 }
 
 /// The source or destination of a message, request or response.
 #[derive(Clone, Copy, Debug)]
-enum End {
+enum TraceEndpoint {
     Node(NodeId),
     Client(ClientId),
     Service(Service),
 }
 
-impl From<NodeId> for End {
-    fn from(node: NodeId) -> End {
-        End::Node(node)
+impl From<NodeId> for TraceEndpoint {
+    fn from(node: NodeId) -> TraceEndpoint {
+        TraceEndpoint::Node(node)
     }
 }
 
-impl From<ClientId> for End {
-    fn from(client: ClientId) -> End {
-        End::Client(client)
+impl From<ClientId> for TraceEndpoint {
+    fn from(client: ClientId) -> TraceEndpoint {
+        TraceEndpoint::Client(client)
     }
 }
 
-impl From<Service> for End {
-    fn from(service: Service) -> End {
-        End::Service(service)
+impl From<Service> for TraceEndpoint {
+    fn from(service: Service) -> TraceEndpoint {
+        TraceEndpoint::Service(service)
     }
 }
 
 impl<W: Write> Observer for Tracer<W> {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
-        match record {
-            TraceEvent::Deviates(place, deviation) => {
-                self.begin(at, "deviation");
-                self.number("deviation", *place as u64);
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match event {
+            TraceEvent::Deviates(index, deviation) => {
+                self.begin(now, "deviation");
+                self.number("deviation", *index as u64);
                 self.line.extend_from_slice(b", \"otherwise\": ");
                 serde_json::to_writer(&mut self.line, deviation).expect("a deviation can be written as JSON");
             }
-            TraceEvent::FaultBegins(place, fault) => self.fault(at, "fault_begins", *place, fault),
-            TraceEvent::FaultEnds(place, fault) => self.fault(at, "fault_ends", *place, fault),
+            TraceEvent::FaultBegins(index, fault) => self.fault(now, "fault_begins", *index, fault),
+            TraceEvent::FaultEnds(index, fault) => self.fault(now, "fault_ends", *index, fault),
             TraceEvent::Start(node, incarnation) => {
-                self.node(at, "start", *node);
+                self.node(now, "start", *node);
                 self.number("incarnation", u64::from(*incarnation));
             }
-            TraceEvent::Crash(node) => self.node(at, "crash", *node),
-            TraceEvent::Wipe(node) => self.node(at, "wipe", *node),
-            TraceEvent::Pause(node) => self.node(at, "pause", *node),
-            TraceEvent::Resume(node) => self.node(at, "resume", *node),
+            TraceEvent::Crash(node) => self.node(now, "crash", *node),
+            TraceEvent::Wipe(node) => self.node(now, "wipe", *node),
+            TraceEvent::Pause(node) => self.node(now, "pause", *node),
+            TraceEvent::Resume(node) => self.node(now, "resume", *node),
             TraceEvent::PauseEnds(node) => {
-                self.node(at, "resume", *node);
+                self.node(now, "resume", *node);
                 self.add(", \"down\": true");
             }
             TraceEvent::Invoke(operation, client, node, request, effects) => {
-                self.client(at, "invoke", *operation, *client, *node);
+                self.begin_op(now, "invoke", *operation, *client, *node);
                 self.line.extend_from_slice(match effects {
                     ReadOrWrite::Reads => b", \"changes\": false",
                     ReadOrWrite::Changes => b", \"changes\": true",
@@ -312,18 +313,18 @@ impl<W: Write> Observer for Tracer<W> {
                 self.body(*request);
             }
             TraceEvent::Request(operation, client, node) => {
-                self.client(at, "request", *operation, *client, *node)
+                self.begin_op(now, "request", *operation, *client, *node)
             }
             TraceEvent::RequestDropped(operation, client, node) => {
-                self.client(at, "drop_request", *operation, *client, *node);
-                self.text("why", word(Cause::Down));
+                self.begin_op(now, "drop_request", *operation, *client, *node);
+                self.text("why", cause_name(Cause::Down));
             }
             TraceEvent::RequestUnread(operation, client, node) => {
-                self.client(at, "drop_request", *operation, *client, *node);
-                self.text("why", word(Cause::Unread));
+                self.begin_op(now, "drop_request", *operation, *client, *node);
+                self.text("why", cause_name(Cause::Unread));
             }
             TraceEvent::Response(operation, client, node, answer) => {
-                self.begin(at, if answer.is_ok() { "ok" } else { "error" });
+                self.begin(now, if answer.is_ok() { "ok" } else { "error" });
                 self.write_endpoints(*node, *client);
                 self.number("operation", *operation as u64);
                 match answer {
@@ -336,48 +337,48 @@ impl<W: Write> Observer for Tracer<W> {
                 }
             }
             TraceEvent::Late(operation, client, node) => {
-                self.begin(at, "late");
+                self.begin(now, "late");
                 self.write_endpoints(*node, *client);
                 self.number("operation", *operation as u64);
             }
             TraceEvent::TimedOut(operation, client, node) => {
-                self.client(at, "timeout", *operation, *client, *node)
+                self.begin_op(now, "timeout", *operation, *client, *node)
             }
-            TraceEvent::Deliver(passage, message) => {
-                self.passage(at, "deliver", passage);
-                self.repeated(Repeated::Message, *message);
+            TraceEvent::Deliver(envelope, message) => {
+                self.envelope(now, "deliver", envelope);
+                self.cached_body(CacheKind::Message, *message);
             }
-            TraceEvent::Drop(passage, cause, message) => {
-                self.passage(at, "drop", passage);
-                self.text("why", word_of(*message, *cause));
+            TraceEvent::Drop(envelope, cause, message) => {
+                self.envelope(now, "drop", envelope);
+                self.text("why", drop_cause_name(*message, *cause));
                 if let Cause::Cut(fault) = cause {
                     self.number("fault", *fault as u64);
                 }
-                self.repeated(Repeated::Message, *message);
+                self.cached_body(CacheKind::Message, *message);
             }
             TraceEvent::Asks(node, service, request) => {
-                self.begin(at, "ask");
+                self.begin(now, "ask");
                 self.write_endpoints(*node, *service);
                 self.body(*request);
             }
             TraceEvent::Told(node, service, answer) => {
-                self.begin(at, "answer");
+                self.begin(now, "answer");
                 self.write_endpoints(*service, *node);
                 self.body(*answer);
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                self.begin(at, DROP_ANSWER);
+                self.begin(now, DROP_ANSWER);
                 self.write_endpoints(*service, *node);
-                self.text("why", word(Cause::Down));
+                self.text("why", cause_name(Cause::Down));
                 self.body(*answer);
             }
             TraceEvent::Timer(node, timer) => {
-                self.node(at, "timer", *node);
+                self.node(now, "timer", *node);
                 self.text("timer", &format!("{timer:?}"));
             }
             TraceEvent::Event(node, event) => {
-                self.node(at, "event", *node);
-                self.repeated(Repeated::Event, *event);
+                self.node(now, "event", *node);
+                self.cached_body(CacheKind::Event, *event);
             }
         }
         self.line.push(b'}');
@@ -386,7 +387,7 @@ impl<W: Write> Observer for Tracer<W> {
 }
 
 /// Returns the value of `why` for the cause of a drop.
-pub fn word(cause: Cause) -> &'static str {
+pub fn cause_name(cause: Cause) -> &'static str {
     match cause {
         Cause::Loss => "loss",
         Cause::Cut(_) => "cut",
@@ -402,6 +403,6 @@ pub fn word(cause: Cause) -> &'static str {
 pub(super) const BANDWIDTH: &str = "bandwidth";
 
 /// Returns the value of `why` for this dropped message.
-pub(super) fn word_of(message: &dyn Payload, cause: Cause) -> &'static str {
-    if message.was_sent() { word(cause) } else { BANDWIDTH }
+pub(super) fn drop_cause_name(message: &dyn Payload, cause: Cause) -> &'static str {
+    if message.was_sent() { cause_name(cause) } else { BANDWIDTH }
 }

@@ -8,9 +8,10 @@ use std::io::{self, BufRead};
 use serde::Deserialize;
 
 use super::trace::{FORMAT, RESULT};
-use crate::base::id::{MOST_NODES, Members, NodeSet};
+use crate::base::id::{MAX_NODES, Members, NodeSet};
 use crate::base::text::counted;
 use crate::base::topology::Topology;
+pub use crate::former_names::trace_reader::*;
 use crate::sim::Observer;
 
 mod comparison;
@@ -20,11 +21,7 @@ mod line;
 pub use comparison::is_outside_digest;
 pub use comparison::{is_newer_than, is_same_event};
 
-use line::Line;
-
-/// Names in earlier versions.
-#[doc(hidden)]
-pub use self::TraceReader as Kept;
+use line::TraceLine;
 
 /// The first line of a trace: which run it records.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -84,12 +81,12 @@ pub enum Unreadable {
 
 /// Returns whether a text begins with the header of a trace, of any format.
 pub fn is_trace(text: &str) -> bool {
-    text.trim_start().lines().next().is_some_and(|line| serde_json::from_str::<Format>(line).is_ok())
+    text.trim_start().lines().next().is_some_and(|line| serde_json::from_str::<FormatProbe>(line).is_ok())
 }
 
 /// The part of the header that all formats have.
 #[derive(Deserialize)]
-struct Format {
+struct FormatProbe {
     trace: u64,
 }
 
@@ -98,13 +95,13 @@ struct Format {
 /// # Errors
 /// If the line is not a valid header, or has an unknown format.
 pub fn header(line: &str) -> Result<Header, Unreadable> {
-    let Format { trace } = serde_json::from_str(line).map_err(|_| Unreadable::NoTrace)?;
+    let FormatProbe { trace } = serde_json::from_str(line).map_err(|_| Unreadable::NoTrace)?;
     if !(1..=u64::from(FORMAT)).contains(&trace) {
         return Err(Unreadable::Format(trace));
     }
     let header: Header = serde_json::from_str(line).map_err(|_| Unreadable::NoTrace)?;
-    let most = header.absent.greatest().map_or(0, |node| node.0);
-    if !(1..=MOST_NODES).contains(&header.nodes) || most >= header.nodes {
+    let max_absent = header.absent.greatest().map_or(0, |node| node.0);
+    if !(1..=MAX_NODES).contains(&header.nodes) || max_absent >= header.nodes {
         return Err(Unreadable::NoTrace);
     }
     Ok(header)
@@ -141,12 +138,12 @@ impl TraceReader {
 ///
 /// # Errors
 /// The first line that is invalid. The observer has then received all events before this line.
-pub fn tell(mut trace: impl BufRead, onlooker: &mut dyn Observer) -> Result<TraceReader, Unreadable> {
+pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Result<TraceReader, Unreadable> {
     let mut text = String::new();
     trace.read_line(&mut text)?;
     let header = header(&text)?;
     let (members, mut result, mut unnamed_faults, mut cut_off) = (header.members(), None, 0, None);
-    for number in 2.. {
+    for line_number in 2.. {
         text.clear();
         if trace.read_line(&mut text)? == 0 {
             break;
@@ -154,14 +151,14 @@ pub fn tell(mut trace: impl BufRead, onlooker: &mut dyn Observer) -> Result<Trac
         if text.trim().is_empty() {
             continue;
         }
-        let mut line: Line<'_> = match serde_json::from_str(&text) {
+        let mut line: TraceLine<'_> = match serde_json::from_str(&text) {
             Ok(line) => line,
             // Only the last line can lack a line break: the trace is truncated.
             Err(error) if error.is_eof() && !text.ends_with('\n') => {
-                cut_off = Some(number);
+                cut_off = Some(line_number);
                 break;
             }
-            Err(error) => return Err(Unreadable::Line(number, words(&error))),
+            Err(error) => return Err(Unreadable::Line(line_number, json_error_message(&error))),
         };
         if header.trace == 1 {
             line.migrate_from_1();
@@ -174,16 +171,16 @@ pub fn tell(mut trace: impl BufRead, onlooker: &mut dyn Observer) -> Result<Trac
             result = line.result.map(|result| result.get().to_owned());
             continue;
         }
-        line.check_names(&members).map_err(|text| Unreadable::Line(number, text))?;
-        line.show(onlooker).ok_or_else(|| {
-            Unreadable::Line(number, "an unknown kind, or a missing or invalid field".to_owned())
+        line.validate(&members).map_err(|text| Unreadable::Line(line_number, text))?;
+        line.replay(observer).ok_or_else(|| {
+            Unreadable::Line(line_number, "an unknown kind, or a missing or invalid field".to_owned())
         })?;
     }
     Ok(TraceReader { header, result, cut_off, unnamed_faults })
 }
 
 /// Returns the message of a JSON error without its position, because the position refers to a single line.
-fn words(error: &serde_json::Error) -> String {
+fn json_error_message(error: &serde_json::Error) -> String {
     error.to_string().split(" at line ").next().unwrap_or_default().to_owned()
 }
 
@@ -216,14 +213,14 @@ mod tests {
             topology: Topology::Grid,
             protocol: "gossip",
         };
-        let mut first = Tracer::new(Vec::new(), &header);
-        of::<Gossip>().run(&scenario, None, Some(&mut first));
-        let first = first.finish().unwrap();
-        let mut again = Tracer::new(Vec::new(), &header);
-        let told = tell(&first[..], &mut again).unwrap();
-        assert_eq!((told.header.seed, told.header.protocol.as_str(), told.result), (0, "gossip", None));
-        assert!(again.finish().unwrap() == first);
-        let text = String::from_utf8(first).unwrap();
+        let mut original = Tracer::new(Vec::new(), &header);
+        of::<Gossip>().run(&scenario, None, Some(&mut original));
+        let original = original.finish().unwrap();
+        let mut copy = Tracer::new(Vec::new(), &header);
+        let reader = replay_trace(&original[..], &mut copy).unwrap();
+        assert_eq!((reader.header.seed, reader.header.protocol.as_str(), reader.result), (0, "gossip", None));
+        assert!(copy.finish().unwrap() == original);
+        let text = String::from_utf8(original).unwrap();
         for kind in [
             "fault_begins",
             "fault_ends",
@@ -249,12 +246,12 @@ mod tests {
 
     #[test]
     fn invalid_traces_and_lines_are_errors() {
-        let told = |text: &str| {
+        let error = |text: &str| {
             let mut transcript = Transcript::new(Vec::new(), Window::ALL);
-            tell(text.as_bytes(), &mut transcript).unwrap_err().to_string()
+            replay_trace(text.as_bytes(), &mut transcript).unwrap_err().to_string()
         };
-        assert!(told("{}").contains("this is not a trace"));
-        assert!(told("{\"trace\": 3}").contains("format 3, but this program reads only formats 1 to 2"));
+        assert!(error("{}").contains("this is not a trace"));
+        assert!(error("{\"trace\": 3}").contains("format 3, but this program reads only formats 1 to 2"));
         let header =
             r#"{"trace": 2, "version": "1", "scenario": "s", "seed": 0, "nodes": 1, "protocol": "p"}"#;
         let good = r#"{"at_ns": 5, "kind": "crash", "node": "n0"}"#;
@@ -263,7 +260,7 @@ mod tests {
             r#"{"at_ns": 5, "kind": "crash"}"#,
             r#"{"at_ns": 5, "kind": "x"}"#,
         ] {
-            assert!(told(&format!("{header}\n{good}\n{bad}\n")).starts_with("line 3: "), "{bad}");
+            assert!(error(&format!("{header}\n{good}\n{bad}\n")).starts_with("line 3: "), "{bad}");
         }
     }
 }

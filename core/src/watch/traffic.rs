@@ -30,7 +30,7 @@ pub struct Traffic<'a> {
 
 /// The bytes of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Bytes {
+pub struct ByteTotals {
     /// Bytes that all nodes sent, lost messages included. Messages that waited too long for bandwidth were not sent.
     pub sent: u64,
     /// Bytes that the busiest node sent and received.
@@ -66,22 +66,22 @@ impl<'a> Traffic<'a> {
         self.nodes[dst.index()].1 += if is_delivered { bytes } else { 0 };
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
         let kind = tag(body);
-        let of_kind = match self.kinds.get_mut(&*kind) {
-            Some(of_kind) => of_kind,
+        let totals = match self.kinds.get_mut(&*kind) {
+            Some(totals) => totals,
             None => self.kinds.entry(kind.into_owned()).or_default(),
         };
-        *of_kind = (of_kind.0 + 1, of_kind.1 + bytes);
+        *totals = (totals.0 + 1, totals.1 + bytes);
         let region = |node: NodeId| self.regions.as_ref().and_then(|regions| regions.region(node));
         if let Some(link) = region(src).zip(region(dst)).filter(|(from, to)| from != to) {
             *self.between_regions.entry(link).or_default() += bytes;
         }
     }
 
-    pub fn finish(self) -> Bytes {
+    pub fn finish(self) -> ByteTotals {
         let mut kinds: Vec<_> =
             self.kinds.into_iter().map(|(kind, (count, bytes))| (kind, count, bytes)).collect();
-        kinds.sort_by(|one, other| (other.2, &one.0).cmp(&(one.2, &other.0)));
-        Bytes {
+        kinds.sort_by(|a, b| (b.2, &a.0).cmp(&(a.2, &b.0)));
+        ByteTotals {
             sent: self.nodes.iter().map(|(sent, _)| sent).sum(),
             busiest: self.nodes.iter().map(|(sent, received)| sent + received).max().unwrap_or(0),
             between_regions: self.between_regions.values().sum(),
@@ -92,7 +92,7 @@ impl<'a> Traffic<'a> {
 }
 
 impl Observer for Traffic<'_> {
-    fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match event {
             TraceEvent::Deliver(envelope, message) => self.count(*envelope, *message, true),
             TraceEvent::Drop(envelope, _, message) if message.was_sent() => {
@@ -101,7 +101,7 @@ impl Observer for Traffic<'_> {
             _ => {}
         }
         if let Some(next) = &mut self.next {
-            next.see(at, event);
+            next.see(now, event);
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::watch::descriptions::{brief, describe_drop, describe_drop_of, fault};
 use crate::watch::trace::DROP_ANSWER;
 
 /// Maximum length of a payload's description in characters.
-const WIDEST: usize = 100;
+const MAX_CHARS: usize = 100;
 
 /// A filter for events: a time window, and optionally a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,14 +41,14 @@ pub struct Transcript<W: Write> {
     out: W,
     window: Window,
     error: Option<io::Error>,
-    told: u64,
+    lines_written: u64,
     events: u64,
 }
 
 impl<W: Write> Transcript<W> {
     /// Creates a transcript of the events in a window.
     pub fn new(out: W, window: Window) -> Transcript<W> {
-        Transcript { out, window, error: None, told: 0, events: 0 }
+        Transcript { out, window, error: None, lines_written: 0, events: 0 }
     }
 
     /// Flushes the output. Returns the number of events written, and the number of all events.
@@ -58,13 +58,13 @@ impl<W: Write> Transcript<W> {
     pub fn finish(mut self) -> io::Result<(u64, u64)> {
         match self.error.take() {
             Some(error) => Err(error),
-            None => self.out.flush().map(|()| (self.told, self.events)),
+            None => self.out.flush().map(|()| (self.lines_written, self.events)),
         }
     }
 
-    fn line(&mut self, at: Time, who: &str, kind: &str, what: &str) {
-        self.told += 1;
-        let line = format!("{:>12}  {who:<12}  {kind:<12}  {what}", clock(at));
+    fn line(&mut self, time: Time, actors: &str, kind: &str, detail: &str) {
+        self.lines_written += 1;
+        let line = format!("{:>12}  {actors:<12}  {kind:<12}  {detail}", format_time(time));
         if self.error.is_none() {
             self.error = writeln!(self.out, "{}", line.trim_end()).err();
         }
@@ -72,20 +72,20 @@ impl<W: Write> Transcript<W> {
 }
 
 impl<W: Write> Observer for Transcript<W> {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
+    fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         self.events += 1;
         let Window { from, until, node } = self.window;
-        let concerned = node.is_none_or(|node| concerns(record, node));
-        if at < from || at > until || !concerned {
+        let matches_node = node.is_none_or(|node| concerns(event, node));
+        if time < from || time > until || !matches_node {
             return;
         }
-        let mut line = |who: String, kind: &str, what: String| self.line(at, &who, kind, &what);
-        match record {
-            TraceEvent::Deviates(place, it) => {
-                line(String::new(), "deviation", format!("deviation {place}, {it}"))
+        let mut line = |actors: String, kind: &str, detail: String| self.line(time, &actors, kind, &detail);
+        match event {
+            TraceEvent::Deviates(index, deviation) => {
+                line(String::new(), "deviation", format!("deviation {index}, {deviation}"))
             }
-            TraceEvent::FaultBegins(place, it) => line(String::new(), "fault_begins", fault(*place, it)),
-            TraceEvent::FaultEnds(place, it) => line(String::new(), "fault_ends", fault(*place, it)),
+            TraceEvent::FaultBegins(index, spec) => line(String::new(), "fault_begins", fault(*index, spec)),
+            TraceEvent::FaultEnds(index, spec) => line(String::new(), "fault_ends", fault(*index, spec)),
             TraceEvent::Start(node, incarnation) => {
                 line(node.to_string(), "start", format!("incarnation {incarnation}"))
             }
@@ -95,7 +95,7 @@ impl<W: Write> Observer for Transcript<W> {
             TraceEvent::Resume(node) => line(node.to_string(), "resume", String::new()),
             TraceEvent::PauseEnds(node) => line(node.to_string(), "resume", "the node is down".to_owned()),
             TraceEvent::Invoke(_, client, node, request, _) => {
-                line(format!("{client} -> {node}"), "invoke", brief(*request, WIDEST));
+                line(format!("{client} -> {node}"), "invoke", brief(*request, MAX_CHARS));
             }
             TraceEvent::Request(_, client, node) => {
                 line(format!("{client} -> {node}"), "request", String::new())
@@ -107,7 +107,7 @@ impl<W: Write> Observer for Transcript<W> {
                 line(format!("{client} -> {node}"), "drop_request", describe_drop(Cause::Unread))
             }
             TraceEvent::Response(_, client, node, Ok(response)) => {
-                line(format!("{node} -> {client}"), "ok", brief(*response, WIDEST));
+                line(format!("{node} -> {client}"), "ok", brief(*response, MAX_CHARS));
             }
             TraceEvent::Response(_, client, node, Err(rejection)) => {
                 let (code, text) = rejection.code_and_text();
@@ -118,68 +118,68 @@ impl<W: Write> Observer for Transcript<W> {
             TraceEvent::TimedOut(_, client, node) => {
                 line(format!("{client} -> {node}"), "timeout", String::new())
             }
-            TraceEvent::Deliver(passage, message) => {
-                let what = format!("{} (sent {})", brief(*message, WIDEST), clock(passage.sent));
-                line(format!("{} -> {}", passage.src, passage.dst), "deliver", what);
+            TraceEvent::Deliver(envelope, message) => {
+                let detail = format!("{} (sent {})", brief(*message, MAX_CHARS), format_time(envelope.sent));
+                line(format!("{} -> {}", envelope.src, envelope.dst), "deliver", detail);
             }
-            TraceEvent::Drop(passage, cause, message) => {
-                let what = format!(
+            TraceEvent::Drop(envelope, cause, message) => {
+                let detail = format!(
                     "{}: {} (sent {})",
                     describe_drop_of(*message, *cause),
-                    brief(*message, WIDEST),
-                    clock(passage.sent)
+                    brief(*message, MAX_CHARS),
+                    format_time(envelope.sent)
                 );
-                line(format!("{} -> {}", passage.src, passage.dst), "drop", what);
+                line(format!("{} -> {}", envelope.src, envelope.dst), "drop", detail);
             }
             TraceEvent::Asks(node, service, request) => {
-                line(format!("{node} -> {service}"), "ask", brief(*request, WIDEST));
+                line(format!("{node} -> {service}"), "ask", brief(*request, MAX_CHARS));
             }
             TraceEvent::Told(node, service, answer) => {
-                line(format!("{service} -> {node}"), "answer", brief(*answer, WIDEST));
+                line(format!("{service} -> {node}"), "answer", brief(*answer, MAX_CHARS));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                let what = format!("{}: {}", describe_drop(Cause::Down), brief(*answer, WIDEST));
-                line(format!("{service} -> {node}"), DROP_ANSWER, what);
+                let detail = format!("{}: {}", describe_drop(Cause::Down), brief(*answer, MAX_CHARS));
+                line(format!("{service} -> {node}"), DROP_ANSWER, detail);
             }
             TraceEvent::Timer(node, timer) => {
                 line(node.to_string(), "timer", printable(&format!("{timer:?}")))
             }
-            TraceEvent::Event(node, event) => line(node.to_string(), "event", brief(*event, WIDEST)),
+            TraceEvent::Event(node, event) => line(node.to_string(), "event", brief(*event, MAX_CHARS)),
         }
     }
 }
 
 /// Returns a timestamp in seconds with six decimals.
-fn clock(at: Time) -> String {
-    let (secs, micros) = (at.as_nanos() / 1_000_000_000, at.as_nanos() / 1_000 % 1_000_000);
+fn format_time(time: Time) -> String {
+    let (secs, micros) = (time.as_nanos() / 1_000_000_000, time.as_nanos() / 1_000 % 1_000_000);
     format!("{secs}.{micros:06}s")
 }
 
 /// Returns whether a record concerns this node. Beginnings and ends of faults concern every node.
-fn concerns(record: &TraceEvent<'_>, node: NodeId) -> bool {
-    match record {
-        TraceEvent::Deviates(_, it) => it.nodes().any(|other| other == node),
+fn concerns(event: &TraceEvent<'_>, node: NodeId) -> bool {
+    match event {
+        TraceEvent::Deviates(_, deviation) => deviation.nodes().any(|other| other == node),
         TraceEvent::FaultBegins(..) | TraceEvent::FaultEnds(..) => true,
-        TraceEvent::Start(at, _)
-        | TraceEvent::Crash(at)
-        | TraceEvent::Wipe(at)
-        | TraceEvent::Pause(at)
-        | TraceEvent::Resume(at)
-        | TraceEvent::PauseEnds(at)
-        | TraceEvent::Invoke(_, _, at, ..)
-        | TraceEvent::Request(_, _, at)
-        | TraceEvent::RequestDropped(_, _, at)
-        | TraceEvent::RequestUnread(_, _, at)
-        | TraceEvent::Response(_, _, at, _)
-        | TraceEvent::Late(_, _, at)
-        | TraceEvent::TimedOut(_, _, at)
-        | TraceEvent::Asks(at, ..)
-        | TraceEvent::Told(at, ..)
-        | TraceEvent::AnswerDropped(at, ..)
-        | TraceEvent::Timer(at, _)
-        | TraceEvent::Event(at, _) => *at == node,
-        TraceEvent::Deliver(passage, _) | TraceEvent::Drop(passage, _, _) => {
-            [passage.src, passage.dst].contains(&node)
+        TraceEvent::Start(subject, _)
+        | TraceEvent::Crash(subject)
+        | TraceEvent::Wipe(subject)
+        | TraceEvent::Pause(subject)
+        | TraceEvent::Resume(subject)
+        | TraceEvent::PauseEnds(subject)
+        | TraceEvent::Invoke(_, _, subject, ..)
+        | TraceEvent::Request(_, _, subject)
+        | TraceEvent::RequestDropped(_, _, subject)
+        | TraceEvent::RequestUnread(_, _, subject)
+        | TraceEvent::Response(_, _, subject, _)
+        | TraceEvent::Late(_, _, subject)
+        | TraceEvent::TimedOut(_, _, subject)
+        | TraceEvent::Asks(subject, ..)
+        | TraceEvent::Told(subject, ..)
+        | TraceEvent::AnswerDropped(subject, ..)
+        | TraceEvent::Timer(subject, _)
+        | TraceEvent::Event(subject, _) => *subject == node,
+        TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, _, _) => {
+            [envelope.src, envelope.dst].contains(&node)
         }
     }
 }

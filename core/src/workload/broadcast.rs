@@ -128,35 +128,41 @@ impl Workload for Broadcast {
 
     fn judge(
         history: &[EntryOf<Broadcast>],
-        spread: &PropagationLog,
-        facts: &RunContext<'_>,
+        log: &PropagationLog,
+        run_context: &RunContext<'_>,
     ) -> Judged<Figures> {
         let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, spread, facts, None)
-            .and_problems(vanished(history, &reads, spread, facts))
+        set_figures::judge(&adds(history), &reads, log, run_context, None).with_problems(unacked_problems(
+            history,
+            &reads,
+            log,
+            run_context,
+        ))
     }
 
     fn judge_for(
         _: &Load,
         history: &[EntryOf<Broadcast>],
-        spread: &PropagationLog,
-        facts: &RunContext<'_>,
+        log: &PropagationLog,
+        run_context: &RunContext<'_>,
         figures: &[&str],
     ) -> Judged<Figures> {
         let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, spread, facts, Some(figures))
-            .and_problems(vanished(history, &reads, spread, facts))
+        set_figures::judge(&adds(history), &reads, log, run_context, Some(figures))
+            .with_problems(unacked_problems(history, &reads, log, run_context))
     }
 
     fn verdict(
         _: &Load,
         history: &[EntryOf<Broadcast>],
-        spread: &PropagationLog,
-        facts: &RunContext<'_>,
+        log: &PropagationLog,
+        run_context: &RunContext<'_>,
     ) -> Verdict {
         let reads = reads(history);
-        match set_figures::verdict(&adds(history), &reads, spread, facts) {
-            Verdict::Pass | Verdict::Unknown if !vanished(history, &reads, spread, facts).is_empty() => {
+        match set_figures::verdict(&adds(history), &reads, log, run_context) {
+            Verdict::Pass | Verdict::Unknown
+                if !unacked_problems(history, &reads, log, run_context).is_empty() =>
+            {
                 Verdict::Fail
             }
             verdict => verdict,
@@ -165,21 +171,24 @@ impl Workload for Broadcast {
 }
 
 fn adds(history: &[EntryOf<Broadcast>]) -> Vec<Add<'_>> {
-    let add = |entry: &'_ EntryOf<Broadcast>| {
+    let ack_index = |entry: &'_ EntryOf<Broadcast>| {
         matches!(entry.outcome, Outcome::Ok(Response::BroadcastOk)).then_some(entry.completed)
     };
     let adds = history.iter().filter_map(|entry| match &entry.request {
-        Request::Broadcast { message } => {
-            Some(Add { value: message, node: entry.node, invoked: entry.invoked, acknowledged: add(entry) })
-        }
+        Request::Broadcast { message } => Some(Add {
+            value: message,
+            node: entry.node,
+            invoked: entry.invoked,
+            acknowledged: ack_index(entry),
+        }),
         Request::Read | Request::GossipStats => None,
     });
     adds.collect()
 }
 
 fn reads(history: &[EntryOf<Broadcast>]) -> Vec<Read<'_>> {
-    let asked = history.iter().filter(|entry| entry.request == Request::Read);
-    let reads = asked.filter_map(|entry| match &entry.outcome {
+    let requests = history.iter().filter(|entry| entry.request == Request::Read);
+    let reads = requests.filter_map(|entry| match &entry.outcome {
         Outcome::Ok(Response::ReadOk { messages }) => Some(Read {
             node: entry.node,
             phase: entry.phase,
@@ -201,13 +210,15 @@ fn added_value(request: &Request) -> Option<&Value> {
 }
 
 /// Returns problems with values that no node acknowledged: they may not vanish once a read has shown them.
-fn vanished(
+fn unacked_problems(
     history: &[EntryOf<Broadcast>],
     reads: &[Read<'_>],
-    spread: &PropagationLog,
-    facts: &RunContext<'_>,
+    log: &PropagationLog,
+    run_context: &RunContext<'_>,
 ) -> Vec<Problem> {
-    unacknowledged::problems::<Broadcast>(history, added_value, reads, facts, |value| spread.first_two(value))
+    unacknowledged::problems::<Broadcast>(history, added_value, reads, run_context, |value| {
+        log.first_two(value)
+    })
 }
 
 #[cfg(test)]

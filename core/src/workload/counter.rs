@@ -200,8 +200,8 @@ impl<D: Deltas> Workload for Counter<D> {
         Ledger::new(members)
     }
 
-    fn judge(history: &[EntryOf<Self>], ledger: &Ledger, facts: &RunContext<'_>) -> Judged<Figures> {
-        figures::judge(history, ledger, facts)
+    fn judge(history: &[EntryOf<Self>], ledger: &Ledger, run_context: &RunContext<'_>) -> Judged<Figures> {
+        figures::judge(history, ledger, run_context)
     }
 }
 
@@ -211,7 +211,7 @@ mod tests {
     use crate::base::time::Span;
     use std::collections::BTreeMap;
 
-    fn drawn<D: Deltas>() -> Vec<Request> {
+    fn draw_requests<D: Deltas>() -> Vec<Request> {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(100), ..Load::default() };
         let operations = Counter::<D>::draw(&load, &Members::all(5), 5, Key::new(1, "load"));
         for operation in &operations {
@@ -221,9 +221,9 @@ mod tests {
     }
 
     /// Counts how often each number is drawn.
-    fn deltas<D: Deltas>() -> BTreeMap<i64, usize> {
+    fn delta_counts<D: Deltas>() -> BTreeMap<i64, usize> {
         let mut counts = BTreeMap::new();
-        for request in drawn::<D>() {
+        for request in draw_requests::<D>() {
             if let Request::Add { delta } = request {
                 *counts.entry(delta).or_default() += 1;
             }
@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn numbers_are_drawn_evenly_within_maelstroms_bounds() {
-        let (growing, any) = (deltas::<Growing>(), deltas::<Any>());
+        let (growing, any) = (delta_counts::<Growing>(), delta_counts::<Any>());
         assert_eq!(growing.keys().copied().collect::<Vec<_>>(), [0, 1, 2, 3, 4]);
         assert!(growing.values().all(|count| (590..740).contains(count)), "{growing:?}");
         assert_eq!(any.keys().copied().collect::<Vec<_>>(), (-5..=4).collect::<Vec<_>>());
@@ -242,12 +242,12 @@ mod tests {
     }
 
     #[test]
-    fn a_fair_coin_says_whether_to_add_or_to_read() {
-        let reads = |requests: Vec<Request>| {
+    fn adds_and_reads_are_drawn_in_maelstroms_proportions() {
+        let read_share = |requests: Vec<Request>| {
             let reads = requests.iter().filter(|request| **request == Request::Read).count();
             reads as f64 / requests.len() as f64
         };
-        let (growing, any) = (reads(drawn::<Growing>()), reads(drawn::<Any>()));
+        let (growing, any) = (read_share(draw_requests::<Growing>()), read_share(draw_requests::<Any>()));
         // For the counter that only grows, negative adds were skipped.
         assert!((0.48..0.52).contains(&any) && (0.64..0.69).contains(&growing), "{any} and {growing}");
     }

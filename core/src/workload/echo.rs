@@ -56,11 +56,11 @@ pub enum Event {}
 pub struct Figures {
     valid: Validity,
     errors: Vec<Mismatch>,
-    strict: StrictFigures,
+    strict: StrictEchoFigures,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct StrictFigures {
+struct StrictEchoFigures {
     attempt_count: u64,
     acknowledged_count: u64,
 }
@@ -133,10 +133,11 @@ impl Workload for Echo {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<Echo>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
-        let (answers, refused) = (answers(history), refused(history));
-        let wrong: Vec<&Answer<'_>> = answers.iter().filter(|answer| answer.sent != answer.heard).collect();
+        let (answers, rejected) = (answers(history), rejected(history));
+        let wrong: Vec<&EchoExchange<'_>> =
+            answers.iter().filter(|answer| answer.sent != answer.received).collect();
         let (attempts, acknowledged) = (history.len() as u64, answers.len() as u64);
-        let maelstrom = match (wrong.is_empty(), refused.is_empty()) {
+        let maelstrom = match (wrong.is_empty(), rejected.is_empty()) {
             (true, true) => Verdict::Pass,
             (false, _) | (_, false) => Verdict::Fail,
         };
@@ -146,8 +147,8 @@ impl Workload for Echo {
             (true, _) => Verdict::Pass,
         };
         let mut row = format!("{attempts} sent, {acknowledged} answered, {} wrong", wrong.len());
-        if !refused.is_empty() {
-            row += &format!(", {} rejected (which Maelstrom counts as wrong)", refused.len());
+        if !rejected.is_empty() {
+            row += &format!(", {} rejected (which Maelstrom counts as wrong)", rejected.len());
         }
         Judged {
             strict,
@@ -162,24 +163,24 @@ impl Workload for Echo {
             rows: vec![("echoes", row)],
             figures: Figures {
                 valid: maelstrom.into(),
-                errors: wrong.iter().map(|answer| answer.mismatch()).chain(refused).collect(),
-                strict: StrictFigures { attempt_count: attempts, acknowledged_count: acknowledged },
+                errors: wrong.iter().map(|answer| answer.mismatch()).chain(rejected).collect(),
+                strict: StrictEchoFigures { attempt_count: attempts, acknowledged_count: acknowledged },
             },
         }
     }
 }
 
 /// A request with its response.
-struct Answer<'a> {
+struct EchoExchange<'a> {
     entry: &'a EntryOf<Echo>,
     sent: &'a Value,
-    heard: &'a Value,
+    received: &'a Value,
 }
 
-fn answers(history: &[EntryOf<Echo>]) -> Vec<Answer<'_>> {
+fn answers(history: &[EntryOf<Echo>]) -> Vec<EchoExchange<'_>> {
     let answers = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
-        (Request::Echo { echo: sent }, Outcome::Ok(Response::EchoOk { echo: heard })) => {
-            Some(Answer { entry, sent, heard })
+        (Request::Echo { echo: sent }, Outcome::Ok(Response::EchoOk { echo: received })) => {
+            Some(EchoExchange { entry, sent, received })
         }
         (Request::Echo { .. }, Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) => None,
     });
@@ -187,26 +188,27 @@ fn answers(history: &[EntryOf<Echo>]) -> Vec<Answer<'_>> {
 }
 
 /// Returns the requests that certainly failed. Maelstrom counts them as errors.
-fn refused(history: &[EntryOf<Echo>]) -> Vec<Mismatch> {
-    let refused = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
+fn rejected(history: &[EntryOf<Echo>]) -> Vec<Mismatch> {
+    let rejected = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
         (Request::Echo { echo }, Outcome::Fail(_)) => {
             Some(Mismatch { expected: echo.clone(), received: None, node: entry.node })
         }
         (Request::Echo { .. }, Outcome::Open | Outcome::Ok(_) | Outcome::Info(_)) => None,
     });
-    refused.collect()
+    rejected.collect()
 }
 
-impl Answer<'_> {
+impl EchoExchange<'_> {
     fn problem(&self) -> Problem {
-        let Answer { entry, sent, heard } = self;
-        let (node, asked, answered) = (entry.node, entry.invoked.at, entry.completed.at);
-        let text = format!("{node} was asked at {asked} to echo {sent}, and answered {heard} at {answered}");
+        let EchoExchange { entry, sent, received } = self;
+        let (node, invoked, completed) = (entry.node, entry.invoked.at, entry.completed.at);
+        let text =
+            format!("{node} was asked at {invoked} to echo {sent}, and answered {received} at {completed}");
         Problem { kind: "wrong".into(), text, value: None }
     }
 
     fn mismatch(&self) -> Mismatch {
-        Mismatch { expected: self.sent.clone(), received: Some(self.heard.clone()), node: self.entry.node }
+        Mismatch { expected: self.sent.clone(), received: Some(self.received.clone()), node: self.entry.node }
     }
 }
 
@@ -227,18 +229,20 @@ mod tests {
     /// "ok 12ms 7".
     fn history(text: &str) -> Vec<EntryOf<Echo>> {
         let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
-        let entry = |(place, words): (u64, Vec<&str>)| {
-            let [asked, node, sent, end, ended, heard @ ..] = &words[..] else { panic!("{words:?}") };
+        let entry = |(index, words): (u64, Vec<&str>)| {
+            let [invoked, node, sent, outcome, completed, received @ ..] = &words[..] else {
+                panic!("{words:?}")
+            };
             let stamp = |at: &str, index| HistoryIndex { index, at: at.parse().unwrap() };
             Entry {
                 client: ClientId(0),
                 node: NodeId(node[1..].parse().unwrap()),
                 request: Request::Echo { echo: value(sent) },
                 phase: Phase::Storm,
-                invoked: stamp(asked, place * 2),
-                completed: stamp(ended, place * 2 + 1),
-                outcome: match *end {
-                    "ok" => Outcome::Ok(Response::EchoOk { echo: value(heard[0]) }),
+                invoked: stamp(invoked, index * 2),
+                completed: stamp(completed, index * 2 + 1),
+                outcome: match *outcome {
+                    "ok" => Outcome::Ok(Response::EchoOk { echo: value(received[0]) }),
                     "info" => Outcome::Info(Reason::TimedOut),
                     "fail" => Outcome::Fail(Reason::TimedOut),
                     _ => Outcome::Open,
@@ -250,8 +254,8 @@ mod tests {
 
     fn judge(text: &str) -> Judged<Figures> {
         let members = Members::all(3);
-        let facts = RunContext::new(&members);
-        Echo::judge(&history(text), &(), &facts)
+        let run_context = RunContext::new(&members);
+        Echo::judge(&history(text), &(), &run_context)
     }
 
     fn verdicts(text: &str) -> (Verdict, Verdict) {
@@ -260,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn echoes_of_what_was_sent_pass() {
+    fn correct_echoes_pass() {
         let judged = judge(
             "10ms n0 7 ok 12ms 7
              11ms n1 \"x\" ok 13ms \"x\"
@@ -286,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn without_an_answer_it_cannot_be_told() {
+    fn without_a_response_the_strict_verdict_is_unknown() {
         for text in ["", "10ms n0 7 info 5.01s", "10ms n0 7 open 10ms"] {
             assert_eq!(verdicts(text), (Verdict::Pass, Verdict::Unknown), "{text}");
         }
@@ -294,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_wrong_to_maelstrom_and_says_nothing_strictly() {
+    fn a_rejection_fails_only_maelstroms_verdict() {
         assert_eq!(verdicts("10ms n0 7 fail 11ms"), (Verdict::Fail, Verdict::Unknown));
         let judged = judge("10ms n0 7 ok 12ms 7\n 11ms n1 8 fail 12ms\n 12ms n1 9 info 5.012s");
         assert_eq!((judged.maelstrom, judged.strict), (Verdict::Fail, Verdict::Pass));
@@ -308,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_day_in_all_its_figures() {
+    fn the_report_lists_every_wrong_echo() {
         let judged = judge(
             "10ms n0 7 ok 12ms 7
              11ms n1 8 ok 13ms 9
@@ -341,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_ask_for_maelstroms_sentence_and_nothing_at_the_end() {
+    fn clients_send_maelstroms_text_and_no_final_request() {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(20), ..Load::default() };
         let operations = Echo::draw(&load, &Members::all(5), 5, Key::new(1, "load"));
         assert!((1_900..2_100).contains(&operations.len()), "{}", operations.len());
@@ -360,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn the_load_is_the_loads() {
+    fn config_methods_delegate_to_the_load() {
         let load = Load { rate: -1.0, time_limit: Span::from_secs(7), ..Load::default() };
         assert_eq!(Echo::problem(&load), load.problem());
         assert_eq!(Echo::problem(&Load::default()), None);

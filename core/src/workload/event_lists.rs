@@ -6,8 +6,8 @@ use crate::base::time::Time;
 
 /// Collects all events, each with its time and its node.
 impl<E: Clone> EventCollector<E> for Vec<(Time, NodeId, E)> {
-    fn see(&mut self, at: Time, node: NodeId, event: &E) {
-        self.push((at, node, event.clone()));
+    fn see(&mut self, time: Time, node: NodeId, event: &E) {
+        self.push((time, node, event.clone()));
     }
     fn snapshot(&self) -> Option<Self> {
         Some(self.clone())

@@ -113,33 +113,43 @@ impl Workload for GSet {
         PropagationLog::new(members)
     }
 
-    fn judge(history: &[EntryOf<GSet>], spread: &PropagationLog, facts: &RunContext<'_>) -> Judged<Figures> {
+    fn judge(
+        history: &[EntryOf<GSet>],
+        log: &PropagationLog,
+        run_context: &RunContext<'_>,
+    ) -> Judged<Figures> {
         let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, spread, facts, None)
-            .and_problems(vanished(history, &reads, spread, facts))
+        set_figures::judge(&adds(history), &reads, log, run_context, None).with_problems(unacked_problems(
+            history,
+            &reads,
+            log,
+            run_context,
+        ))
     }
 
     fn judge_for(
         _: &Load,
         history: &[EntryOf<GSet>],
-        spread: &PropagationLog,
-        facts: &RunContext<'_>,
+        log: &PropagationLog,
+        run_context: &RunContext<'_>,
         figures: &[&str],
     ) -> Judged<Figures> {
         let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, spread, facts, Some(figures))
-            .and_problems(vanished(history, &reads, spread, facts))
+        set_figures::judge(&adds(history), &reads, log, run_context, Some(figures))
+            .with_problems(unacked_problems(history, &reads, log, run_context))
     }
 
     fn verdict(
         _: &Load,
         history: &[EntryOf<GSet>],
-        spread: &PropagationLog,
-        facts: &RunContext<'_>,
+        log: &PropagationLog,
+        run_context: &RunContext<'_>,
     ) -> Verdict {
         let reads = reads(history);
-        match set_figures::verdict(&adds(history), &reads, spread, facts) {
-            Verdict::Pass | Verdict::Unknown if !vanished(history, &reads, spread, facts).is_empty() => {
+        match set_figures::verdict(&adds(history), &reads, log, run_context) {
+            Verdict::Pass | Verdict::Unknown
+                if !unacked_problems(history, &reads, log, run_context).is_empty() =>
+            {
                 Verdict::Fail
             }
             verdict => verdict,
@@ -179,13 +189,13 @@ fn added_value(request: &Request) -> Option<&Value> {
 }
 
 /// Returns problems with values that no node acknowledged: they may not vanish once a read has shown them.
-fn vanished(
+fn unacked_problems(
     history: &[EntryOf<GSet>],
     reads: &[Read<'_>],
-    spread: &PropagationLog,
-    facts: &RunContext<'_>,
+    log: &PropagationLog,
+    run_context: &RunContext<'_>,
 ) -> Vec<Problem> {
-    unacknowledged::problems::<GSet>(history, added_value, reads, facts, |value| spread.first_two(value))
+    unacknowledged::problems::<GSet>(history, added_value, reads, run_context, |value| log.first_two(value))
 }
 
 #[cfg(test)]
@@ -196,24 +206,24 @@ mod tests {
     use crate::base::time::Span;
     use crate::base::time::Time;
     use crate::workload::EventCollector as _;
-    use crate::workload::set_full::tests::{Ask, story};
-    use crate::workload::{Entry, Metric, Phase, Verdict, cases};
+    use crate::workload::set_full::tests::{SetRequest, story};
+    use crate::workload::{Entry, Metric, Phase, Verdict, case_count};
 
     /// Judges a story as a g-set history, with these crashes.
-    fn judged(nodes: u32, text: &str, crashes: &[(NodeId, Time)]) -> Judged<Figures> {
+    fn judge_story(nodes: u32, text: &str, crashes: &[(NodeId, Time)]) -> Judged<Figures> {
         let (members, story) = (Members::all(nodes), story(text));
         let history = story.entries.iter().map(|entry| Entry {
             client: entry.client,
             node: entry.node,
             request: match &entry.request {
-                Ask::Add(value) => Request::Add { element: value.clone() },
-                Ask::Read => Request::Read,
+                SetRequest::Add(value) => Request::Add { element: value.clone() },
+                SetRequest::Read => Request::Read,
             },
             phase: entry.phase,
             invoked: entry.invoked,
             completed: entry.completed,
             outcome: match &entry.outcome {
-                Outcome::Ok(_) if entry.request != Ask::Read => Outcome::Ok(Response::AddOk),
+                Outcome::Ok(_) if entry.request != SetRequest::Read => Outcome::Ok(Response::AddOk),
                 Outcome::Ok(values) => Outcome::Ok(Response::ReadOk { value: values.clone() }),
                 Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
                 Outcome::Info(reason) => Outcome::Info(reason.clone()),
@@ -221,33 +231,33 @@ mod tests {
             },
         });
         let history: Vec<EntryOf<GSet>> = history.collect();
-        let mut spread = GSet::witness(&members);
-        for (at, node, value) in &story.holders {
-            spread.see(*at, *node, &Event::Delivered { value: value.clone(), hops: 0 });
+        let mut log = GSet::witness(&members);
+        for (time, node, value) in &story.holders {
+            log.see(*time, *node, &Event::Delivered { value: value.clone(), hops: 0 });
         }
-        let facts = RunContext { crashes, ..story.facts(&members) };
-        GSet::judge(&history, &spread, &facts)
+        let run_context = RunContext { crashes, ..story.run_context(&members) };
+        GSet::judge(&history, &log, &run_context)
     }
 
     /// Returns Maelstrom's verdict, the strict verdict, and the problems of a story.
-    fn says(nodes: u32, text: &str) -> (Verdict, Verdict, Vec<String>) {
-        let judged = judged(nodes, text, &[]);
+    fn verdicts(nodes: u32, text: &str) -> (Verdict, Verdict, Vec<String>) {
+        let judged = judge_story(nodes, text, &[]);
         (judged.maelstrom, judged.strict, judged.problems.into_iter().map(|problem| problem.text).collect())
     }
 
     #[test]
-    fn it_is_judged_as_broadcast_is() {
-        let story = |shown: &str| {
+    fn the_rules_of_broadcast_apply() {
+        let story = |values: &str| {
             format!(
                 "10ms add 1 n0 ok 12ms
                  20ms add 2 n0 info 5.02s
-                 30s read n0 ok 30s {shown} final
-                 30s read n1 ok 30s {shown} final"
+                 30s read n0 ok 30s {values} final
+                 30s read n1 ok 30s {values} final"
             )
         };
-        assert_eq!(says(2, &story("[1]")), (Verdict::Pass, Verdict::Pass, vec![]));
-        assert_eq!(says(2, &story("[1 2]")), (Verdict::Pass, Verdict::Pass, vec![]));
-        for (shown, why) in [
+        assert_eq!(verdicts(2, &story("[1]")), (Verdict::Pass, Verdict::Pass, vec![]));
+        assert_eq!(verdicts(2, &story("[1 2]")), (Verdict::Pass, Verdict::Pass, vec![]));
+        for (values, reason) in [
             (
                 "[]",
                 "value 1 was acknowledged, but is not in the final read of n0, n1; no read there ever showed it",
@@ -255,64 +265,65 @@ mod tests {
             ("[1 1]", "a read of n0 shows value 1 twice"),
             ("[1 9]", "a read of n0 shows value 9, which no client sent"),
         ] {
-            let (_, strict, problems) = says(2, &story(shown));
-            assert_eq!((strict, problems[0].as_str()), (Verdict::Fail, why));
+            let (_, strict, problems) = verdicts(2, &story(values));
+            assert_eq!((strict, problems[0].as_str()), (Verdict::Fail, reason));
         }
-        let silent = says(3, &story("[1]"));
+        let silent = verdicts(3, &story("[1]"));
         assert_eq!(silent.2, ["n2 did not answer its final read"]);
-        let nothing_read = says(0, "10ms add 1 n0 ok 12ms");
+        let nothing_read = verdicts(0, "10ms add 1 n0 ok 12ms");
         assert_eq!((nothing_read.0, nothing_read.1), (Verdict::Unknown, Verdict::Pass));
     }
 
     #[test]
     fn a_value_that_a_read_showed_does_not_vanish() {
         // No client received an acknowledgement for value 2.
-        let story = |shown: &str, last: [&str; 2]| {
+        let story = |values: &str, finals: [&str; 2]| {
             format!(
                 "10ms add 1 n0 ok 12ms
                  20ms add 2 n0 info 5.02s
-                 6s read n0 ok 6.001s {shown}
+                 6s read n0 ok 6.001s {values}
                  30s read n0 ok 30s {} final
                  30.1s read n1 ok 30.1s {} final",
-                last[0], last[1]
+                finals[0], finals[1]
             )
         };
-        for last in [["[1]", "[1]"], ["[1 2]", "[1 2]"]] {
-            assert_eq!(says(2, &story("[1]", last)).1, Verdict::Pass, "{last:?}");
+        for finals in [["[1]", "[1]"], ["[1 2]", "[1 2]"]] {
+            assert_eq!(verdicts(2, &story("[1]", finals)).1, Verdict::Pass, "{finals:?}");
         }
-        assert_eq!(says(2, &story("[1 2]", ["[1 2]", "[1 2]"])), (Verdict::Pass, Verdict::Pass, vec![]));
-        let why = "a value that was shown must not vanish, even if it was never acknowledged";
-        for (shown, last, at, by, verdict) in [
+        assert_eq!(verdicts(2, &story("[1 2]", ["[1 2]", "[1 2]"])), (Verdict::Pass, Verdict::Pass, vec![]));
+        let reason = "a value that was shown must not vanish, even if it was never acknowledged";
+        for (values, finals, lacking, reader, verdict) in [
             ("[1 2]", ["[1]", "[1]"], "n0, n1", "n0 at 6.000s", Verdict::Fail),
             ("[1 2]", ["[1 2]", "[1]"], "n1", "n0 at 6.000s", Verdict::Fail),
             ("[1]", ["[1 2]", "[1]"], "n1", "n0 at 30.000s", Verdict::Fail),
             // Maelstrom's verdict depends on which node is read last.
             ("[1]", ["[1]", "[1 2]"], "n0", "n1 at 30.100s", Verdict::Pass),
         ] {
-            let text =
-                format!("value 2 is not in the final read of {at}, but a read of {by} had shown it; {why}");
-            assert_eq!(says(2, &story(shown, last)), (verdict, Verdict::Fail, vec![text]));
+            let text = format!(
+                "value 2 is not in the final read of {lacking}, but a read of {reader} had shown it; {reason}"
+            );
+            assert_eq!(verdicts(2, &story(values, finals)), (verdict, Verdict::Fail, vec![text]));
         }
     }
 
     #[test]
     fn a_value_that_only_a_lost_disk_had_may_vanish() {
-        let shown_and_lost = |happens: &str| {
+        let verdict_after = |events: &str| {
             let story = format!(
                 "10ms add 1 n0 ok 12ms
                  20ms add 2 n0 info 5.02s
                  21ms has 2 n0
                  6s read n0 ok 6.001s [1 2]
-                 {happens}
+                 {events}
                  30s read n0 ok 30s [1] final
                  30s read n1 ok 30s [1] final"
             );
-            says(2, &story).1
+            verdicts(2, &story).1
         };
-        assert_eq!(shown_and_lost("7s wipe n0"), Verdict::Pass);
-        assert_eq!(shown_and_lost("7s wipe n1"), Verdict::Fail);
-        assert_eq!(shown_and_lost("6.5s has 2 n1\n7s wipe n0"), Verdict::Fail);
-        assert_eq!(shown_and_lost("grace 2s\n7s wipe n0"), Verdict::Pass);
+        assert_eq!(verdict_after("7s wipe n0"), Verdict::Pass);
+        assert_eq!(verdict_after("7s wipe n1"), Verdict::Fail);
+        assert_eq!(verdict_after("6.5s has 2 n1\n7s wipe n0"), Verdict::Fail);
+        assert_eq!(verdict_after("grace 2s\n7s wipe n0"), Verdict::Pass);
     }
 
     #[test]
@@ -322,18 +333,18 @@ mod tests {
                      30s read n0 ok 30s [1 2] final";
         let text = "a read of n0 at 30.000s shows value 2, but n0 had rejected it with error 11, which means that the value was not and will \
                     not be added; answer with error 13 if that is unknown";
-        assert_eq!(says(1, story), (Verdict::Pass, Verdict::Fail, vec![text.to_owned()]));
-        assert_eq!(says(1, &story.replace("[1 2]", "[1]")), (Verdict::Pass, Verdict::Pass, vec![]));
+        assert_eq!(verdicts(1, story), (Verdict::Pass, Verdict::Fail, vec![text.to_owned()]));
+        assert_eq!(verdicts(1, &story.replace("[1 2]", "[1]")), (Verdict::Pass, Verdict::Pass, vec![]));
     }
 
     /// Creates a story of two nodes with up to four adds. In about half of the stories some reads are wrong.
-    fn random(stream: &mut Stream) -> String {
+    fn random_story(stream: &mut Stream) -> String {
         let mut story = String::new();
-        let mut shown: Vec<u64> = Vec::new();
+        let mut added: Vec<u64> = Vec::new();
         let adds = 1 + stream.below(4);
         let is_wrong = stream.below(2) == 0;
-        let read = |shown: &[u64], rest: &str, stream: &mut Stream| {
-            let mut values = shown.to_vec();
+        let read = |added: &[u64], prefix: &str, stream: &mut Stream| {
+            let mut values = added.to_vec();
             if is_wrong && stream.below(3) == 0 {
                 match stream.below(3) {
                     0 if !values.is_empty() => _ = values.pop(),
@@ -342,107 +353,110 @@ mod tests {
                 }
             }
             let values: Vec<String> = values.iter().map(u64::to_string).collect();
-            format!("{rest} [{}]", values.join(" "))
+            format!("{prefix} [{}]", values.join(" "))
         };
         for value in 0..adds {
-            let (at, node) = (1 + 10 * value, stream.below(2));
+            let (time, node) = (1 + 10 * value, stream.below(2));
             let outcome = ["ok", "ok", "info", "rejected"][stream.below(4) as usize];
-            story += &format!("{at}s add {value} n{node} {outcome} {}s\n", at + 1);
+            story += &format!("{time}s add {value} n{node} {outcome} {}s\n", time + 1);
             if outcome == "ok" || (outcome == "info" && stream.below(2) == 0) {
-                shown.push(value);
+                added.push(value);
             }
-            let line = format!("{}s read n{} ok {}s", at + 3, stream.below(2), at + 4);
-            story += &(read(&shown, &line, stream) + "\n");
+            let line = format!("{}s read n{} ok {}s", time + 3, stream.below(2), time + 4);
+            story += &(read(&added, &line, stream) + "\n");
         }
         for node in 0..2 {
             let line = format!("{}s read n{node} ok {}s", 100 + node, 100 + node);
-            story += &(read(&shown, &line, stream) + " final\n");
+            story += &(read(&added, &line, stream) + " final\n");
         }
         story
     }
 
-    /// Reads the definition word by word: a set that only grows, and that is the same on all nodes in the end.
+    /// Reference checker: the set only grows, and is the same on all nodes in the end.
     fn is_correct(story: &str) -> bool {
         let story = crate::workload::set_full::tests::story(story);
-        let adds: Vec<_> = story.entries.iter().filter(|entry| entry.request != Ask::Read).collect();
-        let reads: Vec<_> = story.entries.iter().filter(|entry| entry.request == Ask::Read).collect();
-        let shows = |read: &Entry<Ask, ValueList>, value: &Value| match &read.outcome {
-            Outcome::Ok(values) => values.iter().filter(|shown| *shown == value).count(),
+        let adds: Vec<_> = story.entries.iter().filter(|entry| entry.request != SetRequest::Read).collect();
+        let reads: Vec<_> = story.entries.iter().filter(|entry| entry.request == SetRequest::Read).collect();
+        let occurrences = |read: &Entry<SetRequest, ValueList>, value: &Value| match &read.outcome {
+            Outcome::Ok(values) => values.iter().filter(|other| *other == value).count(),
             _ => 0,
         };
-        let known = |read: &&Entry<Ask, ValueList>| {
-            let is_asked = |value: &Value| {
-                let asked = |add: &&&Entry<Ask, ValueList>| {
-                    add.request == Ask::Add(value.clone()) && add.invoked < read.completed
+        let has_only_added = |read: &&Entry<SetRequest, ValueList>| {
+            let was_added = |value: &Value| {
+                let is_source = |add: &&&Entry<SetRequest, ValueList>| {
+                    add.request == SetRequest::Add(value.clone()) && add.invoked < read.completed
                 };
-                adds.iter().any(|add| asked(&add))
+                adds.iter().any(|add| is_source(&add))
             };
             let Outcome::Ok(values) = &read.outcome else { return false };
-            values.iter().all(is_asked)
+            values.iter().all(was_added)
         };
-        let is_held = |add: &&Entry<Ask, ValueList>| {
-            let Ask::Add(value) = &add.request else { return false };
-            let is_shown = reads.iter().any(|read| shows(read, value) > 0);
+        let is_consistent = |add: &&Entry<SetRequest, ValueList>| {
+            let SetRequest::Add(value) = &add.request else { return false };
+            let is_shown = reads.iter().any(|read| occurrences(read, value) > 0);
             match &add.outcome {
                 Outcome::Fail(_) => !is_shown,
-                Outcome::Ok(_) => {
-                    reads.iter().filter(|it| it.phase == Phase::Final).all(|it| shows(it, value) > 0)
-                }
+                Outcome::Ok(_) => reads
+                    .iter()
+                    .filter(|read| read.phase == Phase::Final)
+                    .all(|read| occurrences(read, value) > 0),
                 _ => {
-                    let finals = reads.iter().filter(|it| it.phase == Phase::Final);
-                    !is_shown || finals.into_iter().all(|it| shows(it, value) > 0)
+                    let finals = reads.iter().filter(|read| read.phase == Phase::Final);
+                    !is_shown || finals.into_iter().all(|read| occurrences(read, value) > 0)
                 }
             }
         };
-        let once = |read: &&Entry<Ask, ValueList>| {
+        let has_no_duplicates = |read: &&Entry<SetRequest, ValueList>| {
             let Outcome::Ok(values) = &read.outcome else { return false };
-            values.iter().all(|value| shows(read, value) == 1)
+            values.iter().all(|value| occurrences(read, value) == 1)
         };
-        adds.iter().all(is_held) && reads.iter().all(|read| known(read) && once(read))
+        adds.iter().all(is_consistent)
+            && reads.iter().all(|read| has_only_added(read) && has_no_duplicates(read))
     }
 
     #[test]
-    fn the_judge_agrees_with_a_plain_reading() {
-        let (mut right, mut wrong) = (0, 0);
-        for number in 0..cases(3_000) {
-            let story = random(&mut Key::new(number, "sets").stream());
-            let (_, strict, problems) = says(2, &story);
+    fn the_judge_agrees_with_the_reference_checker() {
+        let (mut valid, mut invalid) = (0, 0);
+        for seed in 0..case_count(3_000) {
+            let story = random_story(&mut Key::new(seed, "sets").stream());
+            let (_, strict, problems) = verdicts(2, &story);
             assert_eq!(strict != Verdict::Fail, is_correct(&story), "{problems:?}\n{story}");
-            *if strict == Verdict::Fail { &mut wrong } else { &mut right } += 1;
+            *if strict == Verdict::Fail { &mut invalid } else { &mut valid } += 1;
         }
-        assert!(right > 1_000 && wrong > 500, "{right} right, {wrong} wrong");
+        assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong");
     }
 
     #[test]
-    fn what_a_wipe_took_is_forgiven() {
+    fn wiping_the_only_copy_excuses_a_lost_value() {
         let story = "10ms add 1 n0 ok 12ms
                      10ms has 1 n0
                      20ms wipe n0
                      30s read n0 ok 30s [] final";
-        assert_eq!(says(1, story), (Verdict::Fail, Verdict::Pass, vec![]));
+        assert_eq!(verdicts(1, story), (Verdict::Fail, Verdict::Pass, vec![]));
     }
 
     /// Returns the strict verdict if n1 acknowledges value 1 at 12 ms, and no final read shows it.
-    fn when_it_is_gone(what_happened: &str) -> Verdict {
-        let story = format!("10ms add 1 n1 ok 12ms\n {what_happened}\n 30s read n1 ok 30s [] final");
-        says(2, &format!("{story}\n 30s read n0 ok 30s [] final")).1
+    fn verdict_if_missing(events: &str) -> Verdict {
+        let story = format!("10ms add 1 n1 ok 12ms\n {events}\n 30s read n1 ok 30s [] final");
+        verdicts(2, &format!("{story}\n 30s read n0 ok 30s [] final")).1
     }
 
     #[test]
-    fn only_the_wipe_of_who_had_it_alone_is_an_excuse() {
-        assert_eq!(when_it_is_gone("11ms has 1 n1\n 20ms wipe n1"), Verdict::Pass);
-        assert_eq!(when_it_is_gone("11ms has 1 n1\n 20ms wipe n1\n 21ms has 1 n0"), Verdict::Pass);
-        assert_eq!(when_it_is_gone("11ms has 1 n1\n 15ms has 1 n0\n 20ms wipe n1"), Verdict::Fail);
-        assert_eq!(when_it_is_gone("11ms has 1 n1\n 20ms wipe n0"), Verdict::Fail);
+    fn only_a_wipe_of_the_sole_holder_excuses_a_loss() {
+        assert_eq!(verdict_if_missing("11ms has 1 n1\n 20ms wipe n1"), Verdict::Pass);
+        assert_eq!(verdict_if_missing("11ms has 1 n1\n 20ms wipe n1\n 21ms has 1 n0"), Verdict::Pass);
+        assert_eq!(verdict_if_missing("11ms has 1 n1\n 15ms has 1 n0\n 20ms wipe n1"), Verdict::Fail);
+        assert_eq!(verdict_if_missing("11ms has 1 n1\n 20ms wipe n0"), Verdict::Fail);
         let between = "10ms has 1 n1\n 11ms wipe n1";
-        assert_eq!(when_it_is_gone(between), Verdict::Fail, "it was acknowledged after the wipe");
+        assert_eq!(verdict_if_missing(between), Verdict::Fail, "it was acknowledged after the wipe");
     }
 
     #[test]
     fn an_add_that_was_not_acknowledged_may_be_missing() {
-        for end in ["info 5.02s", "fail 21ms", "open 20ms"] {
-            let story = format!("10ms add 1 n0 ok 12ms\n 20ms add 2 n0 {end}\n 30s read n0 ok 30s [1] final");
-            assert_eq!(says(1, &story).1, Verdict::Pass, "{end}");
+        for outcome in ["info 5.02s", "fail 21ms", "open 20ms"] {
+            let story =
+                format!("10ms add 1 n0 ok 12ms\n 20ms add 2 n0 {outcome}\n 30s read n0 ok 30s [1] final");
+            assert_eq!(verdicts(1, &story).1, Verdict::Pass, "{outcome}");
         }
     }
 
@@ -452,45 +466,45 @@ mod tests {
                      20ms read n1 ok 21ms []
                      30s read n0 ok 30s [1] final
                      30s read n1 ok 30s [1] final";
-        assert_eq!(says(2, story), (Verdict::Pass, Verdict::Pass, vec![]));
+        assert_eq!(verdicts(2, story), (Verdict::Pass, Verdict::Pass, vec![]));
         let only_in_the_storm = "10ms add 1 n0 ok 12ms\n 20ms read n0 ok 21ms [1]";
-        assert_eq!(says(1, only_in_the_storm).2, ["n0 did not answer its final read"]);
+        assert_eq!(verdicts(1, only_in_the_storm).2, ["n0 did not answer its final read"]);
     }
 
     #[test]
-    fn the_stamps_of_adds_and_reads_are_those_of_the_history() {
+    fn latencies_use_the_times_of_the_history() {
         let latency = |text: &str| {
-            let metrics = judged(1, text, &[]).metrics;
+            let metrics = judge_story(1, text, &[]).metrics;
             metrics.into_iter().find(|(name, _)| *name == "stable_latency_max").unwrap().1
         };
-        let (shown, late) = ("60ms read n0 ok 90ms [1]", "20ms read n0 ok 50ms []");
-        let acknowledged = format!("10ms add 1 n0 ok 14ms\n {late}\n {shown}");
+        let (fresh, stale) = ("60ms read n0 ok 90ms [1]", "20ms read n0 ok 50ms []");
+        let acknowledged = format!("10ms add 1 n0 ok 14ms\n {stale}\n {fresh}");
         assert_eq!(latency(&acknowledged), Metric::Span(Span::from_millis(6)), "20 ms less 14 ms");
         let read = "10ms add 1 n0 info 5.01s\n 60ms read n0 ok 70ms [1]\n 80ms read n0 ok 81ms []";
         let read = format!("{read}\n 90ms read n0 ok 91ms [1]");
         assert_eq!(latency(&read), Metric::Span(Span::from_millis(10)), "80 ms less 70 ms");
         let shown_before_it_was_answered = "10ms add 1 n0 ok 40ms\n 20ms read n0 ok 30ms [1] final";
-        assert_eq!(says(1, shown_before_it_was_answered).1, Verdict::Pass, "the value was not invented");
+        assert_eq!(verdicts(1, shown_before_it_was_answered).1, Verdict::Pass, "the value was not invented");
     }
 
     #[test]
-    fn what_only_a_disk_can_have_kept_is_told() {
+    fn values_that_survived_only_on_disk_are_reported() {
         let story = "10ms add 1 n0 ok 12ms
                      11ms has 1 n0
                      20ms has 1 n1
                      30s read n0 ok 30s [1] final
                      30s read n1 ok 30s [1] final";
-        let told = |crashes: &[(NodeId, Time)]| {
-            let judged = judged(2, story, crashes);
+        let report = |crashes: &[(NodeId, Time)]| {
+            let judged = judge_story(2, story, crashes);
             let kept = judged.metrics.into_iter().find(|(name, _)| *name == "kept").unwrap().1;
             (kept, judged.rows.iter().find(|(label, _)| *label == "values").unwrap().1.clone())
         };
         let at = |text: &str| text.parse().unwrap();
         let kept = "1 sent, 1 acknowledged, 0 lost, 1 survived a crash only on a disk";
-        assert_eq!(told(&[(NodeId(0), at("15ms"))]), (Metric::Count(1), kept.to_owned()));
-        let not = (Metric::Count(0), "1 sent, 1 acknowledged, 0 lost".to_owned());
-        assert_eq!(told(&[]), not);
-        assert_eq!(told(&[(NodeId(0), at("21ms"))]), not, "n1 had it by then");
+        assert_eq!(report(&[(NodeId(0), at("15ms"))]), (Metric::Count(1), kept.to_owned()));
+        let not_kept = (Metric::Count(0), "1 sent, 1 acknowledged, 0 lost".to_owned());
+        assert_eq!(report(&[]), not_kept);
+        assert_eq!(report(&[(NodeId(0), at("21ms"))]), not_kept, "n1 had it by then");
     }
 
     #[test]

@@ -93,8 +93,8 @@ pub enum Response {
 
 /// Reads the messages of a poll. Accepts `null` for an empty list, as Maelstrom does, because Go serializes a nil slice as `null`.
 fn messages<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, Entries>, D::Error> {
-    let read = BTreeMap::<String, Option<Entries>>::deserialize(deserializer)?;
-    Ok(read.into_iter().map(|(key, entries)| (key, entries.unwrap_or_default())).collect())
+    let nullable = BTreeMap::<String, Option<Entries>>::deserialize(deserializer)?;
+    Ok(nullable.into_iter().map(|(key, entries)| (key, entries.unwrap_or_default())).collect())
 }
 
 /// Nodes emit no events.
@@ -118,12 +118,12 @@ impl Workload for Kafka {
     type Witness = ();
     type Figures = Figures;
 
-    fn problem(knobs: &Knobs) -> Option<(&'static str, String)> {
-        knobs.problem()
+    fn problem(config: &Knobs) -> Option<(&'static str, String)> {
+        config.problem()
     }
 
-    fn draw(knobs: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-        draw::draw(knobs, members, clients, key)
+    fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+        draw::draw(config, members, clients, key)
     }
 
     fn final_request() -> Option<Request> {
@@ -158,22 +158,22 @@ impl Workload for Kafka {
     }
 
     fn memory() -> Option<Box<dyn ClientSession<Request, Response>>> {
-        Some(Box::new(client_state::Followers::default()))
+        Some(Box::new(client_state::Consumers::default()))
     }
 
     fn witness(_: &Members) {}
 
-    fn judge(history: &[EntryOf<Kafka>], (): &(), facts: &RunContext<'_>) -> Judged<Figures> {
-        figures::judge(history, facts)
+    fn judge(history: &[EntryOf<Kafka>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
+        figures::judge(history, run_context)
     }
 }
 
-fn effects(request: &Request) -> ReadOrWrite {
+fn effect(request: &Request) -> ReadOrWrite {
     if Kafka::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
 }
 
 /// Returns the messages of a poll, if it was answered.
-fn polled(entry: &EntryOf<Kafka>) -> Option<&BTreeMap<String, Entries>> {
+fn polled_messages(entry: &EntryOf<Kafka>) -> Option<&BTreeMap<String, Entries>> {
     match &entry.outcome {
         Outcome::Ok(Response::PollOk { msgs }) => Some(msgs),
         Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,

@@ -8,13 +8,10 @@ use super::{Operation, Phase, ReadOrWrite};
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
-
-/// Names from earlier versions, kept for programs that use them.
-#[doc(hidden)]
-pub use self::ClientAssignment as Turns;
+pub use crate::former_names::load::*;
 
 /// Last component of the key of the random stream from which the next client is drawn.
-const TURNS: u64 = 1;
+const CLIENT_STREAM: u64 = 1;
 
 /// How many requests clients send, and for how long. All workloads share these settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -49,13 +46,13 @@ pub enum ClientAssignment {
 
 impl ClientAssignment {
     /// Returns the client of the operation with this number. Random draws use a separate stream.
-    fn client(self, number: u64, clients: u32, stream: &mut Stream) -> ClientId {
+    fn client(self, turn: u64, clients: u32, stream: &mut Stream) -> ClientId {
         let clients = u64::from(clients);
         let client = match self {
-            ClientAssignment::InTurn => number % clients,
+            ClientAssignment::InTurn => turn % clients,
             // The last of the N + 1 turns is the nemesis's. The nemesis is never idle, so Maelstrom takes the first idle client
             // from the start of the list.
-            ClientAssignment::Rotating => number % (clients + 1) % clients,
+            ClientAssignment::Rotating => turn % (clients + 1) % clients,
             ClientAssignment::Random => stream.below(clients),
         };
         ClientId(client as u32)
@@ -82,36 +79,36 @@ impl Load {
 
     /// Returns the first invalid setting, as its key and a description.
     pub fn problem(&self) -> Option<(&'static str, String)> {
-        let possible = (0.0..=1e6).contains(&self.rate);
+        let is_valid = (0.0..=1e6).contains(&self.rate);
         let text =
             || format!("{} is not a valid rate; write operations per second, from 0 to 1000000", self.rate);
-        (!possible).then(|| ("rate", text()))
+        (!is_valid).then(|| ("rate", text()))
     }
 
     /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Worker i sends its requests
-    /// to node i mod the number of nodes. `ask` draws each request, and says whether the request may take effect without a
+    /// to node i mod the number of nodes. `draw_request` draws each request, and says whether the request may take effect without a
     /// response.
     pub fn draw<Q>(
         &self,
         members: &Members,
         clients: u32,
         key: Key,
-        mut ask: impl FnMut(&mut Stream) -> (Q, ReadOrWrite),
+        mut draw_request: impl FnMut(&mut Stream) -> (Q, ReadOrWrite),
     ) -> Vec<Operation<Q>> {
-        let (mut stream, mut turns) = (key.stream(), key.with(TURNS).stream());
-        let longest = ((2e9 / self.rate) as u64).max(1);
+        let (mut stream, mut client_stream) = (key.stream(), key.with(CLIENT_STREAM).stream());
+        let max_interval = ((2e9 / self.rate) as u64).max(1);
         let end = Time::ZERO + self.time_limit;
         let (mut operations, mut at, mut turn) = (Vec::new(), Time::ZERO, 0);
         if self.rate == 0.0 {
             return operations;
         }
         loop {
-            at = at + Span::from_nanos(stream.below(longest));
+            at = at + Span::from_nanos(stream.below(max_interval));
             if at >= end {
                 return operations;
             }
-            let client = self.workers.client(turn, clients, &mut turns);
-            let (request, effect) = ask(&mut stream);
+            let client = self.workers.client(turn, clients, &mut client_stream);
+            let (request, effect) = draw_request(&mut stream);
             let node = NodeId(client.0 % members.count());
             operations.push(Operation { at, client, node, request, effect, phase: Phase::Storm });
             turn += 1;
@@ -132,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn workers_take_turns_as_they_are_told() {
+    fn clients_follow_the_configured_assignment() {
         assert!(clients(ClientAssignment::InTurn, 4).starts_with(&[0, 1, 2, 3, 0, 1, 2, 3, 0]));
         assert!(clients(ClientAssignment::Rotating, 3).starts_with(&[0, 1, 2, 0, 0, 1, 2, 0, 0]));
         let random = clients(ClientAssignment::Random, 4);
@@ -144,13 +141,13 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_shifts_nothing_else() {
-        let drawn = |workers| {
+    fn the_client_assignment_changes_neither_times_nor_requests() {
+        let draw = |workers| {
             let load = Load { workers, ..Load::default() };
-            let ask = |stream: &mut Stream| (stream.below(1_000), ReadOrWrite::Reads);
-            let operations = load.draw(&Members::all(3), 3, Key::new(1, "ops"), ask);
+            let draw_request = |stream: &mut Stream| (stream.below(1_000), ReadOrWrite::Reads);
+            let operations = load.draw(&Members::all(3), 3, Key::new(1, "ops"), draw_request);
             operations.iter().map(|operation| (operation.at, operation.request)).collect::<Vec<_>>()
         };
-        assert_eq!(drawn(ClientAssignment::InTurn), drawn(ClientAssignment::Random));
+        assert_eq!(draw(ClientAssignment::InTurn), draw(ClientAssignment::Random));
     }
 }

@@ -26,7 +26,7 @@ use agreement::Agreement;
 #[cfg(feature = "cli")]
 pub use detection::TERMS;
 use detection::{Detection, FIGURES};
-use lives::Lives;
+use lives::NodeLiveness;
 
 /// The workload `membership`.
 #[derive(Clone, Copy, Debug)]
@@ -121,9 +121,10 @@ impl Workload for Membership {
     type Figures = Figures;
 
     fn problem_in(config: &Config, members: &Members) -> Option<(&'static str, String)> {
-        let most = members.present() - 1;
-        let text = || format!("the cluster has {} nodes, so at most {most} can leave", members.present());
-        Self::problem(config).or_else(|| (config.leaves > most).then(|| ("leaves", text())))
+        let max_leaves = members.present() - 1;
+        let text =
+            || format!("the cluster has {} nodes, so at most {max_leaves} can leave", members.present());
+        Self::problem(config).or_else(|| (config.leaves > max_leaves).then(|| ("leaves", text())))
     }
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
@@ -148,17 +149,17 @@ impl Workload for Membership {
 
     fn judge(history: &[EntryOf<Self>], log: &Log, context: &RunContext<'_>) -> Judged<Figures> {
         let faults = context.faults();
-        let read = log.is_empty().then(|| Log::of_reads(history));
-        let log = read.as_ref().unwrap_or(log);
-        let lives = Lives::of(&faults, history, log, context.members);
-        let agreement = agreement::check(history, &lives, &faults);
-        let detection = Detection::of(log, &lives, &faults);
+        let sampled = log.is_empty().then(|| Log::from_reads(history));
+        let log = sampled.as_ref().unwrap_or(log);
+        let liveness = NodeLiveness::new(&faults, history, log, context.members);
+        let agreement = agreement::check(history, &liveness, &faults);
+        let detection = Detection::new(log, &liveness, &faults);
         let Agreement { answers, missing, ghosts, problems } = agreement;
         let mut judged = Judged::new(problems);
         if judged.strict == Verdict::Pass && answers == 0 {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         }
         judged.figures = Figures { missing_count: missing, ghost_count: ghosts };
-        detection.report(judged, context)
+        detection.add_figures(judged, context)
     }
 }

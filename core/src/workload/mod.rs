@@ -15,6 +15,7 @@ use crate::base::id::{ClientId, Members, NodeId, NodeSet};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
+pub use crate::former_names::workload::*;
 use crate::node::Interface;
 use crate::node::wire::type_of;
 
@@ -65,13 +66,6 @@ pub use run_context::DowntimeIndex;
 #[doc(hidden)]
 pub use run_context::RunContext;
 pub mod validity;
-
-/// Names from earlier versions, kept for programs that use them.
-#[doc(hidden)]
-pub use self::{
-    ClientSession as Memory, EventCollector as Witness, FaultClass as Trouble, HistoryIndex as Stamp,
-    ReadOrWrite as Effects, ResponseAction as Heard, RunContext as Facts,
-};
 
 /// The requests that clients send to a cluster, and the judge of the answers.
 pub trait Workload: Interface {
@@ -148,7 +142,7 @@ pub trait Workload: Interface {
     fn answers(request: &Self::Request, response: &Self::Response) -> bool {
         type_of(request)
             .zip(type_of(response))
-            .is_some_and(|(asked, told)| told.strip_suffix("_ok") == Some(asked))
+            .is_some_and(|(request, response)| response.strip_suffix("_ok") == Some(request))
     }
 
     /// Returns the name of the request in a history (Jepsen's `:f`). By default its type.
@@ -176,8 +170,8 @@ pub trait Workload: Interface {
     /// Judges a history.
     fn judge(
         history: &[EntryOf<Self>],
-        witness: &Self::Witness,
-        facts: &RunContext<'_>,
+        collector: &Self::Witness,
+        run_context: &RunContext<'_>,
     ) -> Judged<Self::Figures>;
 
     /// Judges a history. Workloads whose verdict depends on their settings override this method instead of
@@ -185,10 +179,10 @@ pub trait Workload: Interface {
     fn judge_by(
         _: &Self::Config,
         history: &[EntryOf<Self>],
-        witness: &Self::Witness,
-        facts: &RunContext<'_>,
+        collector: &Self::Witness,
+        run_context: &RunContext<'_>,
     ) -> Judged<Self::Figures> {
-        Self::judge(history, witness, facts)
+        Self::judge(history, collector, run_context)
     }
 
     /// Judges a history as [`judge_by`](Workload::judge_by) does, for callers that read only the strict verdict, the problems and these figures.
@@ -196,11 +190,11 @@ pub trait Workload: Interface {
     fn judge_for(
         config: &Self::Config,
         history: &[EntryOf<Self>],
-        witness: &Self::Witness,
-        facts: &RunContext<'_>,
+        collector: &Self::Witness,
+        run_context: &RunContext<'_>,
         _figures: &[&str],
     ) -> Judged<Self::Figures> {
-        Self::judge_by(config, history, witness, facts)
+        Self::judge_by(config, history, collector, run_context)
     }
 
     /// Returns only the strict verdict of [`judge_by`](Workload::judge_by). Workloads override it where this is faster, for callers
@@ -208,10 +202,10 @@ pub trait Workload: Interface {
     fn verdict(
         config: &Self::Config,
         history: &[EntryOf<Self>],
-        witness: &Self::Witness,
-        facts: &RunContext<'_>,
+        collector: &Self::Witness,
+        run_context: &RunContext<'_>,
     ) -> Verdict {
-        Self::judge_by(config, history, witness, facts).strict
+        Self::judge_by(config, history, collector, run_context).strict
     }
 }
 
@@ -227,8 +221,8 @@ pub trait ClientSession<Q, A>: fmt::Debug {
     /// Processes a response. The client may send another request as part of the same operation.
     fn hear(&mut self, client: ClientId, request: &Q, response: A) -> ResponseAction<Q, A>;
 
-    /// Copies the state of the client `waits`, which still waits for a response, to the client `fresh` that replaces it.
-    fn stand_in(&mut self, waits: ClientId, fresh: ClientId);
+    /// Copies the state of the client `busy`, which still waits for a response, to the client `replacement` that replaces it.
+    fn stand_in(&mut self, busy: ClientId, replacement: ClientId);
 
     /// Returns the delay after which the client repeats its final request, or `None` if it has read enough. Called when an
     /// operation of the final phase ends.
@@ -253,11 +247,11 @@ pub type Memories<Q, A> = fn() -> Option<Box<dyn ClientSession<Q, A>>>;
 #[doc(hidden)]
 pub trait EventCollector<E> {
     /// Records an event of a node.
-    fn see(&mut self, at: Time, node: NodeId, event: &E);
+    fn see(&mut self, time: Time, node: NodeId, event: &E);
 
     /// Records an event of a node. `_sent` is the number of messages that nodes have sent to each other so far.
-    fn see_among(&mut self, at: Time, node: NodeId, event: &E, _sent: u64) {
-        self.see(at, node, event);
+    fn see_among(&mut self, time: Time, node: NodeId, event: &E, _sent: u64) {
+        self.see(time, node, event);
     }
 
     /// Returns the last time at which a node learned something new, and how many messages nodes had sent to each other by then.
@@ -274,16 +268,16 @@ pub trait EventCollector<E> {
     }
 
     /// Names the nodes that go down and never return, before the run begins.
-    fn leave_out(&mut self, _gone: &NodeSet) {}
+    fn leave_out(&mut self, _dead: &NodeSet) {}
 
     /// Divides the cluster into regions, each with its name and its nodes, before the run begins.
     fn divide(&mut self, _regions: &[(String, NodeSet)]) {}
 
     /// Records that a node runs again after it was down or paused.
-    fn rise(&mut self, _at: Time, _node: NodeId) {}
+    fn rise(&mut self, _time: Time, _node: NodeId) {}
 
     /// Records that a node has a value, because a message or a read shows it. Called only for nodes that emit no events.
-    fn observe(&mut self, _at: Time, _node: NodeId, _value: &Value) {}
+    fn observe(&mut self, _time: Time, _node: NodeId, _value: &Value) {}
 }
 
 /// Verdict of a judge on a run.
@@ -353,7 +347,7 @@ impl<F: Default> Judged<F> {
 impl<F> Judged<F> {
     /// Adds problems that a further strict rule found. The run fails if there are any.
     #[must_use]
-    pub(crate) fn and_problems(mut self, problems: Vec<Problem>) -> Judged<F> {
+    pub(crate) fn with_problems(mut self, problems: Vec<Problem>) -> Judged<F> {
         if !problems.is_empty() {
             self.strict = Verdict::Fail;
             self.problems.extend(problems);
@@ -385,7 +379,7 @@ pub struct Judged<F> {
 /// Returns the number of random histories for a test of a judge: ten times as many if RUMORMILL_THOROUGH=1 is set.
 #[cfg(test)]
 #[expect(clippy::disallowed_methods, reason = "only tests read the environment")]
-pub(crate) fn cases(few: u64) -> u64 {
+pub(crate) fn case_count(base: u64) -> u64 {
     let thorough = std::env::var("RUMORMILL_THOROUGH").is_ok_and(|thorough| thorough == "1");
-    if thorough { 10 * few } else { few }
+    if thorough { 10 * base } else { base }
 }

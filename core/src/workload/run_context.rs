@@ -69,14 +69,14 @@ impl<'a> RunContext<'a> {
     /// Returns whether the node lost its disk within the grace period after it acknowledged an operation. For many operations this
     /// is faster than [`in_grace`](RunContext::in_grace), because the lost disks are sorted only once.
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged: Time) -> bool {
-        let fell = wipes.next(node, acknowledged);
-        self.grace.zip(fell).is_some_and(|(grace, fell)| fell.since(acknowledged) <= grace)
+        let wiped_at = wipes.next(node, acknowledged);
+        self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged) <= grace)
     }
 
-    /// Explains in reports why lost operations were forgiven. `others` completes "before any other node".
-    pub fn why_forgiven(&self, others: &str) -> String {
+    /// Explains in reports why lost operations were forgiven. `clause` completes "before any other node".
+    pub fn why_forgiven(&self, clause: &str) -> String {
         match self.grace {
-            None => format!("a disk was wiped before any other node {others}"),
+            None => format!("a disk was wiped before any other node {clause}"),
             Some(grace) => format!("acknowledged at most {grace} before their node was killed"),
         }
     }
@@ -88,15 +88,15 @@ pub struct DowntimeIndex(Vec<(NodeId, Time)>);
 
 impl DowntimeIndex {
     /// Creates the index from the nodes and times, in any order.
-    pub fn of(falls: &[(NodeId, Time)]) -> DowntimeIndex {
-        let mut falls = falls.to_vec();
-        falls.sort_unstable();
-        DowntimeIndex(falls)
+    pub fn of(outages: &[(NodeId, Time)]) -> DowntimeIndex {
+        let mut outages = outages.to_vec();
+        outages.sort_unstable();
+        DowntimeIndex(outages)
     }
 
     /// Returns the first time at or after `from` at which the node went down.
     pub fn next(&self, node: NodeId, from: Time) -> Option<Time> {
-        let place = self.0.partition_point(|fall| *fall < (node, from));
-        self.0.get(place).filter(|(other, _)| *other == node).map(|(_, at)| *at)
+        let index = self.0.partition_point(|outage| *outage < (node, from));
+        self.0.get(index).filter(|(other, _)| *other == node).map(|(_, time)| *time)
     }
 }

@@ -7,11 +7,11 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::base::figure::joined;
 use crate::base::hash::BuildWordHasher;
-use crate::base::id::{NodeId, few};
+use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::ratio::Quotient;
 use crate::base::time::{Span, Time};
 use crate::base::value::{Value, ValueList};
-use crate::workload::deliveries::{Crossing, PropagationLog, SHARES};
+use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
 use crate::workload::set_full::{Add, Quantiles, Read, SetFull, SetHistory, Strict};
 use crate::workload::time_to_all::{self, Basis, ToAll, columns, head};
 use crate::workload::{Figure, Judged, Metric, Problem, RunContext, Verdict};
@@ -26,9 +26,9 @@ pub const TERMS: &str = "Nodes that go down or hang, and never return, are left 
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
-    &joined::<{ time_to_all::FIGURES.len() + OWN.len() }>(time_to_all::FIGURES, OWN);
+    &joined::<{ time_to_all::FIGURES.len() + SET_METRICS.len() }>(time_to_all::FIGURES, SET_METRICS);
 
-const OWN: &[Figure] = &[
+const SET_METRICS: &[Figure] = &[
     Figure::count("attempts", "the values that clients sent"),
     Figure::gain("acknowledged", "the values that were acknowledged"),
     Figure::count("lost", "the acknowledged values that are missing in the final read of a node"),
@@ -106,7 +106,7 @@ const OWN: &[Figure] = &[
 pub(super) const ANNOUNCED: &[&str] = &["last_hop", "rmr", "repaired", "redundant"];
 
 /// The figures of [`METRICS`] that only Jepsen's set-full checker computes.
-const OF_SET_FULL: [&str; 8] = [
+const SET_FULL_METRICS: [&str; 8] = [
     "stable",
     "stale",
     "never_read",
@@ -117,83 +117,83 @@ const OF_SET_FULL: [&str; 8] = [
     "stable_latency_max",
 ];
 
-/// Judges the adds and reads of clients, by the rules of Jepsen's set-full checker and by the strict rules. If only some figures are `asked`
-/// for, the checker is left out if none of them needs it.
+/// Judges adds and reads by Jepsen's set-full checker and by the strict rules. Skips set-full if no `requested` figure needs it; `None` requests all
+/// figures.
 pub(super) fn judge(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
-    spread: &PropagationLog,
-    facts: &RunContext<'_>,
-    asked: Option<&[&str]>,
+    log: &PropagationLog,
+    run_context: &RunContext<'_>,
+    requested: Option<&[&str]>,
 ) -> Judged<Figures> {
-    let set = match asked {
-        Some(asked) if !asked.iter().any(|name| OF_SET_FULL.contains(name)) => {
+    let set = match requested {
+        Some(requested) if !requested.iter().any(|name| SET_FULL_METRICS.contains(name)) => {
             SetHistory::for_strict_rules(adds, reads)
         }
         _ => SetHistory::new(adds, reads),
     };
     let set_full = set.set_full();
-    let first_two = |value: &Value| spread.first_two(value);
-    let mut strict = set.strict(facts, first_two);
-    strict.kept = set.kept(&strict, facts.crashes, first_two);
-    let known = match facts.grace {
-        None if spread.is_unknown() => HoldingEvidence::Unannounced(reads),
-        None => HoldingEvidence::Announced(spread),
+    let first_two = |value: &Value| log.first_two(value);
+    let mut strict = set.strict(run_context, first_two);
+    strict.kept = set.kept(&strict, run_context.crashes, first_two);
+    let evidence = match run_context.grace {
+        None if log.is_unknown() => HoldingEvidence::Unannounced(reads),
+        None => HoldingEvidence::Announced(log),
         Some(_) => HoldingEvidence::Read(reads),
     };
-    let spread = &*spread.with_reads(reads.iter().map(|read| (read.completed.at, read.node)));
+    let log = &*log.with_reads(reads.iter().map(|read| (read.completed.at, read.node)));
     let acknowledged: Vec<(&Value, Time, Time)> =
-        if spread.is_unknown() { Vec::new() } else { set.acknowledged(&strict).collect() };
-    let took = acknowledged.iter().map(|(value, asked, acknowledged)| {
-        (spread.to_all(value, *acknowledged), spread.to_all(value, *asked))
+        if log.is_unknown() { Vec::new() } else { set.acknowledged(&strict).collect() };
+    let latencies = acknowledged.iter().map(|(value, invoked, acknowledged)| {
+        (log.to_all(value, *acknowledged), log.to_all(value, *invoked))
     });
-    let elapsed = acknowledged.iter().map(|(value, _, at)| spread.elapsed_to_all(value, *at));
-    let to_all = ToAll::new(took.collect()).with_elapsed(elapsed).known_from(spread.basis());
-    judged(&set_full, &strict, (spread, &known), to_all, facts)
+    let elapsed = acknowledged.iter().map(|(value, _, time)| log.elapsed_to_all(value, *time));
+    let to_all = ToAll::new(latencies.collect()).with_elapsed(elapsed).known_from(log.basis());
+    build_report(&set_full, &strict, (log, &evidence), to_all, run_context)
 }
 
 /// Returns only the strict verdict.
 pub(super) fn verdict(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
-    spread: &PropagationLog,
-    facts: &RunContext<'_>,
+    log: &PropagationLog,
+    run_context: &RunContext<'_>,
 ) -> Verdict {
-    let strict = SetHistory::for_strict_rules(adds, reads).strict(facts, |value| spread.first_two(value));
+    let strict = SetHistory::for_strict_rules(adds, reads).strict(run_context, |value| log.first_two(value));
     strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
 }
 
-pub(super) fn judged(
+pub(super) fn build_report(
     set_full: &SetFull,
     strict: &Strict,
-    (spread, known): (&PropagationLog, &HoldingEvidence<'_>),
+    (log, evidence): (&PropagationLog, &HoldingEvidence<'_>),
     to_all: ToAll,
-    facts: &RunContext<'_>,
+    run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
-    let shown = Shown {
+    let summary = LatencySummary {
         stable: set_full.stable_latencies(),
-        crossings: std::array::from_fn(|share| spread.crossing(share)),
+        shares: std::array::from_fn(|share| log.share_latency(share)),
     };
     Judged {
         strict: strict.verdict(set_full.acknowledged),
         maelstrom: set_full.verdict(),
-        problems: problems(strict, known),
-        figures: Figures::of(set_full, strict, spread, &shown),
+        problems: problems(strict, evidence),
+        figures: Figures::new(set_full, strict, log, &summary),
         metrics: to_all
             .metrics()
             .into_iter()
-            .chain(metrics(set_full, strict, spread, &shown, facts))
+            .chain(metrics(set_full, strict, log, &summary, run_context))
             .collect(),
-        rows: rows(set_full, strict, spread, (&shown, &to_all), facts),
+        rows: rows(set_full, strict, log, (&summary, &to_all), run_context),
         times: to_all.times(),
     }
 }
 
 /// Figures that several reports show. They are computed once, because that needs sorting.
-pub(super) struct Shown {
+pub(super) struct LatencySummary {
     stable: Quantiles,
     /// For each of the [`SHARES`] of the nodes.
-    crossings: [Crossing; SHARES.len()],
+    shares: [ShareLatency; SHARES.len()],
 }
 
 /// The evidence about which node had a value.
@@ -208,36 +208,39 @@ pub(super) enum HoldingEvidence<'a> {
 
 impl HoldingEvidence<'_> {
     /// Returns each lost value with every node that had it once but lacks it in the end.
-    fn held<'a>(&self, lost: &'a [(Value, Vec<NodeId>)]) -> IndexSet<(&'a Value, NodeId), BuildWordHasher> {
+    fn holders<'a>(
+        &self,
+        lost: &'a [(Value, Vec<NodeId>)],
+    ) -> IndexSet<(&'a Value, NodeId), BuildWordHasher> {
         let lacking = lost.iter().flat_map(|(value, nodes)| nodes.iter().map(move |node| (value, *node)));
         match self {
-            HoldingEvidence::Announced(spread) => {
-                let held = |(value, node): &(&Value, NodeId)| {
-                    spread.of(value).is_some_and(|track| track.held_by(*node))
+            HoldingEvidence::Announced(log) => {
+                let was_held = |(value, node): &(&Value, NodeId)| {
+                    log.of(value).is_some_and(|track| track.held_by(*node))
                 };
-                lacking.filter(held).collect()
+                lacking.filter(was_held).collect()
             }
             HoldingEvidence::Unannounced(reads) | HoldingEvidence::Read(reads) => {
                 let lacking: IndexSet<(&Value, NodeId), BuildWordHasher> = lacking.collect();
-                let mut last: BTreeMap<NodeId, &ValueList> = BTreeMap::new();
-                let mut held = IndexSet::default();
+                let mut last_reads: BTreeMap<NodeId, &ValueList> = BTreeMap::new();
+                let mut holders = IndexSet::default();
                 for read in *reads {
                     // Most reads begin like the previous read of their node. Only values that differ from it are looked up.
-                    let mut before =
-                        last.insert(read.node, read.values).into_iter().flat_map(ValueList::iter);
-                    let news = read.values.iter().filter(|value| before.next() != Some(value));
-                    let places = news.filter_map(|value| lacking.get_index_of(&(value, read.node)));
-                    held.extend(places.map(|place| lacking[place]));
+                    let mut previous =
+                        last_reads.insert(read.node, read.values).into_iter().flat_map(ValueList::iter);
+                    let new_values = read.values.iter().filter(|value| previous.next() != Some(value));
+                    let indexes = new_values.filter_map(|value| lacking.get_index_of(&(value, read.node)));
+                    holders.extend(indexes.map(|index| lacking[index]));
                 }
-                held
+                holders
             }
         }
     }
 
-    /// Returns the kind of a loss, and a text that explains it. The final reads of `lacking` nodes lack the value, and `never` of
+    /// Returns the kind of a loss, and a text that explains it. The final reads of `lacking` nodes lack the value, and `never_held` of
     /// these nodes never had it.
-    fn explain_loss(&self, never: usize, lacking: usize) -> (&'static str, String) {
-        match (self, never) {
+    fn explain_loss(&self, never_held: usize, lacking: usize) -> (&'static str, String) {
+        match (self, never_held) {
             (HoldingEvidence::Announced(_), 0) => ("vanished", "it had arrived there earlier".to_owned()),
             (HoldingEvidence::Announced(_), n) if n == lacking => {
                 ("never arrived", "it never arrived there".to_owned())
@@ -252,37 +255,38 @@ impl HoldingEvidence<'_> {
                 // The kind must stay the same when the run is shrunk, even if no node emits an event in the smaller run.
                 let kind =
                     if matches!(self, HoldingEvidence::Read(_)) { "never shown" } else { "never arrived" };
-                let of = if n == lacking { "there".to_owned() } else { format!("of {n} of them") };
-                (kind, format!("no read {of} ever showed it"))
+                let scope = if n == lacking { "there".to_owned() } else { format!("of {n} of them") };
+                (kind, format!("no read {scope} ever showed it"))
             }
         }
     }
 }
 
-fn problems(strict: &Strict, known: &HoldingEvidence<'_>) -> Vec<Problem> {
+fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let held = known.held(&strict.lost);
-    let mut numbers: IndexMap<u64, Vec<&(Value, NodeId)>, BuildWordHasher> = IndexMap::default();
+    let holders = evidence.holders(&strict.lost);
+    let mut by_number: IndexMap<u64, Vec<&(Value, NodeId)>, BuildWordHasher> = IndexMap::default();
     if !strict.lost.is_empty() {
-        let number = |it: &&(Value, NodeId)| it.0.number();
-        for (invented, number) in strict.invented.iter().filter_map(|it| Some((it, number(&it)?))) {
-            numbers.entry(number).or_default().push(invented);
+        let number = |entry: &&(Value, NodeId)| entry.0.number();
+        for (invented, number) in strict.invented.iter().filter_map(|entry| Some((entry, number(&entry)?))) {
+            by_number.entry(number).or_default().push(invented);
         }
     }
     for (value, lacking) in &strict.lost {
-        let never = lacking.iter().filter(|node| !held.contains(&(value, **node))).count();
-        let (kind, how) = known.explain_loss(never, lacking.len());
-        let alike = value.number().and_then(|number| numbers.get(&number)).into_iter().flatten();
-        let mistaken = alike.copied().find(|(other, node)| lacking.contains(node) && other.looks_like(value));
-        let mistaken = mistaken.map_or(String::new(), |(other, node)| {
+        let never_held = lacking.iter().filter(|node| !holders.contains(&(value, **node))).count();
+        let (kind, cause) = evidence.explain_loss(never_held, lacking.len());
+        let similar = value.number().and_then(|number| by_number.get(&number)).into_iter().flatten();
+        let lookalike =
+            similar.copied().find(|(other, node)| lacking.contains(node) && other.looks_like(value));
+        let hint = lookalike.map_or(String::new(), |(other, node)| {
             format!(
                 "; a read of {node} shows {other}, which is another value: in JSON, 1, 1.0 and \"1\" are different"
             )
         });
         let text = format!(
-            "value {} was acknowledged, but is not in the final read of {}; {how}{mistaken}",
+            "value {} was acknowledged, but is not in the final read of {}; {cause}{hint}",
             value.brief(),
-            few(lacking)
+            abbreviate_nodes(lacking)
         );
         problems.push(Problem { kind: kind.into(), text, value: Some(value.clone()) });
     }
@@ -304,17 +308,18 @@ fn problems(strict: &Strict, known: &HoldingEvidence<'_>) -> Vec<Problem> {
 fn metrics(
     set_full: &SetFull,
     strict: &Strict,
-    spread: &PropagationLog,
-    shown: &Shown,
-    facts: &RunContext<'_>,
+    log: &PropagationLog,
+    summary: &LatencySummary,
+    run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, Metric)> {
     // External programs emit no events, so redundant deliveries are unknown. How values spread is known only from messages and
     // reads.
-    let announced = |metric| if facts.grace.is_some() { Metric::None } else { metric };
-    let known = |metric| if spread.is_unknown() { announced(metric) } else { metric };
-    let count = |list: usize| Metric::Count(list as u64);
-    let latency = |at: usize| shown.stable[at].map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms)));
-    let time = |share: usize| shown.crossings[share].median;
+    let if_announced = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
+    let if_known = |metric| if log.is_unknown() { if_announced(metric) } else { metric };
+    let count = |len: usize| Metric::Count(len as u64);
+    let latency =
+        |index: usize| summary.stable[index].map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms)));
+    let time = |share: usize| summary.shares[share].median;
     vec![
         ("attempts", Metric::Count(set_full.attempts)),
         ("acknowledged", Metric::Count(set_full.acknowledged)),
@@ -334,18 +339,18 @@ fn metrics(
         ("spread_to_95", time(1)),
         ("spread_to_99", time(2)),
         ("spread_to_100", time(3)),
-        ("reached_all", known(Metric::Count(spread.reached_all()))),
-        ("reach", reach(set_full, strict, facts)),
-        ("last_hop", spread.last_hop().map_or(Metric::None, Metric::Count)),
-        ("rmr", announced(Metric::Number(Quotient::of(spread.redundant, spread.deliveries()).as_f64()))),
-        ("repaired", announced(Metric::Count(spread.repaired))),
-        ("redundant", announced(Metric::Count(spread.redundant))),
+        ("reached_all", if_known(Metric::Count(log.reached_all()))),
+        ("reach", reach(set_full, strict, run_context)),
+        ("last_hop", log.last_hop().map_or(Metric::None, Metric::Count)),
+        ("rmr", if_announced(Metric::Number(Quotient::of(log.redundant, log.deliveries()).as_f64()))),
+        ("repaired", if_announced(Metric::Count(log.repaired))),
+        ("redundant", if_announced(Metric::Count(log.redundant))),
     ]
 }
 
 /// Returns the mean share of the live nodes that have an acknowledged value in the end.
-fn reach(set_full: &SetFull, strict: &Strict, facts: &RunContext<'_>) -> Metric {
-    let live = facts.survivors().present().saturating_sub(strict.silent.len() as u32);
+fn reach(set_full: &SetFull, strict: &Strict, run_context: &RunContext<'_>) -> Metric {
+    let live = run_context.survivors().present().saturating_sub(strict.silent.len() as u32);
     let copies = set_full.acknowledged as f64 * f64::from(live);
     let missing: usize = strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
     if copies > 0.0 { Metric::Number(1.0 - missing as f64 / copies) } else { Metric::None }
@@ -354,13 +359,13 @@ fn reach(set_full: &SetFull, strict: &Strict, facts: &RunContext<'_>) -> Metric 
 fn rows(
     set_full: &SetFull,
     strict: &Strict,
-    spread: &PropagationLog,
-    (shown, to_all): (&Shown, &ToAll),
-    facts: &RunContext<'_>,
+    log: &PropagationLog,
+    (summary, to_all): (&LatencySummary, &ToAll),
+    run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
     let mut rows: Vec<(&str, String)> = to_all.rows("value");
     if !set_full.stable.is_empty() {
-        let [_, p50, p95, p99, max] = shown.stable.map(|ms| ms.map_or(String::new(), |ms| ms.to_string()));
+        let [_, p50, p95, p99, max] = summary.stable.map(|ms| ms.map_or(String::new(), |ms| ms.to_string()));
         let cells = columns([p50, p95, p99, String::new(), max]);
         rows.push(("stable latency", format!("{cells}  ms, as reads show it")));
     }
@@ -373,51 +378,51 @@ fn rows(
         set_full.acknowledged,
         strict.lost.len()
     );
-    for (at, region) in spread.by_region().into_iter().enumerate() {
-        rows.push((if at == 0 { "regions" } else { "" }, region));
+    for (index, region) in log.by_region().into_iter().enumerate() {
+        rows.push((if index == 0 { "regions" } else { "" }, region));
     }
     let stale = set_full.stale().count();
     if stale > 0 {
         values += &format!(", {stale} stale in some read");
     }
     if !strict.forgiven.is_empty() {
-        values += &format!(", {} forgiven ({})", strict.forgiven.len(), facts.why_forgiven("had them"));
+        values += &format!(", {} forgiven ({})", strict.forgiven.len(), run_context.why_forgiven("had them"));
     }
     if !strict.kept.is_empty() {
         values += &format!(", {} survived a crash only on a disk", strict.kept.len());
     }
     rows.push(("values", values));
-    if shown.crossings.iter().any(|crossing| crossing.median != Metric::None) {
-        rows.push(("spread", shares(shown)));
+    if summary.shares.iter().any(|latency| latency.median != Metric::None) {
+        rows.push(("spread", describe_shares(summary)));
     }
-    if !spread.is_unknown() && spread.basis() == Basis::Announced {
-        rows.push(("deliveries", deliveries(spread)));
+    if !log.is_unknown() && log.basis() == Basis::Announced {
+        rows.push(("deliveries", describe_deliveries(log)));
     }
     rows
 }
 
 /// Describes how long values took to reach a share of the nodes. These are medians, because the slowest values have their own row.
-fn shares(shown: &Shown) -> String {
-    let shares = SHARES.into_iter().zip(shown.crossings).map(|(share, crossing)| match crossing.median {
-        Metric::Span(span) => format!("{share} % in {}", rounded(span)),
+fn describe_shares(summary: &LatencySummary) -> String {
+    let shares = SHARES.into_iter().zip(summary.shares).map(|(share, latency)| match latency.median {
+        Metric::Span(span) => format!("{share} % in {}", format_millis(span)),
         Metric::Never => format!("{share} % never"),
         _ => format!("{share} % in -"),
     });
     format!("nodes reached, median of the values: {}", shares.collect::<Vec<_>>().join(", "))
 }
 
-fn deliveries(spread: &PropagationLog) -> String {
-    let hops = spread.last_hop().map_or("-".to_owned(), |hop| hop.to_string());
-    let rmr = Quotient::of(spread.redundant, spread.deliveries()).as_f64();
+fn describe_deliveries(log: &PropagationLog) -> String {
+    let hops = log.last_hop().map_or("-".to_owned(), |hop| hop.to_string());
+    let rmr = Quotient::of(log.redundant, log.deliveries()).as_f64();
     format!(
         "{} first deliveries, {} of them by repair; {} redundant ({rmr:.2} per first delivery); maximum hops {hops}",
-        spread.deliveries(),
-        spread.repaired,
-        spread.redundant
+        log.deliveries(),
+        log.repaired,
+        log.redundant
     )
 }
 
 /// Formats a duration for reports, rounded to a tenth of a millisecond.
-fn rounded(span: Span) -> String {
+fn format_millis(span: Span) -> String {
     format!("{:.1} ms", span.as_nanos() as f64 / 1e6)
 }

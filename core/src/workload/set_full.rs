@@ -16,9 +16,9 @@ mod strict;
 pub(crate) mod unacknowledged;
 mod visibility;
 
-use numbers::Numbers;
+use numbers::SmallIntIndex;
 pub use strict::Strict;
-use visibility::{Places, VisibilityMatrix};
+use visibility::{ElementCache, VisibilityMatrix};
 
 /// An add of a client.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ pub struct Read<'a> {
 struct Element<'a> {
     value: &'a Value,
     /// When a client first tried to add it. A read counts for this value only if the read completed later.
-    asked: HistoryIndex,
+    invoked: HistoryIndex,
     acknowledgements: Acknowledgements,
     /// The acknowledgement or the completion of the first read that shows the value, whichever came first.
     known: Option<HistoryIndex>,
@@ -97,7 +97,7 @@ impl Element<'_> {
         }
     }
 
-    fn stale(&self, latency: u64) -> Option<Stale> {
+    fn to_stale(&self, latency: u64) -> Option<Stale> {
         let (known, last_absent) = (self.known?, self.last_absent.filter(|_| latency > 0)?);
         Some(Stale { value: self.value.clone(), latency, known, last_absent })
     }
@@ -149,7 +149,7 @@ pub struct Stale {
 }
 
 /// Maximum number of stale values that are described in the results.
-const MOST_STALE: usize = 8;
+const MAX_WORST_STALE: usize = 8;
 
 impl SetFull {
     /// Returns the stable values whose latency is above 0.
@@ -158,8 +158,8 @@ impl SetFull {
     }
 
     /// Returns a quantile of the stable latency in milliseconds, or `None` if no value is stable.
-    pub fn stable_latency(&self, hundredths: usize) -> Option<u64> {
-        quantile(&sorted(&self.stable), hundredths)
+    pub fn stable_latency(&self, percentile: usize) -> Option<u64> {
+        quantile(&sorted_latencies(&self.stable), percentile)
     }
 
     /// Returns the quantiles of [`stable_latency`](SetFull::stable_latency) for all [`HUNDREDTHS`]. Sorts the values only once.
@@ -173,8 +173,8 @@ impl SetFull {
     }
 
     /// Returns a quantile of the time in milliseconds for which lost values were still shown, or `None` if no value is lost.
-    pub fn lost_latency(&self, hundredths: usize) -> Option<u64> {
-        quantile(&sorted(&self.lost), hundredths)
+    pub fn lost_latency(&self, percentile: usize) -> Option<u64> {
+        quantile(&sorted_latencies(&self.lost), percentile)
     }
 
     /// Returns Maelstrom's verdict: fail if a value is lost, unknown if no value is stable.
@@ -194,19 +194,19 @@ pub const HUNDREDTHS: [usize; 5] = [0, 50, 95, 99, 100];
 pub type Quantiles = [Option<u64>; HUNDREDTHS.len()];
 
 fn quantiles(latencies: &[(Value, u64)]) -> Quantiles {
-    let sorted = sorted(latencies);
-    HUNDREDTHS.map(|hundredths| quantile(&sorted, hundredths))
+    let sorted = sorted_latencies(latencies);
+    HUNDREDTHS.map(|percentile| quantile(&sorted, percentile))
 }
 
-fn sorted(latencies: &[(Value, u64)]) -> Vec<u64> {
+fn sorted_latencies(latencies: &[(Value, u64)]) -> Vec<u64> {
     let mut sorted: Vec<u64> = latencies.iter().map(|(_, latency)| *latency).collect();
     sorted.sort_unstable();
     sorted
 }
 
 /// Returns Maelstrom's quantile, `sorted[min(n - 1, floor(n q))]`, with `q` in hundredths.
-fn quantile(sorted: &[u64], hundredths: usize) -> Option<u64> {
-    sorted.get((sorted.len() * hundredths / 100).min(sorted.len().saturating_sub(1))).copied()
+fn quantile(sorted: &[u64], percentile: usize) -> Option<u64> {
+    sorted.get((sorted.len() * percentile / 100).min(sorted.len().saturating_sub(1))).copied()
 }
 
 /// When the first two nodes got a value. This decides whether its loss is forgiven.
@@ -220,47 +220,47 @@ pub struct FirstTwo {
 
 /// How often single reads of one node show a value.
 #[derive(Clone, Copy, Debug)]
-struct Copies {
+struct DuplicateCount {
     /// Number of the last read that shows the value, and how often this read shows it.
     last: (usize, u64),
     /// The greatest number of times that one read shows the value.
-    most: u64,
+    max: u64,
 }
 
 /// A history of adds and reads, indexed by value.
 #[derive(Debug)]
 pub struct SetHistory<'a> {
-    scope: Scope,
+    scope: IndexScope,
     reads: &'a [Read<'a>],
     elements: IndexMap<&'a Value, Element<'a>, BuildWordHasher>,
-    numbers: Numbers,
-    duplicated: IndexMap<(Value, NodeId), Copies, BuildWordHasher>,
+    small_ints: SmallIntIndex,
+    duplicated: IndexMap<(Value, NodeId), DuplicateCount, BuildWordHasher>,
     /// Values that a node showed although no client had tried to add them, each with the number of the last read that shows it.
     invented: IndexMap<(Value, NodeId), usize, BuildWordHasher>,
 }
 
 /// What is recorded about reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Scope {
+enum IndexScope {
     /// All that the figures of [`SetFull`] and the strict rules need.
     Everything,
     /// Only what the strict rules need. That takes about half of the time.
     StrictRules,
 }
 
-/// How the reads are processed. Both ways give the same result; `OneByOne` is the simple version.
+/// How reads are processed. Both variants give the same result; `Full` is the simple one.
 #[derive(Clone, Copy, Debug)]
-enum Way {
+enum ReadScan {
     /// Processes only the new values of a read that extends the previous read of its node. Requires adds in the order of
     /// invocation.
-    Shorter,
-    OneByOne,
+    Incremental,
+    Full,
 }
 
-impl Way {
+impl ReadScan {
     /// Recorded histories are in the order of invocation. Only tests create others.
-    fn of(adds: &[Add<'_>]) -> Way {
-        if adds.is_sorted_by_key(|add| add.invoked.index) { Way::Shorter } else { Way::OneByOne }
+    fn for_adds(adds: &[Add<'_>]) -> ReadScan {
+        if adds.is_sorted_by_key(|add| add.invoked.index) { ReadScan::Incremental } else { ReadScan::Full }
     }
 }
 
@@ -270,99 +270,104 @@ impl<'a> SetHistory<'a> {
     /// Takes at most time proportional to reads x values. Reads that extend the previous read of their node cost only their new and
     /// missing values.
     pub fn new(adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
-        SetHistory::by(Way::of(adds), Scope::Everything, adds, reads)
+        SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::Everything, adds, reads)
     }
 
     /// Processes the history faster, but only for the strict rules. [`set_full`](SetHistory::set_full) then only counts the values.
     pub(super) fn for_strict_rules(adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
-        SetHistory::by(Way::of(adds), Scope::StrictRules, adds, reads)
+        SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::StrictRules, adds, reads)
     }
 
     /// Processes the history with the fast or the simple method.
-    fn by(way: Way, scope: Scope, adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
+    fn with_scan(
+        scan: ReadScan,
+        scope: IndexScope,
+        adds: &'a [Add<'a>],
+        reads: &'a [Read<'a>],
+    ) -> SetHistory<'a> {
         let mut history = SetHistory {
             scope,
             reads,
             elements: IndexMap::with_capacity_and_hasher(adds.len(), BuildWordHasher::default()),
-            numbers: Numbers::default(),
+            small_ints: SmallIntIndex::default(),
             duplicated: IndexMap::default(),
             invented: IndexMap::default(),
         };
-        for added in adds {
+        for add in adds {
             let new = || Element {
-                value: added.value,
-                asked: added.invoked,
+                value: add.value,
+                invoked: add.invoked,
                 acknowledgements: Acknowledgements::default(),
                 known: None,
                 last_present: None,
                 last_absent: None,
             };
-            let element = history.elements.entry(added.value).or_insert_with(new);
-            if let Some(stamp) = added.acknowledged {
-                element.acknowledgements.push((added.node, stamp));
+            let element = history.elements.entry(add.value).or_insert_with(new);
+            if let Some(stamp) = add.acknowledged {
+                element.acknowledgements.push((add.node, stamp));
             }
-            element.known = earliest(element.known, added.acknowledged);
+            element.known = earliest(element.known, add.acknowledged);
         }
-        history.process_reads(reads, way);
+        history.process_reads(reads, scan);
         history
     }
 
-    fn process_reads(&mut self, reads: &'a [Read<'a>], way: Way) {
-        let asked = self.elements.values().map(|element| element.asked.index);
-        let mut sights = VisibilityMatrix::new(asked.collect(), reads, self.scope);
-        self.numbers = Numbers::of(&self.elements);
-        let one_by_one = match way {
-            Way::Shorter => {
-                visibility::take_in(reads, &mut sights, |value| self.numbers.find(&self.elements, value))
-            }
-            Way::OneByOne => (0..reads.len()).collect(),
+    fn process_reads(&mut self, reads: &'a [Read<'a>], scan: ReadScan) {
+        let invoked = self.elements.values().map(|element| element.invoked.index);
+        let mut matrix = VisibilityMatrix::new(invoked.collect(), reads, self.scope);
+        self.small_ints = SmallIntIndex::new(&self.elements);
+        let remaining = match scan {
+            ReadScan::Incremental => visibility::scan_incrementally(reads, &mut matrix, |value| {
+                self.small_ints.find(&self.elements, value)
+            }),
+            ReadScan::Full => (0..reads.len()).collect(),
         };
-        let mut places = Places::default();
-        for number in one_by_one {
-            self.read(number, &reads[number], &mut places, &mut sights);
-            sights.record_missing(number, &reads[number]);
+        let mut cache = ElementCache::default();
+        for read_id in remaining {
+            self.process_read(read_id, &reads[read_id], &mut cache, &mut matrix);
+            matrix.record_missing(read_id, &reads[read_id]);
         }
-        if self.scope == Scope::StrictRules {
+        if self.scope == IndexScope::StrictRules {
             return;
         }
-        for (at, element) in self.elements.values_mut().enumerate() {
-            let seen = sights.of(at);
-            element.known = earliest(element.known, seen.first.map(|at| reads[at].completed));
-            element.last_present = seen.last.map(|at| reads[at].invoked);
-            element.last_absent = seen.missed.map(|at| reads[at].invoked);
+        for (index, element) in self.elements.values_mut().enumerate() {
+            let visibility = matrix.visibility(index);
+            element.known = earliest(element.known, visibility.first.map(|read| reads[read].completed));
+            element.last_present = visibility.last.map(|read| reads[read].invoked);
+            element.last_absent = visibility.last_absent.map(|read| reads[read].invoked);
         }
     }
 
-    fn read(
+    fn process_read(
         &mut self,
-        number: usize,
+        read_id: usize,
         read: &Read<'a>,
-        places: &mut Places<'a>,
-        sights: &mut VisibilityMatrix,
+        cache: &mut ElementCache<'a>,
+        matrix: &mut VisibilityMatrix,
     ) {
-        let mut places = places.of(read.node);
-        for (at, block) in read.values.blocks().enumerate() {
-            let elements = places.find(at, block, |value| self.numbers.find(&self.elements, value));
+        let mut cache = cache.for_node(read.node);
+        for (index, block) in read.values.blocks().enumerate() {
+            let elements = cache.elements(index, block, |value| self.small_ints.find(&self.elements, value));
             for (value, element) in block.iter().zip(elements) {
-                let asked_for = element.filter(|at| sights.asked[*at] < read.completed.index);
-                let again = match asked_for {
-                    Some(at) => sights.record_shown(at, number),
-                    None => self.invented.insert((value.clone(), read.node), number) == Some(number),
+                let added = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
+                let is_duplicate = match added {
+                    Some(index) => matrix.record_present(index, read_id),
+                    None => self.invented.insert((value.clone(), read.node), read_id) == Some(read_id),
                 };
-                if again {
-                    self.count_duplicate(number, read.node, value);
+                if is_duplicate {
+                    self.count_duplicate(read_id, read.node, value);
                 }
             }
         }
     }
 
     /// Records that the read shows the value once more.
-    fn count_duplicate(&mut self, number: usize, node: NodeId, value: &Value) {
-        let new = Copies { last: (number, 1), most: 1 };
+    fn count_duplicate(&mut self, read_id: usize, node: NodeId, value: &Value) {
+        let new = DuplicateCount { last: (read_id, 1), max: 1 };
         let copies = self.duplicated.entry((value.clone(), node)).or_insert(new);
-        let so_far = if copies.last.0 == number { copies.last.1 } else { 1 };
-        copies.last = (number, so_far + 1);
-        copies.most = copies.most.max(so_far + 1);
+        let count = if copies.last.0 == read_id { copies.last.1 } else { 1 };
+        copies.last = (read_id, count + 1);
+        copies.max = copies.max.max(count + 1);
     }
 
     /// Returns the figures of Jepsen's set-full checker.
@@ -371,14 +376,14 @@ impl<'a> SetHistory<'a> {
         let acknowledged = self.elements.values().filter(is_acknowledged).count() as u64;
         let mut figures =
             SetFull { attempts: self.elements.len() as u64, acknowledged, ..SetFull::default() };
-        if self.scope == Scope::StrictRules {
+        if self.scope == IndexScope::StrictRules {
             return figures;
         }
         for element in self.elements.values() {
             let value = element.value.clone();
             match element.stable_latency() {
                 Some(latency) => {
-                    figures.worst_stale.extend(element.stale(latency.as_millis()));
+                    figures.worst_stale.extend(element.to_stale(latency.as_millis()));
                     figures.stable.push((value, latency.as_millis()));
                 }
                 None => match element.lost_latency() {
@@ -389,13 +394,13 @@ impl<'a> SetHistory<'a> {
         }
         figures.worst_stale.sort_by_key(|stale| stale.latency);
         figures.worst_stale.reverse();
-        figures.worst_stale.truncate(MOST_STALE);
+        figures.worst_stale.truncate(MAX_WORST_STALE);
         let mut distinct: IndexMap<&Value, u64, BuildWordHasher> = IndexMap::default();
         for ((value, _), copies) in &self.duplicated {
-            let most = distinct.entry(value).or_default();
-            *most = copies.most.max(*most);
+            let max = distinct.entry(value).or_default();
+            *max = copies.max.max(*max);
         }
-        figures.duplicated = distinct.into_iter().map(|(value, most)| (value.clone(), most)).collect();
+        figures.duplicated = distinct.into_iter().map(|(value, max)| (value.clone(), max)).collect();
         figures
     }
 
@@ -409,7 +414,7 @@ impl<'a> SetHistory<'a> {
             strict.forgiven.iter().map(|(value, _)| value).collect();
         self.elements.values().filter_map(move |element| {
             let first = element.acknowledgements.iter().map(|(_, stamp)| stamp.at).min()?;
-            (!forgiven.contains(element.value)).then_some((element.value, element.asked.at, first))
+            (!forgiven.contains(element.value)).then_some((element.value, element.invoked.at, first))
         })
     }
 }

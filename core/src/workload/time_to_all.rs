@@ -91,9 +91,9 @@ pub struct Uptimes(Vec<Time>);
 
 impl Uptimes {
     /// Records that a node runs again.
-    pub fn rise(&mut self, at: Time, node: NodeId) {
+    pub fn rise(&mut self, time: Time, node: NodeId) {
         self.0.resize(self.0.len().max(node.index() + 1), Time::ZERO);
-        self.0[node.index()] = at;
+        self.0[node.index()] = time;
     }
 
     /// Returns since when the node has been running without a break.
@@ -110,7 +110,7 @@ pub struct Arrivals {
     /// Latest arrival at a node that has been live since `first`.
     last: Time,
     /// For every node that was down or paused after `first`: the time of arrival, and since when the node had been running again.
-    late: Vec<(Time, Time)>,
+    after_resume: Vec<(Time, Time)>,
     /// Number of nodes that the value has reached.
     pub nodes: u32,
 }
@@ -118,31 +118,31 @@ pub struct Arrivals {
 impl Arrivals {
     /// Creates an empty record for a value whose first node gets it at `first`.
     pub fn from(first: Time) -> Arrivals {
-        Arrivals { first, last: first, late: Vec::new(), nodes: 0 }
+        Arrivals { first, last: first, after_resume: Vec::new(), nodes: 0 }
     }
 
     /// Records the arrival at one more node, which has been live since `live_since`.
     #[inline]
-    pub fn reach(&mut self, at: Time, live_since: Time) {
+    pub fn reach(&mut self, time: Time, live_since: Time) {
         self.nodes += 1;
         if live_since > self.first {
-            self.late.push((at, live_since));
+            self.after_resume.push((time, live_since));
         } else {
-            self.last = self.last.max(at);
+            self.last = self.last.max(time);
         }
     }
 
     /// Returns the time from `from` until the last live node had the value, or `None` if the value did not reach all `nodes`. Time
     /// in which a node was down or paused does not count.
     pub fn to_all(&self, from: Time, nodes: u32) -> Option<Span> {
-        let late = self.late.iter().map(|(at, since)| at.since(from.max(*since)));
+        let late = self.after_resume.iter().map(|(time, since)| time.since(from.max(*since)));
         (self.nodes >= nodes).then(|| late.fold(self.last.since(from), Span::max))
     }
 
     /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
     /// `None` if the value did not reach all `nodes`.
     pub fn elapsed(&self, from: Time, nodes: u32) -> Option<Span> {
-        let late = self.late.iter().map(|(at, _)| *at);
+        let late = self.after_resume.iter().map(|(time, _)| *time);
         (self.nodes >= nodes).then(|| late.fold(self.last, Time::max).since(from))
     }
 }
@@ -151,7 +151,7 @@ impl Arrivals {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToAll {
     acknowledged: Times,
-    asked: Times,
+    requested: Times,
     elapsed: Times,
     basis: Basis,
     /// Number of writes whose durations are [`UNKNOWN`].
@@ -163,7 +163,7 @@ pub struct ToAll {
 pub(crate) const UNKNOWN: Span = Span::EVER;
 
 /// Returns the value of a figure, or none if the duration is [`UNKNOWN`].
-pub(crate) fn known(span: Span) -> Metric {
+pub(crate) fn span_metric(span: Span) -> Metric {
     if span == UNKNOWN { Metric::None } else { Metric::Span(span) }
 }
 
@@ -181,7 +181,7 @@ impl ToAll {
     pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> ToAll {
         ToAll {
             acknowledged: Times::new("time_to_all", times.iter().map(|(acknowledged, _)| *acknowledged)),
-            asked: Times::new("asked_to_all", times.iter().map(|(_, asked)| *asked)),
+            requested: Times::new("asked_to_all", times.iter().map(|(_, requested)| *requested)),
             elapsed: Times::new("elapsed_to_all", []),
             basis: Basis::Announced,
             unknown: times.iter().filter(|(acknowledged, _)| *acknowledged == Some(UNKNOWN)).count(),
@@ -203,17 +203,18 @@ impl ToAll {
     /// Returns the figures of [`FIGURES`], except the `..._within_` figures. The idle figures are empty here; the summary of the
     /// run fills them in.
     pub fn metrics(&self) -> Vec<(&'static str, Metric)> {
-        let all = [&self.acknowledged, &self.asked, &self.elapsed];
-        let quantiles = all.into_iter().flat_map(|times| QUANTILES.map(|(at, _)| quantile(times, at)));
+        let all = [&self.acknowledged, &self.requested, &self.elapsed];
+        let quantiles =
+            all.into_iter().flat_map(|times| QUANTILES.map(|(permille, _)| quantile(times, permille)));
         let spans = FIGURES.iter().filter(|figure| figure.unit == crate::base::figure::Unit::Span);
         let idle = [IDLE_MESSAGES, IDLE_RATE].map(|name| (name, Metric::None));
         spans.map(|figure| figure.name).zip(quantiles).chain(idle).collect()
     }
 
     /// Returns a line of the report in the columns of [`head`], or `None` if there are no writes.
-    pub fn row(&self, thing: &str) -> Option<(&'static str, String)> {
+    pub fn row(&self, noun: &str) -> Option<(&'static str, String)> {
         let times = &self.acknowledged;
-        let values = counted(times.count() as u64, thing);
+        let values = counted(times.count() as u64, noun);
         let text = match (self.basis, self.unknown) {
             (_, unknown) if unknown > 0 && unknown == times.count() => {
                 format!("not known for {values}: reads show them, but no message does")
@@ -231,22 +232,23 @@ impl ToAll {
     }
 
     /// Returns the line of [`row`](ToAll::row), and below it the elapsed time if that is different.
-    pub fn rows(&self, thing: &str) -> Vec<(&'static str, String)> {
+    pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
         let [live, elapsed] = [&self.acknowledged, &self.elapsed].map(cells);
         let differs = self.elapsed.count() > 0 && live != elapsed;
-        let elapsed = (ELAPSED, format!("{elapsed}  ms, including the time that nodes were down or paused"));
-        self.row(thing).into_iter().chain(differs.then_some(elapsed)).collect()
+        let elapsed =
+            (ELAPSED_LABEL, format!("{elapsed}  ms, including the time that nodes were down or paused"));
+        self.row(noun).into_iter().chain(differs.then_some(elapsed)).collect()
     }
 
     /// Returns the durations from which the `..._within_` figures are computed. There are none if some durations are not known.
     pub fn times(self) -> Vec<Times> {
-        if self.unknown > 0 { Vec::new() } else { vec![self.acknowledged, self.asked, self.elapsed] }
+        if self.unknown > 0 { Vec::new() } else { vec![self.acknowledged, self.requested, self.elapsed] }
     }
 }
 
 /// Label of the `time_to_all` figures in a report.
 pub const LABEL: &str = "time to all";
-const ELAPSED: &str = "elapsed to all";
+const ELAPSED_LABEL: &str = "elapsed to all";
 
 /// Quantiles in thousandths, with their column headers.
 const QUANTILES: [(usize, &str); 5] =
@@ -254,28 +256,28 @@ const QUANTILES: [(usize, &str); 5] =
 
 /// Returns the report line with the column headers, one for each quantile.
 pub fn head() -> (&'static str, String) {
-    ("", columns(QUANTILES.map(|(_, head)| head.to_owned())))
+    ("", columns(QUANTILES.map(|(_, header)| header.to_owned())))
 }
 
-/// Aligns one cell for each quantile under the column headers of [`head`].
+/// Aligns one cell for each quantile under the column headers of [`header`].
 pub fn columns(cells: [String; 5]) -> String {
     cells.map(|cell| if cell.len() < 8 { format!("{cell:>8}") } else { format!(" {cell}") }).concat()
 }
 
 fn cells(times: &Times) -> String {
-    columns(QUANTILES.map(|(at, _)| millis(quantile(times, at))))
+    columns(QUANTILES.map(|(permille, _)| format_millis(quantile(times, permille))))
 }
 
 /// Returns a quantile, or no value if it is not known.
-fn quantile(times: &Times, thousandths: usize) -> Metric {
-    match times.quantile(thousandths) {
-        Metric::Span(span) => known(span),
+fn quantile(times: &Times, permille: usize) -> Metric {
+    match times.quantile(permille) {
+        Metric::Span(span) => span_metric(span),
         other => other,
     }
 }
 
 /// Returns a duration in milliseconds.
-pub(super) fn millis(metric: Metric) -> String {
+pub(super) fn format_millis(metric: Metric) -> String {
     match metric {
         Metric::Span(span) => format!("{:.1}", span.as_nanos() as f64 / 1e6),
         other => other.to_string(),
@@ -292,19 +294,19 @@ mod tests {
 
     #[test]
     fn a_node_that_was_down_counts_from_when_it_was_back() {
-        let mut up = Uptimes::default();
+        let mut uptimes = Uptimes::default();
         let mut value = Arrivals::from(at(10));
         for (node, ms) in [(0, 10), (1, 30)] {
-            value.reach(at(ms), up.of(NodeId(node)));
+            value.reach(at(ms), uptimes.of(NodeId(node)));
         }
         assert_eq!(value.to_all(at(12), 3), None);
-        up.rise(at(5_000), NodeId(2));
-        value.reach(at(5_040), up.of(NodeId(2)));
+        uptimes.rise(at(5_000), NodeId(2));
+        value.reach(at(5_040), uptimes.of(NodeId(2)));
         assert_eq!(value.to_all(at(12), 3), Some(Span::from_millis(40)));
         assert_eq!(value.elapsed(at(12), 3), Some(Span::from_millis(5_028)));
         assert_eq!(value.to_all(at(5_030), 3), Some(Span::from_millis(10)), "the acknowledgement came late");
-        up.rise(at(5), NodeId(3));
-        value.reach(at(7_000), up.of(NodeId(3)));
+        uptimes.rise(at(5), NodeId(3));
+        value.reach(at(7_000), uptimes.of(NodeId(3)));
         assert_eq!(
             value.to_all(at(12), 4),
             Some(Span::from_millis(6_988)),

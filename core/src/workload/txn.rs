@@ -32,7 +32,7 @@ pub mod step;
 mod version_times;
 
 use config::Config;
-use draw::Keys;
+use draw::TxnKeyPool;
 use results::Figures;
 use step::{Step, Store};
 
@@ -100,9 +100,10 @@ impl<S: Store> Workload for Txn<S> {
     }
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<S>>> {
-        let mut keys = Keys::new(config);
-        let ask = |stream: &mut _| (Request::Txn { txn: keys.transaction(stream) }, ReadOrWrite::Changes);
-        config.load.draw(members, clients, key, ask)
+        let mut keys = TxnKeyPool::new(config);
+        let draw_request =
+            |stream: &mut _| (Request::Txn { txn: keys.draw_txn(stream) }, ReadOrWrite::Changes);
+        config.load.draw(members, clients, key, draw_request)
     }
 
     fn final_request() -> Option<Request<S>> {

@@ -114,26 +114,28 @@ impl Workload for UniqueIds {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<UniqueIds>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
-        let ids = Ids::of(history);
-        let repeated = ids.repeated();
-        let verdict = if repeated.is_empty() { Verdict::Pass } else { Verdict::Fail };
+        let ids = ReceivedIds::from_history(history);
+        let duplicates = ids.duplicates();
+        let verdict = if duplicates.is_empty() { Verdict::Pass } else { Verdict::Fail };
         let (attempts, acknowledged) = (history.len() as u64, ids.acknowledged());
         let (range, is_comparable) = ids.range();
         // Jepsen's checker crashes when it compares ids of different types.
         let maelstrom = if is_comparable { verdict } else { Verdict::Unknown };
-        let duplicated = repeated.len() as u64;
-        let words =
-            range.as_ref().map_or("-".to_owned(), |(least, greatest)| format!("{least} to {greatest}"));
+        let duplicated = duplicates.len() as u64;
+        let range_text = range.as_ref().map_or("-".to_owned(), |(min, max)| format!("{min} to {max}"));
         Judged {
             strict: if acknowledged == 0 { Verdict::Unknown } else { verdict },
             maelstrom,
-            problems: repeated.iter().map(|(id, gifts)| problem(id, gifts)).collect(),
+            problems: duplicates.iter().map(|(id, receipts)| duplicate_problem(id, receipts)).collect(),
             figures: Figures {
                 valid: maelstrom.into(),
                 attempted_count: attempts,
                 acknowledged_count: acknowledged,
                 duplicated_count: duplicated,
-                duplicated: repeated.iter().map(|(id, gifts)| ((*id).clone(), gifts.len() as u64)).collect(),
+                duplicated: duplicates
+                    .iter()
+                    .map(|(id, receipts)| ((*id).clone(), receipts.len() as u64))
+                    .collect(),
                 range,
             },
             metrics: vec![
@@ -149,7 +151,7 @@ impl Workload for UniqueIds {
                         "{attempts} requested, {acknowledged} received, {duplicated} ids received more than once"
                     ),
                 ),
-                ("range", words),
+                ("range", range_text),
             ],
         }
     }
@@ -159,82 +161,81 @@ impl Workload for UniqueIds {
 #[derive(Clone, Copy, Debug)]
 struct IdReceipt {
     node: NodeId,
-    heard: HistoryIndex,
+    received: HistoryIndex,
 }
 
 /// The ids that clients received, each with its deliveries in order of time.
-struct Ids<'a>(IndexMap<&'a Value, Vec<IdReceipt>, BuildWordHasher>);
+struct ReceivedIds<'a>(IndexMap<&'a Value, Vec<IdReceipt>, BuildWordHasher>);
 
-impl<'a> Ids<'a> {
-    fn of(history: &'a [EntryOf<UniqueIds>]) -> Ids<'a> {
+impl<'a> ReceivedIds<'a> {
+    fn from_history(history: &'a [EntryOf<UniqueIds>]) -> ReceivedIds<'a> {
         let mut ids: IndexMap<&Value, Vec<IdReceipt>, BuildWordHasher> = IndexMap::default();
         for entry in history {
             match &entry.outcome {
                 Outcome::Ok(Response::GenerateOk { id }) => {
-                    ids.entry(id).or_default().push(IdReceipt { node: entry.node, heard: entry.completed });
+                    ids.entry(id)
+                        .or_default()
+                        .push(IdReceipt { node: entry.node, received: entry.completed });
                 }
                 Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {}
             }
         }
-        ids.values_mut().for_each(|gifts| gifts.sort_by_key(|gift| gift.heard));
-        Ids(ids)
+        ids.values_mut().for_each(|receipts| receipts.sort_by_key(|receipt| receipt.received));
+        ReceivedIds(ids)
     }
 
     fn acknowledged(&self) -> u64 {
-        self.0.values().map(|gifts| gifts.len() as u64).sum()
+        self.0.values().map(|receipts| receipts.len() as u64).sum()
     }
 
     /// Returns the ids that were handed out more than once: most frequent first, then by the time of the first repetition.
-    fn repeated(&self) -> Vec<(&'a Value, &[IdReceipt])> {
-        let repeated = self.0.iter().filter(|(_, gifts)| gifts.len() > 1);
-        let mut repeated: Vec<(&Value, &[IdReceipt])> =
-            repeated.map(|(id, gifts)| (*id, &gifts[..])).collect();
-        repeated.sort_by_key(|(_, gifts)| (Reverse(gifts.len()), gifts[1].heard));
-        repeated
+    fn duplicates(&self) -> Vec<(&'a Value, &[IdReceipt])> {
+        let duplicates = self.0.iter().filter(|(_, receipts)| receipts.len() > 1);
+        let mut duplicates: Vec<(&Value, &[IdReceipt])> =
+            duplicates.map(|(id, receipts)| (*id, &receipts[..])).collect();
+        duplicates.sort_by_key(|(_, receipts)| (Reverse(receipts.len()), receipts[1].received));
+        duplicates
     }
 
     /// Returns the smallest and the greatest id, and whether Jepsen's checker can compare all ids with these.
     fn range(&self) -> (Option<(Value, Value)>, bool) {
         let mut ids = self.0.keys().map(|id| (*id, id.read::<Json>().unwrap_or_default()));
         let Some(first) = ids.next() else { return (None, true) };
-        let (mut least, mut greatest, mut is_comparable) = (first.clone(), first, true);
+        let (mut min, mut max, mut is_comparable) = (first.clone(), first, true);
         for id in ids {
-            let orders = [compare(&id.1, &least.1), compare(&id.1, &greatest.1)];
+            let orders = [compare(&id.1, &min.1), compare(&id.1, &max.1)];
             is_comparable &= orders.iter().all(Option::is_some);
-            if orders[0].unwrap_or_else(|| by_type(&id.1, &least.1)) == Ordering::Less {
-                least = id;
-            } else if orders[1].unwrap_or_else(|| by_type(&id.1, &greatest.1)) == Ordering::Greater {
-                greatest = id;
+            if orders[0].unwrap_or_else(|| compare_types(&id.1, &min.1)) == Ordering::Less {
+                min = id;
+            } else if orders[1].unwrap_or_else(|| compare_types(&id.1, &max.1)) == Ordering::Greater {
+                max = id;
             }
         }
-        (Some((least.0.clone(), greatest.0.clone())), is_comparable)
+        (Some((min.0.clone(), max.0.clone())), is_comparable)
     }
 }
 
 /// Compares two ids like Clojure's `compare`, which Jepsen's checker uses. Returns `None` if that function throws an exception.
-fn compare(one: &Json, other: &Json) -> Option<Ordering> {
-    match (one, other) {
-        (Json::Null, _) | (_, Json::Null) => Some(by_type(one, other)),
-        (Json::Bool(one), Json::Bool(other)) => Some(one.cmp(other)),
-        (Json::Number(one), Json::Number(other)) => match (one.as_i64(), other.as_i64()) {
-            (Some(one), Some(other)) => Some(one.cmp(&other)),
-            _ => one.as_f64()?.partial_cmp(&other.as_f64()?),
+fn compare(a: &Json, b: &Json) -> Option<Ordering> {
+    match (a, b) {
+        (Json::Null, _) | (_, Json::Null) => Some(compare_types(a, b)),
+        (Json::Bool(a), Json::Bool(b)) => Some(a.cmp(b)),
+        (Json::Number(a), Json::Number(b)) => match (a.as_i64(), b.as_i64()) {
+            (Some(a), Some(b)) => Some(a.cmp(&b)),
+            _ => a.as_f64()?.partial_cmp(&b.as_f64()?),
         },
-        (Json::String(one), Json::String(other)) => Some(one.cmp(other)),
-        (Json::Array(one), Json::Array(other)) if one.len() == other.len() => {
-            let different = one.iter().zip(other).map(|(one, other)| compare(one, other));
-            different
-                .into_iter()
-                .find(|order| *order != Some(Ordering::Equal))
-                .unwrap_or(Some(Ordering::Equal))
+        (Json::String(a), Json::String(b)) => Some(a.cmp(b)),
+        (Json::Array(a), Json::Array(b)) if a.len() == b.len() => {
+            let orders = a.iter().zip(b).map(|(a, b)| compare(a, b));
+            orders.into_iter().find(|order| *order != Some(Ordering::Equal)).unwrap_or(Some(Ordering::Equal))
         }
-        (Json::Array(one), Json::Array(other)) => Some(one.len().cmp(&other.len())),
+        (Json::Array(a), Json::Array(b)) => Some(a.len().cmp(&b.len())),
         _ => None,
     }
 }
 
 /// Orders values of different types.
-fn by_type(one: &Json, other: &Json) -> Ordering {
+fn compare_types(a: &Json, b: &Json) -> Ordering {
     let rank = |value: &Json| match value {
         Json::Null => 0,
         Json::Bool(_) => 1,
@@ -243,18 +244,18 @@ fn by_type(one: &Json, other: &Json) -> Ordering {
         Json::Array(_) => 4,
         Json::Object(_) => 5,
     };
-    rank(one).cmp(&rank(other))
+    rank(a).cmp(&rank(b))
 }
 
-fn problem(id: &Value, gifts: &[IdReceipt]) -> Problem {
-    let times = match gifts.len() {
+fn duplicate_problem(id: &Value, receipts: &[IdReceipt]) -> Problem {
+    let times = match receipts.len() {
         2 => "twice".to_owned(),
-        more => format!("{more} times"),
+        count => format!("{count} times"),
     };
-    let (first, again) = (gifts[0], gifts[1]);
+    let (first, second) = (receipts[0], receipts[1]);
     let text = format!(
         "id {id} was given {times}, first by {} at {} and again by {} at {}",
-        first.node, first.heard.at, again.node, again.heard.at
+        first.node, first.received.at, second.node, second.received.at
     );
     Problem { kind: "repeated".into(), text, value: None }
 }
@@ -277,8 +278,10 @@ mod tests {
     /// 12ms 7".
     fn history(text: &str) -> Vec<EntryOf<UniqueIds>> {
         let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
-        let entry = |words: Vec<&str>| {
-            let [asked, node, end, ended, id @ ..] = &words[..] else { panic!("{words:?}") };
+        let entry = |range_text: Vec<&str>| {
+            let [invoked, node, outcome, completed, id @ ..] = &range_text[..] else {
+                panic!("{range_text:?}")
+            };
             // The index is derived from the time, so that both have the same order.
             let stamp = |at: &str| {
                 let at: Time = at.parse().unwrap();
@@ -289,9 +292,9 @@ mod tests {
                 node: NodeId(node[1..].parse().unwrap()),
                 request: Request::Generate,
                 phase: Phase::Storm,
-                invoked: stamp(asked),
-                completed: stamp(ended),
-                outcome: match *end {
+                invoked: stamp(invoked),
+                completed: stamp(completed),
+                outcome: match *outcome {
                     "ok" => Outcome::Ok(Response::GenerateOk { id: value(id[0]) }),
                     "info" => Outcome::Info(Reason::TimedOut),
                     "fail" => Outcome::Fail(Reason::TimedOut),
@@ -304,8 +307,8 @@ mod tests {
 
     fn judge(text: &str) -> Judged<Figures> {
         let members = Members::all(3);
-        let facts = RunContext::new(&members);
-        UniqueIds::judge(&history(text), &(), &facts)
+        let run_context = RunContext::new(&members);
+        UniqueIds::judge(&history(text), &(), &run_context)
     }
 
     fn verdicts(text: &str) -> (Verdict, Verdict) {
@@ -313,7 +316,7 @@ mod tests {
         (judged.maelstrom, judged.strict)
     }
 
-    fn texts(text: &str) -> Vec<String> {
+    fn problem_texts(text: &str) -> Vec<String> {
         judge(text).problems.into_iter().map(|problem| problem.text).collect()
     }
 
@@ -327,56 +330,60 @@ mod tests {
                     12ms n1 info 5.012s
                     13ms n1 fail 14ms
                     14ms n2 open 14ms";
-        assert_eq!((verdicts(text), texts(text)), ((Verdict::Unknown, Verdict::Pass), vec![]));
+        assert_eq!((verdicts(text), problem_texts(text)), ((Verdict::Unknown, Verdict::Pass), vec![]));
     }
 
     /// Jepsen's checker compares all ids to find the smallest and the greatest one.
     #[test]
-    fn ids_of_different_types_are_too_much_for_jepsens_checker() {
-        let say = |ids: [&str; 3]| {
+    fn ids_of_different_types_make_maelstroms_verdict_unknown() {
+        let judge_ids = |ids: [&str; 3]| {
             let lines = ids.iter().map(|id| format!("10ms n0 ok 12ms {id}")).collect::<Vec<_>>();
             let judged = judge(&lines.join("\n"));
             let range = judged.rows.last().map(|(_, text)| text.clone()).unwrap_or_default();
             (judged.maelstrom, judged.strict, range)
         };
         let pass = |range: &str| (Verdict::Pass, Verdict::Pass, range.to_owned());
-        assert_eq!(say(["3", "1.5", "20"]), pass("1.5 to 20"));
-        assert_eq!(say(["\"b\"", "\"a\"", "null"]), pass("null to \"b\""));
-        assert_eq!(say(["[2]", "[1,9]", "[1]"]), pass("[1] to [1, 9]"));
-        assert_eq!(say(["1", "\"1\"", "true"]).0, Verdict::Unknown);
-        assert_eq!(say(["{\"a\":1}", "{\"a\":2}", "{\"a\":1}"]).0, Verdict::Unknown);
-        assert_eq!(say(["[1]", "[\"1\"]", "[1]"]).1, Verdict::Fail);
+        assert_eq!(judge_ids(["3", "1.5", "20"]), pass("1.5 to 20"));
+        assert_eq!(judge_ids(["\"b\"", "\"a\"", "null"]), pass("null to \"b\""));
+        assert_eq!(judge_ids(["[2]", "[1,9]", "[1]"]), pass("[1] to [1, 9]"));
+        assert_eq!(judge_ids(["1", "\"1\"", "true"]).0, Verdict::Unknown);
+        assert_eq!(judge_ids(["{\"a\":1}", "{\"a\":2}", "{\"a\":1}"]).0, Verdict::Unknown);
+        assert_eq!(judge_ids(["[1]", "[\"1\"]", "[1]"]).1, Verdict::Fail);
     }
 
     #[test]
-    fn an_id_given_twice_fails_whoever_gave_it() {
-        for (again, by) in [("n0", "n0"), ("n2", "n2")] {
-            let text = format!("10ms n0 ok 12ms 7\n 11ms n1 ok 13ms 8\n 2s {again} ok 2.5s 7");
+    fn a_duplicate_id_from_any_node_fails() {
+        for (second, node) in [("n0", "n0"), ("n2", "n2")] {
+            let text = format!("10ms n0 ok 12ms 7\n 11ms n1 ok 13ms 8\n 2s {second} ok 2.5s 7");
             assert_eq!(verdicts(&text), (Verdict::Fail, Verdict::Fail));
-            let expected = format!("id 7 was given twice, first by n0 at 0.012s and again by {by} at 2.500s");
-            assert_eq!(texts(&text), [expected]);
+            let expected =
+                format!("id 7 was given twice, first by n0 at 0.012s and again by {node} at 2.500s");
+            assert_eq!(problem_texts(&text), [expected]);
         }
     }
 
     #[test]
-    fn ids_are_told_apart_as_json_and_not_as_it_was_spaced() {
+    fn ids_are_compared_as_json_ignoring_whitespace() {
         assert_eq!(verdicts("10ms n0 ok 12ms [7,8]\n 10ms n1 ok 12ms [7,8]").1, Verdict::Fail);
         let mut history = history("10ms n0 ok 12ms 1\n 10ms n1 ok 12ms 2");
         history[0].outcome = Outcome::Ok(Response::GenerateOk { id: value("[7,8]") });
         history[1].outcome = Outcome::Ok(Response::GenerateOk { id: value("[ 7, 8 ]") });
         let members = Members::all(3);
-        let facts = RunContext::new(&members);
-        assert_eq!(UniqueIds::judge(&history, &(), &facts).strict, Verdict::Fail);
+        let run_context = RunContext::new(&members);
+        assert_eq!(UniqueIds::judge(&history, &(), &run_context).strict, Verdict::Fail);
     }
 
     #[test]
-    fn the_first_is_the_one_first_heard_not_the_one_first_asked_for() {
+    fn duplicates_are_ordered_by_completion_not_invocation() {
         let text = "10ms n0 ok 90ms 7\n 11ms n1 ok 13ms 7";
-        assert_eq!(texts(text), ["id 7 was given twice, first by n1 at 0.013s and again by n0 at 0.090s"]);
+        assert_eq!(
+            problem_texts(text),
+            ["id 7 was given twice, first by n1 at 0.013s and again by n0 at 0.090s"]
+        );
     }
 
     #[test]
-    fn without_an_id_it_cannot_be_told() {
+    fn without_an_id_the_strict_verdict_is_unknown() {
         for text in ["", "10ms n0 info 5.01s", "10ms n0 fail 11ms", "10ms n0 open 10ms"] {
             let judged = judge(text);
             assert_eq!((judged.maelstrom, judged.strict), (Verdict::Pass, Verdict::Unknown), "{text}");
@@ -388,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn problems_are_told_worst_first_and_figures_bear_jepsens_names() {
+    fn problems_are_listed_worst_first_and_figures_use_jepsens_names() {
         let judged = judge(
             "10ms n0 ok 12ms 12
              11ms n1 ok 13ms 7
@@ -420,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_ask_for_ids_and_nothing_at_the_end() {
+    fn clients_request_ids_and_send_no_final_request() {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(20), ..Load::default() };
         let operations = UniqueIds::draw(&load, &Members::all(5), 5, Key::new(1, "load"));
         assert!((1_900..2_100).contains(&operations.len()), "{}", operations.len());
@@ -433,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn the_load_is_the_loads() {
+    fn config_methods_delegate_to_the_load() {
         let load = Load { rate: -1.0, time_limit: Span::from_secs(7), ..Load::default() };
         assert_eq!(UniqueIds::problem(&load), load.problem());
         assert_eq!(UniqueIds::problem(&Load::default()), None);

@@ -8,7 +8,7 @@ use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::cli::load::{self, Overrides};
 use crate::cli::summary::Exports;
-use crate::cli::{Done, Failure, sweep};
+use crate::cli::{CliResult, Failure, sweep};
 use crate::protocol::{Named, Protocols};
 use crate::run::sweep::vary::{Vary, label};
 use crate::scenario::document::{Document, Raw, ScenarioError};
@@ -16,7 +16,7 @@ use crate::scenario::document::{Document, Raw, ScenarioError};
 /// The cluster in which protocols are compared.
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Compare protocols")]
-pub(super) struct Cluster {
+pub(super) struct ClusterArgs {
     /// Compare the protocols in this scenario: a file, or the name of a built-in one.
     #[arg(long, value_name = "SCENARIO", conflicts_with_all = ["nodes", "latency", "loss", "rate", "time_limit"])]
     scenario: Option<String>,
@@ -66,27 +66,28 @@ pub(super) struct Contender<'a> {
     value: Raw,
 }
 
-/// Returns the protocols that the words name. Returns `None` if none of them does, or if a word is an existing path.
-pub(super) fn contenders<'a>(
+/// Parses the arguments as protocols. Returns `None` if none of them names a protocol, or if one is an existing path.
+pub(super) fn parse_contenders<'a>(
     protocols: &'a Protocols,
-    words: &[PathBuf],
+    args: &[PathBuf],
 ) -> Option<Result<Vec<Contender<'a>>, Failure>> {
-    let texts: Vec<String> = words.iter().map(|word| word.display().to_string()).collect();
+    let texts: Vec<String> = args.iter().map(|arg| arg.display().to_string()).collect();
     let name = |text: &str| text.split(':').next().unwrap_or_default().to_owned();
-    let is_any = texts.iter().any(|text| protocols.find(&name(text)).is_some());
-    if !is_any || words.iter().any(|word| word.exists()) {
+    let has_protocol = texts.iter().any(|text| protocols.find(&name(text)).is_some());
+    if !has_protocol || args.iter().any(|arg| arg.exists()) {
         return None;
     }
     let contender = |text: &String| {
         let name = name(text);
-        let named =
-            protocols.find(&name).ok_or_else(|| Failure::usage(load::unknown(protocols, &name).text))?;
+        let named = protocols
+            .find(&name)
+            .ok_or_else(|| Failure::usage(load::unknown_protocol(protocols, &name).text))?;
         let settings = text.split_once(':').map_or("", |(_, settings)| settings);
         let field = |setting: &str| {
-            let wrong =
+            let error =
                 || Failure::usage(format!("{text}: write settings such as {name}:fanout=4,anti_entropy=1s"));
             let (key, value) =
-                setting.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or_else(wrong)?;
+                setting.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or_else(error)?;
             let value = serde_json::from_str(value).unwrap_or_else(|_| serde_json::Value::from(value));
             Ok((key.to_owned(), value))
         };
@@ -103,19 +104,21 @@ pub(super) fn compare(
     args: &Args,
     contenders: &[Contender<'_>],
     out: &mut dyn std::io::Write,
-) -> Done {
-    let Cluster { scenario, seeds, within, jobs, set, .. } = &args.cluster;
+) -> CliResult {
+    let ClusterArgs { scenario, seeds, within, jobs, set, .. } = &args.cluster;
     let first = contenders[0].named;
-    if let Some(other) = contenders.iter().find(|it| it.named.workload != first.workload) {
+    if let Some(other) = contenders.iter().find(|contender| contender.named.workload != first.workload) {
         return Err(Failure::usage(format!(
             "{} serves the workload {}, and {} serves {}; compare protocols with the same workload",
             first.name, first.workload, other.named.name, other.named.workload
         )));
     }
-    let vary =
-        Vary { key: "protocol".to_owned(), values: contenders.iter().map(|it| it.value.clone()).collect() };
-    if let Some(twice) = vary.repeated() {
-        return Err(Failure::usage(format!("{} is given twice", label(twice))));
+    let vary = Vary {
+        key: "protocol".to_owned(),
+        values: contenders.iter().map(|contender| contender.value.clone()).collect(),
+    };
+    if let Some(duplicate) = vary.repeated() {
+        return Err(Failure::usage(format!("{} is given twice", label(duplicate))));
     }
     let mut overrides = Overrides { seed: None, set: set.clone(), bytes: true };
     let base = match scenario {
@@ -123,35 +126,35 @@ pub(super) fn compare(
             overrides.set.insert(0, format!("protocol={}", vary.values[0].0));
             load::load(protocols, name, &overrides)?
         }
-        None => load::typed(
+        None => load::load_document(
             protocols,
             "the comparison",
             args.cluster.document(first, &vary.values[0])?,
             &overrides,
         )?,
     };
-    let has = |name: &&&str| {
+    let has_figure = |name: &&&str| {
         let all = first.figures.iter().chain(crate::run::METRICS);
         crate::base::figure::Figure::find(all, name).is_some()
     };
     let figures = match args.figures.as_slice() {
         // A workload without values has its own standard figures, as in a sweep.
-        [] if !has(&&"time_to_all_p99") && !has(&&"time_to_answer_p99") => Vec::new(),
+        [] if !has_figure(&&"time_to_all_p99") && !has_figure(&&"time_to_answer_p99") => Vec::new(),
         [] => {
             let bounded = base.scenario.expect.bounds.keys().map(String::as_str);
             let all = FIGURES.into_iter().chain(bounded.filter(|name| !FIGURES.contains(name)));
-            all.filter(|name| has(&name)).map(str::to_owned).collect()
+            all.filter(|name| has_figure(&name)).map(str::to_owned).collect()
         }
-        asked => asked.to_vec(),
+        requested => requested.to_vec(),
     };
-    let mut exports = Exports::drawn(*within);
+    let mut exports = Exports::for_charts(*within);
     (exports.figures, exports.json) = (figures, args.json);
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
-    let sweep = sweep::Args::of_protocols(seeds.clone(), *jobs, vary, exports);
+    let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports);
     sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), out)
 }
 
-impl Cluster {
+impl ClusterArgs {
     /// Returns the scenario that the options describe.
     fn document(&self, named: &Named, protocol: &Raw) -> Result<Document, Failure> {
         let workload = named.workload;

@@ -4,67 +4,67 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::Scope;
-use super::report::Took;
+use super::ExploreScope;
+use super::report::LevelDurations;
 use crate::base::text::grouped;
 use crate::cli::progress::now;
 use crate::run::explore::{Explorer, Found, Part, Size};
 
 /// Maximum time for counting the missing runs after the budget is used up.
-const PATIENCE: Duration = Duration::from_secs(2);
+const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The smallest number of deviations for which runs are missing.
+/// The first incomplete level of an exploration. A level is all runs with the same number of deviations.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RemainingRuns {
     deviations: u32,
     /// The number of all runs with this number of deviations, including those that were made.
     runs: Size,
     /// Whether some runs with this number of deviations were made.
-    is_begun: bool,
+    is_started: bool,
 }
 
 impl RemainingRuns {
-    /// Counts the runs with the smallest number of deviations for which runs are missing. Returns `None` if no more runs are needed,
-    /// for example because a run already breaks the protocol. Also returns `None` if no run can have this number of deviations, and then
-    /// adds an empty result for this number to `found`.
-    pub(super) fn behind(scope: &Scope<'_>, found: &mut Found) -> Option<RemainingRuns> {
-        let is_asked = scope.shard.is_none() && !found.is_over() && found.empty().is_none();
-        let (last, level) = found.0.last_key_value().filter(|_| is_asked)?;
-        let (deviations, is_begun) = if level.is_whole() { (last + 1, false) } else { (*last, true) };
-        let one_less = deviations.checked_sub(1).map_or(0, |fewer| found.0[&fewer].runs);
-        let began = now();
-        // The limit `PATIENCE` only applies after the budget was used up. Otherwise the output would depend on the machine's speed.
-        let goes_on = || !scope.interrupt.is_set() && (!is_begun || now() - began < PATIENCE);
-        if !goes_on() {
+    /// Counts the runs of the first incomplete level. Returns `None` if no more runs are needed, for example because one already breaks the protocol.
+    /// If the level has no runs, adds it to `results` as empty and returns `None`.
+    pub(super) fn count(scope: &ExploreScope<'_>, results: &mut Found) -> Option<RemainingRuns> {
+        let is_needed = scope.shard.is_none() && !results.is_over() && results.empty().is_none();
+        let (last, level) = results.0.last_key_value().filter(|_| is_needed)?;
+        let (deviations, is_started) = if level.is_whole() { (last + 1, false) } else { (*last, true) };
+        let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
+        let started_at = now();
+        // The limit `COUNT_TIMEOUT` only applies after the budget was used up. Otherwise the output would depend on the machine's speed.
+        let keep_going = || !scope.interrupt.is_set() && (!is_started || now() - started_at < COUNT_TIMEOUT);
+        if !keep_going() {
             return None;
         }
         let explorer = Explorer::new(scope.loaded.named.protocol, &scope.base, scope.bounds.clone());
-        let runs = explorer.size(deviations, one_less, &goes_on)?;
-        if runs == Size::Exactly(0) && !is_begun {
-            found.add(deviations, Part::default());
+        let runs = explorer.size(deviations, previous_runs, &keep_going)?;
+        if runs == Size::Exactly(0) && !is_started {
+            results.add(deviations, Part::default());
             return None;
         }
-        Some(RemainingRuns { deviations, runs, is_begun })
+        Some(RemainingRuns { deviations, runs, is_started })
     }
 
-    pub(super) fn describe(self, found: &Found, took: &Took) -> String {
-        let RemainingRuns { deviations, runs, is_begun } = self;
-        let those = match deviations {
+    pub(super) fn describe(self, results: &Found, durations: &LevelDurations) -> String {
+        let RemainingRuns { deviations, runs, is_started } = self;
+        let subject = match deviations {
             0 => {
                 return "even the run without deviations was not made; give a longer --budget".to_owned();
             }
             1 => format!("{runs} with 1 deviation"),
             _ => format!("{runs} with {deviations} deviations"),
         };
-        if !is_begun {
-            return format!("{those}; to make them, add --deviations {deviations}");
+        if !is_started {
+            return format!("{subject}; to make them, add --deviations {deviations}");
         }
-        let made = found.0[&deviations].runs;
-        let (Size::Exactly(all) | Size::About(all)) = runs;
-        let took = took.get(&deviations).filter(|_| made > 0);
-        let all = took.map(|took| took.as_secs_f64() * all as f64 / made as f64);
-        let pace = all.map_or(String::new(), |all| format!(", and all would take about {}", length(all)));
-        format!("{those}; {} were made{pace}; give a longer --budget", grouped(made))
+        let completed = results.0[&deviations].runs;
+        let (Size::Exactly(total) | Size::About(total)) = runs;
+        let elapsed = durations.get(&deviations).filter(|_| completed > 0);
+        let secs = elapsed.map(|elapsed| elapsed.as_secs_f64() * total as f64 / completed as f64);
+        let eta = secs
+            .map_or(String::new(), |secs| format!(", and all would take about {}", format_duration(secs)));
+        format!("{subject}; {} were made{eta}; give a longer --budget", grouped(completed))
     }
 
     pub(super) fn json(self) -> Value {
@@ -77,7 +77,7 @@ impl RemainingRuns {
 }
 
 /// Formats a duration in its largest suitable unit, rounded up.
-fn length(seconds: f64) -> String {
+fn format_duration(seconds: f64) -> String {
     let units = [(86_400.0, "days"), (3_600.0, "hours"), (60.0, "minutes")];
     let unit = units.into_iter().find(|(unit, _)| seconds >= 2.0 * unit);
     let (unit, name) = unit.unwrap_or((1.0, "seconds"));

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::Scope;
+use super::ExploreScope;
 use super::remaining::RemainingRuns;
 use crate::base::text::{counted, printable};
 use crate::base::value::Value;
-use crate::cli::load::run_again;
-use crate::cli::page::{Again, Html};
-use crate::cli::{Done, Failure, print, save, shell_word, tested_program};
+use crate::cli::load::run_command;
+use crate::cli::page::{Html, RerunPage};
+use crate::cli::{CliResult, Failure, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::run::QuietPanics;
 use crate::run::explore::{Class, Empty, Found, Kind, OfShard};
@@ -21,75 +21,80 @@ use crate::scenario::Scenario;
 use crate::watch::sequence_diagram::SequenceDiagram;
 
 /// How long the runs with each number of deviations took. Runs that were read from a folder are not included.
-pub(super) type Took = BTreeMap<u32, Duration>;
+pub(super) type LevelDurations = BTreeMap<u32, Duration>;
 
 /// The version of the JSON.
 const FORMAT: u32 = 1;
 
 /// The first run that breaks the protocol.
-struct Broken {
+struct BreakingRun {
     scenario: Scenario,
     /// The problems of the run, and a sequence diagram of the values concerned.
-    story: String,
+    explanation: String,
     /// The path of the saved scenario and the command that runs it, or the error.
-    kept: Result<(String, String), Failure>,
+    saved: Result<(String, String), Failure>,
 }
 
 /// Prints the result, and saves the first run that breaks the protocol.
 pub(super) fn print_report(
-    scope: &Scope<'_>,
-    mut found: Found,
-    took: &Took,
+    scope: &ExploreScope<'_>,
+    mut results: Found,
+    durations: &LevelDurations,
     (json, html): (bool, &Html),
     out: &mut dyn Write,
-) -> Done {
-    let broken = found.fewest(Class::Broken).map(|(deviations, sort)| {
+) -> CliResult {
+    let failure = results.fewest(Class::Broken).map(|(deviations, group)| {
         let name = format!("{}-{deviations}-deviations", scope.base.name);
-        broken(scope, Scenario { name, deviations: sort.first.clone(), ..scope.base.clone() })
+        save_breaking_run(scope, Scenario { name, deviations: group.first.clone(), ..scope.base.clone() })
     });
     let protocol = scope.loaded.named.protocol;
-    let is_runnable = tested_program::missing(protocol, &scope.base).is_none();
-    let missing = if is_runnable { RemainingRuns::behind(scope, &mut found) } else { None };
-    let text = text(scope, &found, missing.map(|missing| missing.describe(&found, took)), broken.as_ref());
-    print(out, &if json { as_json(scope, &found, missing, broken.as_ref()) } else { text.clone() })?;
+    let is_runnable = tested_program::unavailable(protocol, &scope.base).is_none();
+    let missing = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
+    let text = format_text(
+        scope,
+        &results,
+        missing.map(|missing| missing.describe(&results, durations)),
+        failure.as_ref(),
+    );
+    print(out, &if json { format_json(scope, &results, missing, failure.as_ref()) } else { text.clone() })?;
     if let (Some(path), false) = (&html.html, is_runnable) {
-        let text = format!("--html {}: {}", path.display(), needs_program(scope));
+        let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
         return Err(Failure::usage(text));
     }
-    let replay = match broken.as_ref().map(|broken| &broken.kept) {
+    let replay = match failure.as_ref().map(|failure| &failure.saved) {
         Some(Ok((_, replay))) => replay.clone(),
-        Some(Err(_)) | None => scope.loaded.replay(),
+        Some(Err(_)) | None => scope.loaded.replay_command(),
     };
-    let page = Again {
+    let page = RerunPage {
         protocol,
-        scenario: broken.as_ref().map_or(&scope.base, |broken| &broken.scenario),
+        scenario: failure.as_ref().map_or(&scope.base, |failure| &failure.scenario),
         overridden: Overridden::Yes,
         replay: &replay,
         note: &text,
-        above: &section(&found, took),
-        why: &[],
-        at: None,
+        extra_html: &section(&results, durations),
+        failure_curve: &[],
+        cursor: None,
     };
     page.write(html)?;
-    Ok(exit_code(scope, &found))
+    Ok(exit_code(scope, &results))
 }
 
 /// Returns 1 if a run breaks the protocol, 0 if none does, and 2 if that is unknown.
-fn exit_code(scope: &Scope<'_>, found: &Found) -> u8 {
-    match (found.is_answered(), found.is_whole() && empty(scope, found).is_none()) {
+fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
+    match (results.is_answered(), results.is_whole() && vacuity_reason(scope, results).is_none()) {
         (true, _) => 1,
         (false, true) => 0,
         (false, false) => 2,
     }
 }
 
-/// Returns why the exploration proves nothing, if that is so. For a shard it is normal to have no runs with deviations.
-fn empty(scope: &Scope<'_>, found: &Found) -> Option<Empty> {
-    found.empty().filter(|empty| scope.shard.is_none() || *empty == Empty::NothingToJudge)
+/// Returns the reason if the exploration proves nothing. For a shard it is normal to have no runs with deviations.
+fn vacuity_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<Empty> {
+    results.empty().filter(|reason| scope.shard.is_none() || *reason == Empty::NothingToJudge)
 }
 
 /// Returns the error for a merged exploration of a program, which `merge` does not run.
-fn needs_program(scope: &Scope<'_>) -> String {
+fn missing_program_error(scope: &ExploreScope<'_>) -> String {
     let arguments = tested_program::arguments(scope.loaded.named.protocol, &scope.base);
     format!(
         "`merge` does not run the program that was explored. This command repeats the first run that breaks it, with the merged folder as DIR: \
@@ -98,36 +103,45 @@ fn needs_program(scope: &Scope<'_>) -> String {
 }
 
 /// Repeats a run to record its digest and its messages, and saves the scenario.
-fn broken(scope: &Scope<'_>, mut scenario: Scenario) -> Broken {
+fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> BreakingRun {
     let protocol = scope.loaded.named.protocol;
-    if tested_program::missing(protocol, &scenario).is_some() {
-        return Broken { scenario, story: String::new(), kept: Err(Failure::usage(needs_program(scope))) };
+    if tested_program::unavailable(protocol, &scenario).is_some() {
+        return BreakingRun {
+            scenario,
+            explanation: String::new(),
+            saved: Err(Failure::usage(missing_program_error(scope))),
+        };
     }
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
     scenario.expect.pin(summary.digest.to_string());
     let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
-    let mut lanes = SequenceDiagram::new(&values);
-    protocol.run(&scenario, None, Some(&mut lanes));
-    let kept = save::save_failing_scenario(protocol, &scenario).map(|path| {
+    let mut diagram = SequenceDiagram::new(&values);
+    protocol.run(&scenario, None, Some(&mut diagram));
+    let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
         let path = path.display().to_string();
-        let replay = run_again(protocol, &shell_word(&path));
+        let replay = run_command(protocol, &shell_word(&path));
         (path, replay)
     });
     let problems: Vec<String> =
         summary.problems.iter().map(|problem| format!("  - {}\n", printable(&problem.text))).collect();
-    let story = format!("{}\n{}", problems.concat(), lanes.tell(&scenario.members()));
-    Broken { scenario, story, kept }
+    let explanation = format!("{}\n{}", problems.concat(), diagram.tell(&scenario.members()));
+    BreakingRun { scenario, explanation, saved }
 }
 
-fn text(scope: &Scope<'_>, found: &Found, missing: Option<String>, broken: Option<&Broken>) -> String {
-    let Scope { base: Scenario { name, workload, seed, .. }, shard, .. } = scope;
+fn format_text(
+    scope: &ExploreScope<'_>,
+    results: &Found,
+    missing: Option<String>,
+    failure: Option<&BreakingRun>,
+) -> String {
+    let ExploreScope { base: Scenario { name, workload, seed, .. }, shard, .. } = scope;
     let nodes = counted(scope.base.members().present().into(), "node");
-    let part = shard.map_or(String::new(), |shard| format!(", shard {shard}"));
-    let told = if shard.is_some() { OfShard(found).to_string() } else { found.to_string() };
+    let shard_note = shard.map_or(String::new(), |shard| format!(", shard {shard}"));
+    let levels = if shard.is_some() { OfShard(results).to_string() } else { results.to_string() };
     let mut text = format!(
-        "{}  {}: {} under {}, {nodes}, seed {seed}{part}\n      {}\n\n{told}",
-        match exit_code(scope, found) {
+        "{}  {}: {} under {}, {nodes}, seed {seed}{shard_note}\n      {}\n\n{levels}",
+        match exit_code(scope, results) {
             0 => "PASS",
             1 => "FAIL",
             _ => "UNKNOWN",
@@ -135,12 +149,12 @@ fn text(scope: &Scope<'_>, found: &Found, missing: Option<String>, broken: Optio
         printable(name),
         printable(scope.base.nodes_are()),
         printable(&workload.name),
-        answer(scope, found)
+        conclusion(scope, results)
     );
-    let mut row = |label: &str, told: &str| text.push_str(&format!("{label:<15} {}\n", printable(told)));
+    let mut row = |label: &str, value: &str| text.push_str(&format!("{label:<15} {}\n", printable(value)));
     missing.iter().for_each(|missing| row("missing", missing));
     write_bounds(scope, &mut row);
-    match broken.map(|broken| &broken.kept) {
+    match failure.map(|failure| &failure.saved) {
         Some(Ok((path, replay))) => {
             row("written", path);
             row("replay", replay);
@@ -148,53 +162,55 @@ fn text(scope: &Scope<'_>, found: &Found, missing: Option<String>, broken: Optio
         Some(Err(failure)) => row("not written", &failure.text),
         None => {}
     }
-    broken.iter().for_each(|broken| text.push_str(&format!("\n{}", broken.story)));
+    failure.iter().for_each(|failure| text.push_str(&format!("\n{}", failure.explanation)));
     text
 }
 
 /// Returns the result in one sentence.
-fn answer(scope: &Scope<'_>, found: &Found) -> String {
+fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
     let survives = |count: u32| match count {
         0 => "without deviations the protocol does not break".to_owned(),
         1 => "no single deviation breaks the protocol".to_owned(),
         _ => format!("no combination of up to {count} deviations breaks the protocol"),
     };
-    if let (false, Some(empty)) = (found.is_answered(), empty(scope, found)) {
-        return empty.to_string();
+    if let (false, Some(reason)) = (results.is_answered(), vacuity_reason(scope, results)) {
+        return reason.to_string();
     }
-    if scope.shard.is_some() && !found.is_answered() {
+    if scope.shard.is_some() && !results.is_answered() {
         return "no run of this shard breaks the protocol; `merge` gives the result of all shards".to_owned();
     }
-    match found.fewest(Class::Broken) {
+    match results.fewest(Class::Broken) {
         Some((0, _)) => "the protocol already breaks without deviations".to_owned(),
-        Some((fewest, _)) => match found.closed() {
-            Some(closed) if closed + 1 == fewest && fewest == 1 => {
+        Some((fewest, _)) => match results.closed() {
+            Some(exhausted) if exhausted + 1 == fewest && fewest == 1 => {
                 "a single deviation breaks the protocol".to_owned()
             }
-            Some(closed) if closed + 1 == fewest => {
+            Some(exhausted) if exhausted + 1 == fewest => {
                 let nodes = scope.base.members().present();
                 format!("{fewest} deviations break the protocol among {nodes} nodes, and fewer do not")
             }
             Some(_) | None => format!("{fewest} deviations break the protocol; fewer may be enough"),
         },
-        None if found.is_whole() && found.is_over() => {
+        None if results.is_whole() && results.is_over() => {
             "no combination of these deviations breaks the protocol".to_owned()
         }
-        None if found.is_whole() => survives(scope.bounds.most),
-        None => match found.closed() {
+        None if results.is_whole() => survives(scope.bounds.most),
+        None => match results.closed() {
             Some(0) | None => "no run so far breaks the protocol, but not all runs were made".to_owned(),
-            Some(closed) => format!("{}; not all runs with more deviations were made", survives(closed)),
+            Some(exhausted) => {
+                format!("{}; not all runs with more deviations were made", survives(exhausted))
+            }
         },
     }
 }
 
 /// Writes the bounds for which the result holds.
-fn write_bounds(scope: &Scope<'_>, row: &mut impl FnMut(&str, &str)) {
-    let Scope { base, bounds, .. } = scope;
+fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
+    let ExploreScope { base, bounds, .. } = scope;
     let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();
     let until = bounds.until.map_or("the end of the storm".to_owned(), |until| until.to_string());
-    let whose = bounds.nodes.as_ref().map_or(String::new(), |nodes| format!(", only of {nodes}"));
-    row("deviations", &format!("{}; from {} until {until}{whose}", kinds.join(", "), bounds.from));
+    let node_filter = bounds.nodes.as_ref().map_or(String::new(), |nodes| format!(", only of {nodes}"));
+    row("deviations", &format!("{}; from {} until {until}{node_filter}", kinds.join(", "), bounds.from));
     if bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind)) {
         row(
             "outages",
@@ -205,22 +221,22 @@ fn write_bounds(scope: &Scope<'_>, row: &mut impl FnMut(&str, &str)) {
     }
 }
 
-fn as_json(
-    scope: &Scope<'_>,
-    found: &Found,
+fn format_json(
+    scope: &ExploreScope<'_>,
+    results: &Found,
     missing: Option<RemainingRuns>,
-    broken: Option<&Broken>,
+    failure: Option<&BreakingRun>,
 ) -> String {
-    let Scope { base, bounds, shard, .. } = scope;
-    let levels = found.0.iter().map(|(deviations, level)| {
+    let ExploreScope { base, bounds, shard, .. } = scope;
+    let levels = results.0.iter().map(|(deviations, level)| {
         json!({ "deviations": deviations, "runs": level.runs, "complete": level.is_whole(), "failures": level.failures })
     });
     let fewest = |class| {
-        found.fewest(class).map(|(deviations, sort)| {
-            json!({ "deviations": deviations, "fingerprint": sort.fingerprint, "first": sort.first })
+        results.fewest(class).map(|(deviations, group)| {
+            json!({ "deviations": deviations, "fingerprint": group.fingerprint, "first": group.first })
         })
     };
-    let kept = broken.and_then(|broken| broken.kept.as_ref().ok());
+    let saved = failure.and_then(|failure| failure.saved.as_ref().ok());
     let json = json!({
         "format": FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
@@ -230,13 +246,13 @@ fn as_json(
         "seed": base.seed,
         "shard": shard,
         "bounds": bounds,
-        "closed": found.closed().filter(|_| shard.is_none()),
+        "closed": results.closed().filter(|_| shard.is_none()),
         "levels": levels.collect::<Vec<_>>(),
         "missing": missing.map(RemainingRuns::json),
         "fewest": fewest(Class::Broken),
         "no_disk_left": fewest(Class::NoDiskLeft),
-        "saved": kept.map(|(path, _)| path),
-        "replay": kept.map(|(_, replay)| replay),
+        "saved": saved.map(|(path, _)| path),
+        "replay": saved.map(|(_, replay)| replay),
     });
     format!("{json:#}\n")
 }

@@ -8,27 +8,27 @@ use std::sync::atomic::Ordering;
 
 use serde_json::json;
 
-use super::{Args, Limit};
+use super::{Args, TimeBudget};
 use crate::base::text::printable;
 use crate::cli::Failure;
 use crate::cli::load::Loaded;
 use crate::cli::progress::Bar;
 use crate::run::explore::{Bounds, Class, Empty, Explorer, Found, PARTS};
-use crate::run::sweep::manifest::told;
+use crate::run::sweep::manifest::format_seeds;
 use crate::run::sweep::sweep;
 use crate::scenario::Scenario;
 
 /// The results of all seeds, grouped by the smallest number of deviations that breaks the protocol.
-pub(super) struct Counted {
+pub(super) struct SeedCounts {
     seeds: Range<u64>,
     /// Maximum number of deviations in a run.
-    most: u32,
+    max_deviations: u32,
     /// For each smallest number of deviations: the number of seeds, and the first of them. `None` if no run breaks the protocol.
     by_fewest: BTreeMap<Option<u32>, (u64, u64)>,
     /// Number of seeds with a result.
-    known: u64,
+    decided: u64,
     /// Number of explorations that prove nothing, and the reason of the last one.
-    empty: Option<(u64, Empty)>,
+    vacuous: Option<(u64, Empty)>,
 }
 
 /// The result of the exploration of one seed.
@@ -46,60 +46,65 @@ pub(super) fn count(
     loaded: &Loaded<'_>,
     bounds: &Bounds,
     seeds: &Range<u64>,
-    limit: &Limit,
-) -> Result<Counted, Failure> {
+    budget: &TimeBudget,
+) -> Result<SeedCounts, Failure> {
     let protocol = loaded.named.protocol;
-    let fewest = |seed: u64| {
-        let scenario = args.base(loaded, &Scenario { seed, ..loaded.scenario.clone() });
+    let explore_seed = |seed: u64| {
+        let scenario = args.base_scenario(loaded, &Scenario { seed, ..loaded.scenario.clone() });
         let explorer = Explorer::new(protocol, &scenario, bounds.clone());
-        let mut found = Found::default();
+        let mut results = Found::default();
         for deviations in 0..=bounds.most {
             for part in 0..PARTS {
-                found.add(deviations, explorer.part(deviations, part, &|| limit.has_time_left()));
-                if let Some((fewest, _)) = found.fewest(Class::Broken) {
+                results.add(deviations, explorer.part(deviations, part, &|| budget.has_time_left()));
+                if let Some((fewest, _)) = results.fewest(Class::Broken) {
                     return Ok((seed, SeedResult::Fewest(Some(fewest))));
                 }
             }
         }
-        let came = match found.empty() {
-            Some(empty) => SeedResult::Empty(empty),
-            None if found.is_whole() => SeedResult::Fewest(None),
+        let result = match results.empty() {
+            Some(reason) => SeedResult::Empty(reason),
+            None if results.is_whole() => SeedResult::Fewest(None),
             None => SeedResult::CutOff,
         };
-        Ok::<_, Failure>((seed, came))
+        Ok::<_, Failure>((seed, result))
     };
-    let (seeds, most) = (seeds.clone(), bounds.most);
-    let mut counted =
-        Counted { seeds: seeds.clone(), most, by_fewest: BTreeMap::new(), known: 0, empty: None };
+    let (seeds, max_deviations) = (seeds.clone(), bounds.most);
+    let mut counts = SeedCounts {
+        seeds: seeds.clone(),
+        max_deviations,
+        by_fewest: BTreeMap::new(),
+        decided: 0,
+        vacuous: None,
+    };
     let mut bar = Bar::new("seeds", seeds.end - seeds.start, 0);
-    let each = |(seed, came): (u64, SeedResult)| {
-        match came {
+    let on_result = |(seed, result): (u64, SeedResult)| {
+        match result {
             SeedResult::Fewest(fewest) => {
-                counted.known += 1;
-                counted.by_fewest.entry(fewest).or_insert((0, seed)).0 += 1;
+                counts.decided += 1;
+                counts.by_fewest.entry(fewest).or_insert((0, seed)).0 += 1;
             }
-            SeedResult::Empty(why) => {
-                counted.empty = Some((counted.empty.map_or(1, |(count, _)| count + 1), why))
+            SeedResult::Empty(reason) => {
+                counts.vacuous = Some((counts.vacuous.map_or(1, |(count, _)| count + 1), reason))
             }
             SeedResult::CutOff => {}
         }
-        bar.show(counted.known, None);
+        bar.show(counts.decided, None);
         Ok(())
     };
-    sweep(seeds, args.jobs(), &limit.over, fewest, each)?;
-    match limit.interrupt.is_set() && limit.over.load(Ordering::Relaxed) {
-        true => Err(Failure::interrupted(format!("interrupted after {} seeds", counted.known))),
-        false => Ok(counted),
+    sweep(seeds, args.jobs(), &budget.expired, explore_seed, on_result)?;
+    match budget.interrupt.is_set() && budget.expired.load(Ordering::Relaxed) {
+        true => Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided))),
+        false => Ok(counts),
     }
 }
 
-impl Counted {
-    fn all(&self) -> u64 {
+impl SeedCounts {
+    fn total(&self) -> u64 {
         self.seeds.end - self.seeds.start
     }
 
     pub(super) fn exit_code(&self) -> u8 {
-        match (self.by_fewest.keys().any(Option::is_some), self.known == self.all()) {
+        match (self.by_fewest.keys().any(Option::is_some), self.decided == self.total()) {
             (true, _) => 1,
             (false, true) => 0,
             (false, false) => 2,
@@ -113,17 +118,18 @@ impl Counted {
             "{}: {}, {nodes} nodes, seeds {}\nsmallest number of deviations ({}) that breaks the protocol:\n\n",
             printable(name),
             printable(scenario.nodes_are()),
-            told(&self.seeds),
+            format_seeds(&self.seeds),
             kinds.join(", ")
         );
         for (fewest, (count, first)) in &self.by_fewest {
-            let label = fewest.map_or(format!("none up to {}", self.most), |fewest| fewest.to_string());
+            let label =
+                fewest.map_or(format!("none up to {}", self.max_deviations), |fewest| fewest.to_string());
             text += &format!("{label:<15} {count} seeds (first: seed {first})\n");
         }
-        if let Some((count, why)) = self.empty {
-            text += &format!("{:<15} {count} seeds: {why}\n", "unknown");
+        if let Some((count, reason)) = self.vacuous {
+            text += &format!("{:<15} {count} seeds: {reason}\n", "unknown");
         }
-        let missing = self.all() - self.known - self.empty.map_or(0, |(count, _)| count);
+        let missing = self.total() - self.decided - self.vacuous.map_or(0, |(count, _)| count);
         if missing > 0 {
             text += &format!("{:<15} {missing} seeds; give a longer --budget\n", "unknown");
         }
@@ -133,7 +139,7 @@ impl Counted {
     pub(super) fn json(&self) -> String {
         let row = |(fewest, (count, first)): (&Option<u32>, &(u64, u64))| json!({ "fewest": fewest, "seeds": count, "first": first });
         let rows: Vec<_> = self.by_fewest.iter().map(row).collect();
-        let json = json!({ "format": 1, "seeds": told(&self.seeds), "most": self.most, "known": self.known, "by_fewest": rows });
+        let json = json!({ "format": 1, "seeds": format_seeds(&self.seeds), "most": self.max_deviations, "known": self.decided, "by_fewest": rows });
         format!("{json:#}\n")
     }
 }

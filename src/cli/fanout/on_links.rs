@@ -8,7 +8,7 @@ use super::Args;
 use crate::base::ratio::Chance;
 use crate::base::text::{counted, wrapped};
 use crate::cli::interrupt::Interrupt;
-use crate::cli::{Done, Failure, print, probability_format, topology};
+use crate::cli::{CliResult, Failure, print, probability_format, topology};
 use crate::epidemic::monte_carlo::{Refusal, watched_on};
 use crate::epidemic::{Mode, Sender, Setting};
 use crate::run::report;
@@ -16,10 +16,10 @@ use crate::run::report;
 /// Number of trials for each fanout.
 const TRIALS: u64 = 10_000;
 /// Maximum fanout that is tried.
-const MOST: u64 = 64;
+const MAX_TRIED_FANOUT: u64 = 64;
 
 #[derive(Debug, Serialize)]
-struct Needed {
+struct TopologyFanoutReport {
     format: u32,
     version: &'static str,
     nodes: u64,
@@ -28,13 +28,13 @@ struct Needed {
     loss: Chance,
     topology: String,
     trials: u64,
-    push: Model,
-    push_once: Model,
+    push: SampledFanouts,
+    push_once: SampledFanouts,
 }
 
 /// The smallest fanouts at which the measured share reaches the target.
 #[derive(Debug, Default, Serialize)]
-struct Model {
+struct SampledFanouts {
     min_fanout_per_node: Option<u64>,
     per_node_miss: Option<f64>,
     min_fanout_atomic: Option<u64>,
@@ -42,14 +42,14 @@ struct Model {
     messages: Option<f64>,
 }
 
-pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> Done {
+pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
     topology::check(args.topology, args.nodes)?;
     if args.svg.is_some() {
         return Err(Failure::usage("--svg: there is a chart only for clusters without --topology"));
     }
-    let interrupt = Interrupt::watched()?;
-    let model = |mode, rounds| model(args, mode, rounds, &interrupt);
-    let needed = Needed {
+    let interrupt = Interrupt::install()?;
+    let search = |mode, rounds| search_fanouts(args, mode, rounds, &interrupt);
+    let result = TopologyFanoutReport {
         format: report::FORMAT,
         version: env!("CARGO_PKG_VERSION"),
         nodes: args.nodes,
@@ -58,46 +58,51 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> Done {
         loss: args.loss,
         topology: topology::name(args.topology),
         trials: TRIALS,
-        push: model(Mode::Push, Some(args.rounds))?,
-        push_once: model(Mode::PushOnce(Sender::Drawn), None)?,
+        push: search(Mode::Push, Some(args.rounds))?,
+        push_once: search(Mode::PushOnce(Sender::Drawn), None)?,
     };
-    print(out, &if args.json { probability_format::json(&needed) } else { needed.text() })?;
+    print(out, &if args.json { probability_format::json(&result) } else { result.text() })?;
     Ok(0)
 }
 
-fn model(args: &Args, mode: Mode, rounds: Option<u32>, interrupt: &Interrupt) -> Result<Model, Failure> {
-    let mut model = Model::default();
+fn search_fanouts(
+    args: &Args,
+    mode: Mode,
+    rounds: Option<u32>,
+    interrupt: &Interrupt,
+) -> Result<SampledFanouts, Failure> {
+    let mut fanouts = SampledFanouts::default();
     let jobs = crate::base::thread_pool::cores();
-    let mut before = None;
-    for fanout in 1..=MOST {
+    let mut previous = None;
+    for fanout in 1..=MAX_TRIED_FANOUT {
         let setting = Setting { nodes: args.nodes, fanout, rounds, loss: args.loss, mode };
-        let played = watched_on(args.topology, &setting, TRIALS, 0, jobs, interrupt.flag(), |_| ());
-        let played = played.map_err(|refusal| match refusal {
+        let stats = watched_on(args.topology, &setting, TRIALS, 0, jobs, interrupt.flag(), |_| ());
+        let stats = stats.map_err(|error| match error {
             Refusal::Stopped => Failure::interrupted("interrupted before there was a result"),
             other => Failure::usage(other.to_string()),
         })?;
-        if model.min_fanout_per_node.is_none() && played.delivery_rate.mean >= args.target {
-            model.min_fanout_per_node = Some(fanout);
-            model.per_node_miss = Some(1.0 - played.delivery_rate.mean);
+        if fanouts.min_fanout_per_node.is_none() && stats.delivery_rate.mean >= args.target {
+            fanouts.min_fanout_per_node = Some(fanout);
+            fanouts.per_node_miss = Some(1.0 - stats.delivery_rate.mean);
         }
-        if played.atomic_rate.mean >= args.target {
-            model.min_fanout_atomic = Some(fanout);
-            model.p_not_all = Some(1.0 - played.atomic_rate.mean);
-            model.messages = Some(played.messages.mean);
+        if stats.atomic_rate.mean >= args.target {
+            fanouts.min_fanout_atomic = Some(fanout);
+            fanouts.p_not_all = Some(1.0 - stats.atomic_rate.mean);
+            fanouts.messages = Some(stats.messages.mean);
             break;
         }
         // With a fanout above the number of neighbours, nothing changes any more.
-        let now = (played.messages.mean, played.delivery_rate.mean);
-        if before.replace(now) == Some(now) {
+        let current = (stats.messages.mean, stats.delivery_rate.mean);
+        if previous.replace(current) == Some(current) {
             break;
         }
     }
-    Ok(model)
+    Ok(fanouts)
 }
 
-impl Needed {
+impl TopologyFanoutReport {
     fn text(&self) -> String {
-        let Needed { nodes, rounds, target, topology, trials, .. } = self;
+        let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
         let (cluster, within) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
         let loss = match self.loss {
             Chance::NEVER => String::new(),
@@ -114,14 +119,14 @@ impl Needed {
             "all nodes",
             "messages"
         );
-        for (name, model) in [("push", &self.push), ("push-once", &self.push_once)] {
-            let k = probability_format::whole_or_dash;
-            let messages = model.messages.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));
+        for (name, fanouts) in [("push", &self.push), ("push-once", &self.push_once)] {
+            let cell = probability_format::count_or_dash;
+            let messages = fanouts.messages.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));
             _ = writeln!(
                 text,
                 "{name:<9}  {:>12}  {:>12}  {messages:>8}",
-                k(model.min_fanout_per_node),
-                k(model.min_fanout_atomic)
+                cell(fanouts.min_fanout_per_node),
+                cell(fanouts.min_fanout_atomic)
             );
         }
         let legend = format!(

@@ -75,8 +75,8 @@ const RESERVED_NAMES: [&str; 45] = [
 
 /// Creates the crate in a new folder of its name.
 pub(super) fn write(protocols: &Protocols, name: &str) -> Result<(), Failure> {
-    let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(plain) {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_allowed) {
         let text = format!(
             "{name:?} is not a valid name for a crate; begin with a letter, and use only letters, digits, - and _"
         );
@@ -94,20 +94,20 @@ pub(super) fn write(protocols: &Protocols, name: &str) -> Result<(), Failure> {
         _ => Failure::io(name, &error),
     })?;
     // Cargo rejects a crate below a workspace that does not list it as a member.
-    let lies_in_another = folder
+    let is_nested = folder
         .canonicalize()
         .is_ok_and(|folder| folder.ancestors().skip(1).any(|outer| outer.join("Cargo.toml").exists()));
     for (path, text) in FILES {
         let path = folder.join(path);
-        let text = with_type(text, name);
+        let text = rename_node_type(text, name);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
-        let mut text = text.replace(PUBLISHED, &dependency());
-        if path.ends_with("Cargo.toml") && lies_in_another {
+        let mut text = text.replace(PUBLISHED_SOURCE, &dependency());
+        if path.ends_with("Cargo.toml") && is_nested {
             text.push_str(OWN_WORKSPACE);
         }
-        let written =
+        let result =
             path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::write(&path, text));
-        written.map_err(|error| {
+        result.map_err(|error| {
             // The folder is new, so an incomplete crate can be removed.
             _ = std::fs::remove_dir_all(folder);
             Failure::io(&path.display().to_string(), &error)
@@ -119,23 +119,23 @@ pub(super) fn write(protocols: &Protocols, name: &str) -> Result<(), Failure> {
 /// Lines for the crate's `Cargo.toml` that make it a workspace of its own.
 const OWN_WORKSPACE: &str = "\n# This crate is not part of the workspace in the folder above.\n[workspace]\n";
 
-/// Names the type of the node after the crate. Tests derive the name of the protocol from the type, and it must be the one that the program knows.
-fn with_type(text: &str, name: &str) -> String {
+/// Names the node's type after the crate. Tests derive the protocol name from the type, and it must match the name that the program registers.
+fn rename_node_type(text: &str, name: &str) -> String {
     /// Names that the template uses for other things.
-    const TAKEN: [&str; 12] = [
+    const RESERVED_TYPES: [&str; 12] = [
         "Call", "Cluster", "Config", "Context", "Durable", "Message", "Node", "Request", "Response", "Solo",
         "Timer", "Value",
     ];
-    let capital = |part: &str| part[..1].to_uppercase() + &part[1..];
-    let own: String = name.split(['-', '_']).filter(|part| !part.is_empty()).map(capital).collect();
-    if kebab(&own) == name && !TAKEN.contains(&&*own) {
-        return text.replace("MyNode", &own);
+    let capitalize = |part: &str| part[..1].to_uppercase() + &part[1..];
+    let type_name: String = name.split(['-', '_']).filter(|part| !part.is_empty()).map(capitalize).collect();
+    if kebab(&type_name) == name && !RESERVED_TYPES.contains(&&*type_name) {
+        return text.replace("MyNode", &type_name);
     }
     text.replace("Cluster::<MyNode>::new(5)", &format!("Cluster::<MyNode>::new(5).protocol_name(\"{name}\")"))
 }
 
 /// The text in the template's manifest that says where cargo gets this library. The result of [`dependency`] replaces it.
-const PUBLISHED: &str = r#"version = "0.1""#;
+const PUBLISHED_SOURCE: &str = r#"version = "0.1""#;
 
 /// Returns the source of this library for the manifest of the new crate:
 /// - the git repository and commit, if cargo installed the program from git,
@@ -151,20 +151,20 @@ fn dependency() -> String {
     if source.join("Cargo.toml").exists() && !is_published {
         return format!("path = {:?}", source.display().to_string());
     }
-    PUBLISHED.to_owned()
+    PUBLISHED_SOURCE.to_owned()
 }
 
 /// Returns the repository and the commit if `source` is a checkout in cargo's cache. Its path there is
 /// `git/checkouts/NAME-HASH/COMMIT`, and `git/db/NAME-HASH` holds the repository.
 fn git_repository(source: &Path) -> Option<String> {
     let checkout = source.ancestors().find(|folder| {
-        folder.parent().and_then(Path::parent).is_some_and(|it| it.ends_with("git/checkouts"))
+        folder.parent().and_then(Path::parent).is_some_and(|path| path.ends_with("git/checkouts"))
     })?;
     let (commit, repository) = (checkout.file_name()?.to_str()?, checkout.parent()?);
     let database = repository.parent()?.with_file_name("db").join(repository.file_name()?);
     // A line has a commit, a note and the source, which is "URL" or "branch 'NAME' of URL".
-    let fetched = std::fs::read_to_string(database.join("FETCH_HEAD")).ok()?;
-    let source = fetched.lines().next()?.split('\t').nth(2)?;
+    let fetch_head = std::fs::read_to_string(database.join("FETCH_HEAD")).ok()?;
+    let source = fetch_head.lines().next()?.split('\t').nth(2)?;
     let url = source.rsplit_once(" of ").map_or(source, |(_, url)| url);
     Some(format!("git = {url:?}, rev = {commit:?}"))
 }
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checkout_of_cargo_names_its_repository() {
+    fn a_cargo_git_checkout_yields_its_url_and_commit() {
         let cache = tempfile::tempdir().unwrap();
         let [checkout, database] =
             ["git/checkouts/mill-1a/4f5e", "git/db/mill-1a"].map(|path| cache.path().join(path));
@@ -182,10 +182,10 @@ mod tests {
             std::fs::create_dir_all(folder).unwrap();
         }
         assert_eq!(git_repository(&checkout), None, "without the file FETCH_HEAD the repository is unknown");
-        for fetched in
+        for fetch_head in
             ["4f5e\t\thttps://host/mill\n", "4f5e\tnot-for-merge\tbranch 'of' of https://host/mill\n"]
         {
-            std::fs::write(database.join("FETCH_HEAD"), fetched).unwrap();
+            std::fs::write(database.join("FETCH_HEAD"), fetch_head).unwrap();
             let expected = r#"git = "https://host/mill", rev = "4f5e""#;
             assert_eq!(git_repository(&checkout).as_deref(), Some(expected));
         }

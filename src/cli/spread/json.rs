@@ -6,7 +6,7 @@ use crate::base::ratio::Chance;
 use crate::epidemic::RoundsToAll;
 
 #[derive(Serialize)]
-pub(super) struct Json {
+pub(super) struct SpreadJson {
     pub(super) format: u32,
     pub(super) version: &'static str,
     pub(super) nodes: u64,

@@ -21,7 +21,7 @@ pub(super) struct Bin {
     #[arg(id = "in_virtual_time", long = "virtual", requires = "bin", help_heading = crate::cli::PROGRAM)]
     in_virtual_time: bool,
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5).
-    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_node_name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
     nodes: Vec<NodeId>,
     /// Print what the nodes write to stderr, with the node's name in each line.
     #[arg(long, conflicts_with = "logs", help_heading = crate::cli::PROGRAM)]
@@ -46,12 +46,12 @@ pub(super) struct Bin {
 }
 
 /// Default of `--grace`, in seconds.
-const GRACE: f64 = 1.0;
+const DEFAULT_GRACE: f64 = 1.0;
 
 /// Default number of nodes.
-const NODES: u32 = 5;
+const DEFAULT_NODES: u32 = 5;
 
-fn name(text: &str) -> Result<NodeId, String> {
+fn parse_node_name(text: &str) -> Result<NodeId, String> {
     text.parse().map_err(|_| "a node's name is n and a number, such as n1".to_owned())
 }
 
@@ -62,22 +62,22 @@ impl Bin {
     }
 
     /// Whether `--bin` is given without `--virtual`.
-    pub(super) fn is_real(&self) -> bool {
+    pub(super) fn is_real_time(&self) -> bool {
         self.bin.is_some() && !self.in_virtual_time
     }
 
     /// Returns the protocols. With `--virtual` the program replaces each of them.
-    pub(super) fn of<'a>(
+    pub(super) fn apply_to<'a>(
         &self,
         protocols: &'a Protocols,
-        are_many: bool,
+        has_many_seeds: bool,
     ) -> Result<Cow<'a, Protocols>, Failure> {
         if self.bin.is_none() || !self.in_virtual_time {
             return Ok(Cow::Borrowed(protocols));
         }
         let program = self.program(None)?;
         let logs = match program.logs {
-            Logs::Folder(folder) if are_many => Logs::FolderForEachSeed(folder),
+            Logs::Folder(folder) if has_many_seeds => Logs::FolderForEachSeed(folder),
             logs => logs,
         };
         replace_protocols(protocols, Program { logs, ..program }).map(Cow::Owned)
@@ -88,10 +88,10 @@ impl Bin {
         self.bin.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// Returns the program with its settings. `one_of_several` is the seed if several seeds are run: each of them
+    /// Returns the program with its settings. `log_seed` is the seed if several seeds are run: each of them
     /// logs to its own folder.
-    pub(super) fn program(&self, one_of_several: Option<u64>) -> Result<Program, Failure> {
-        let logs = match (&self.logs, one_of_several) {
+    pub(super) fn program(&self, log_seed: Option<u64>) -> Result<Program, Failure> {
+        let logs = match (&self.logs, log_seed) {
             (Some(folder), seed) => {
                 let folder = seed.map_or(folder.clone(), |seed| folder.join(format!("seed-{seed}")));
                 std::fs::create_dir_all(&folder)
@@ -108,7 +108,7 @@ impl Bin {
     }
 
     /// Rejects options that need `--bin` if it is missing, and options that need real time with `--virtual`.
-    pub(super) fn nothing_else(&self) -> Result<(), Failure> {
+    pub(super) fn reject_unused_options(&self) -> Result<(), Failure> {
         let for_programs = [
             ("--log-stderr", self.log_stderr),
             ("--log-net-send", self.log_net_send),
@@ -116,10 +116,10 @@ impl Bin {
             ("--logs", self.logs.is_some()),
         ];
         let for_real_time = [("--nodes", !self.nodes.is_empty()), ("--grace", self.grace.is_some())];
-        let given = |options: &[(&'static str, bool)]| {
+        let first_given = |options: &[(&'static str, bool)]| {
             options.iter().find(|(_, given)| *given).map(|(name, _)| *name)
         };
-        if let Some(name) = given(&for_real_time) {
+        if let Some(name) = first_given(&for_real_time) {
             let text =
                 format!("{name}: this works only with real processes; use --bin PROGRAM without --virtual");
             return Err(Failure::usage(text));
@@ -128,7 +128,7 @@ impl Bin {
             return Ok(());
         }
         let argument = self.args.first().map(String::as_str);
-        given(&for_programs).or(argument).map_or(Ok(()), |name| {
+        first_given(&for_programs).or(argument).map_or(Ok(()), |name| {
             Err(Failure::usage(format!(
                 "{name}: this works only with a program of your own; add --bin PROGRAM"
             )))
@@ -136,14 +136,14 @@ impl Bin {
     }
 
     pub(super) fn grace(&self) -> Span {
-        Span::from_nanos((self.grace.unwrap_or(GRACE) * 1e9) as u64)
+        Span::from_nanos((self.grace.unwrap_or(DEFAULT_GRACE) * 1e9) as u64)
     }
 
     /// Returns an error if `--nodes` contains a name twice.
     pub(super) fn check_nodes(&self) -> Result<(), Failure> {
-        let repeated = (1..self.nodes.len()).find(|at| self.nodes[..*at].contains(&self.nodes[*at]));
-        repeated.map_or(Ok(()), |at| {
-            let text = format!("--nodes: {} is listed twice; give each node its own name", self.nodes[at]);
+        let repeated = (1..self.nodes.len()).find(|i| self.nodes[..*i].contains(&self.nodes[*i]));
+        repeated.map_or(Ok(()), |i| {
+            let text = format!("--nodes: {} is listed twice; give each node its own name", self.nodes[i]);
             Err(Failure::usage(text))
         })
     }
@@ -152,11 +152,11 @@ impl Bin {
     pub(super) fn nodes(&self, count: Option<u32>) -> Vec<NodeId> {
         match (count, self.nodes.as_slice()) {
             (Some(count), _) => (0..count).map(NodeId).collect(),
-            (None, []) => (1..=NODES).map(NodeId).collect(),
-            (None, named) => {
-                let mut named = named.to_vec();
-                named.sort_unstable();
-                named
+            (None, []) => (1..=DEFAULT_NODES).map(NodeId).collect(),
+            (None, nodes) => {
+                let mut nodes = nodes.to_vec();
+                nodes.sort_unstable();
+                nodes
             }
         }
     }

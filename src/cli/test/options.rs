@@ -42,15 +42,16 @@ pub(super) enum Workers {
 /// Returns the scenario document for the options of `test`. Errors in it name the option instead of the key.
 pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, Failure> {
     let workloads: Vec<&str> = protocols.one_for_each_workload().map(|named| named.workload).collect();
-    let serving = protocols.iter().find(|named| named.workload == args.workload).map(|named| named.name);
-    let serving = serving.ok_or_else(|| {
+    let default_protocol =
+        protocols.iter().find(|named| named.workload == args.workload).map(|named| named.name);
+    let default_protocol = default_protocol.ok_or_else(|| {
         Failure::usage(
             ScenarioError::word("workload", &args.workload, &workloads).standing("--workload").to_string(),
         )
     })?;
-    let text = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
-    let seconds = |seconds: f64| text(&format!("{}ns", (seconds * 1e9).round()));
-    let millis = |millis: f64| text(&format!("{}ns", (millis * 1e6).round()));
+    let quote = |quote: &str| serde_json::to_string(quote).expect("a string can be written as JSON");
+    let seconds = |seconds: f64| quote(&format!("{}ns", (seconds * 1e9).round()));
+    let millis = |millis: f64| quote(&format!("{}ns", (millis * 1e6).round()));
     let latency = match args.latency_dist {
         Distribution::Constant => format!("{{ \"constant\": {} }}", millis(args.latency)),
         Distribution::Uniform => {
@@ -60,8 +61,8 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
             format!("{{ \"exponential\": {{ \"mean\": {} }} }}", millis(args.latency))
         }
     };
-    let usual = if args.runs_program() { ProfileName::Maelstrom } else { ProfileName::Ideal };
-    let chosen = args.profile.unwrap_or(usual);
+    let default = if args.runs_program() { ProfileName::Maelstrom } else { ProfileName::Ideal };
+    let chosen = args.profile.unwrap_or(default);
     let profile = match chosen {
         ProfileName::Ideal => "ideal",
         ProfileName::Maelstrom => "maelstrom",
@@ -72,39 +73,39 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         None | Some(Workers::Rotating) => "rotating",
         Some(Workers::Random) => "random",
     };
-    let concurrency = clients(&args.concurrency, args.nodes())?;
-    let protocol = args.protocol.as_deref().unwrap_or(serving);
+    let concurrency = parse_concurrency(&args.concurrency, args.nodes())?;
+    let protocol = args.protocol.as_deref().unwrap_or(default_protocol);
     let mut json = String::new();
     _ = write!(
         json,
         "{{ \"format\": 1, \"name\": {}, \"nodes\": {}, \"protocol\": {{ {}: {{}} }}, \"topology\": {}, \"network\": {{ \
          \"latency\": {latency}, \"loss\": {:?}, \"duplicate\": {:?} }}, \"profile\": \"{profile}\", \
          \"workload\": {{ {}: {{ \"rate\": {:?}, \"time_limit\": {}, \"workers\": \"{workers}\"{} }} }}, \"concurrency\": {concurrency}, \"timeout\": {}, \"settle\": {}",
-        text(&format!("{}-{protocol}", args.workload)),
+        quote(&format!("{}-{protocol}", args.workload)),
         args.nodes(),
-        text(protocol),
+        quote(protocol),
         crate::cli::topology::json(&args.topology),
         args.loss,
         args.duplicate,
-        text(&args.workload),
+        quote(&args.workload),
         args.rate,
         seconds(args.time_limit),
-        of_transactions(args),
-        args.timeout.map_or_else(|| usual_timeout(args), seconds),
+        transaction_settings(args),
+        args.timeout.map_or_else(|| default_timeout(args), seconds),
         seconds(args.settle),
     );
     if !args.nemesis.is_empty() {
-        let kinds: Vec<String> = kinds(args).into_iter().map(text).collect();
+        let kinds: Vec<String> = nemesis_kinds(args).into_iter().map(quote).collect();
         let interval = seconds(args.nemesis_interval);
         _ = write!(json, ", \"nemesis\": {{ \"kinds\": [{}], \"interval\": {interval} }}", kinds.join(", "));
     }
     if let Some(share) = &args.availability {
         let bound = if share == "total" { "=1".to_owned() } else { format!(">={share}") };
-        _ = write!(json, ", \"expect\": {{ \"availability\": {} }}", text(&bound));
+        _ = write!(json, ", \"expect\": {{ \"availability\": {} }}", quote(&bound));
     }
     json.push('}');
     let mut document =
-        Document::parse("the command line", &json).map_err(|misfit| Failure::usage(misfit.to_string()))?;
+        Document::parse("the command line", &json).map_err(|error| Failure::usage(error.to_string()))?;
     let workload = |key: &str| format!("workload.{}.{key}", args.workload);
     document.comes_from(&[
         ("protocol", if args.protocol.is_some() { "--protocol" } else { "--workload" }),
@@ -132,13 +133,13 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
 }
 
 /// Returns how long Maelstrom's clients wait for a response, as JSON.
-fn usual_timeout(args: &Args) -> String {
+fn default_timeout(args: &Args) -> String {
     let latency = Span::from_nanos((args.latency * 1e6).round() as u64);
     format!("\"{}ns\"", maelstrom_timeout(&args.workload, latency).as_nanos())
 }
 
 /// Returns the given settings that only transaction workloads have, as JSON members.
-fn of_transactions(args: &Args) -> String {
+fn transaction_settings(args: &Args) -> String {
     let models = (!args.consistency_models.is_empty()).then(|| format!("{:?}", args.consistency_models));
     let number = |number: Option<u32>| number.map(|number| number.to_string());
     [
@@ -153,17 +154,17 @@ fn of_transactions(args: &Args) -> String {
 }
 
 /// Parses a share of operations: "total", or a number from 0 to 1.
-pub(super) fn share(text: &str) -> Result<String, String> {
-    let share = text.parse::<f64>().is_ok_and(|share| (0.0..=1.0).contains(&share));
-    let wrong = || "write \"total\", or a number from 0 to 1, such as 0.99".to_owned();
-    (share || text == "total").then(|| text.to_owned()).ok_or_else(wrong)
+pub(super) fn parse_share(text: &str) -> Result<String, String> {
+    let is_share = text.parse::<f64>().is_ok_and(|is_share| (0.0..=1.0).contains(&is_share));
+    let error = || "write \"total\", or a number from 0 to 1, such as 0.99".to_owned();
+    (is_share || text == "total").then(|| text.to_owned()).ok_or_else(error)
 }
 
 /// Returns the kinds of random faults in `--nemesis`, which are separated by commas or spaces.
 ///
 /// Scenario files have two kinds of pauses: `suspend` is Maelstrom's `pause`, and `pause` is an older one. Programs and the profile
 /// "maelstrom" use `suspend`. The profile "ideal" keeps `pause`, so that a seed draws the same faults in every version.
-pub(super) fn kinds(args: &Args) -> Vec<&str> {
+pub(super) fn nemesis_kinds(args: &Args) -> Vec<&str> {
     let like_maelstrom = match args.profile {
         Some(profile) => profile == ProfileName::Maelstrom,
         None => args.runs_program(),
@@ -173,15 +174,15 @@ pub(super) fn kinds(args: &Args) -> Vec<&str> {
     words.map(kind).collect()
 }
 
-fn clients(text: &str, nodes: u32) -> Result<u32, Failure> {
-    let (number, each) = text.strip_suffix('n').map_or((text, 1), |number| (number, nodes));
-    let wrong = || {
+fn parse_concurrency(text: &str, nodes: u32) -> Result<u32, Failure> {
+    let (number, factor) = text.strip_suffix('n').map_or((text, 1), |number| (number, nodes));
+    let error = || {
         Failure::usage(format!("--concurrency {text}: write a number, or a multiple of the nodes such as 4n"))
     };
     number
         .parse::<u32>()
         .ok()
-        .and_then(|number| number.checked_mul(each))
+        .and_then(|number| number.checked_mul(factor))
         .filter(|clients| *clients > 0)
-        .ok_or_else(wrong)
+        .ok_or_else(error)
 }

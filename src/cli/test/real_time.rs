@@ -9,12 +9,12 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, Loaded};
-use crate::cli::page::Shown;
+use crate::cli::page::RunPage;
 use crate::cli::program::cannot_start;
 use crate::cli::tracing::{self, FileTracer};
-use crate::cli::{Done, Failure, print};
+use crate::cli::{CliResult, Failure, print};
 use crate::process::{
-    Ended, Program, absent, max_parallel_runs, run_with_errors, stories_of_stderr, with_stories,
+    Ended, Program, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts, with_stories,
 };
 use crate::run::Summary;
 use crate::run::report::{Overridden, Paint, Report};
@@ -30,7 +30,7 @@ use crate::watch::transcript::Window;
 use crate::workload::{Problem, Verdict};
 
 /// The settings that the runs of all seeds share.
-struct Real<'a> {
+struct RealTimeTest<'a> {
     args: &'a Args,
     loaded: &'a Loaded<'a>,
     nodes: Vec<NodeId>,
@@ -38,7 +38,7 @@ struct Real<'a> {
 }
 
 /// The result of a finished run.
-struct Ran {
+struct RecordedRun {
     summary: Summary,
     recording: Recording,
 }
@@ -51,26 +51,27 @@ pub(super) fn test(
     seeds: Range<u64>,
     paint: Paint,
     out: &mut dyn Write,
-) -> Done {
+) -> CliResult {
     args.bin.check_nodes()?;
     let Loaded { named, scenario, document, .. } = loaded;
-    let skews = scenario.nemesis.as_ref().is_some_and(|it| it.kinds.contains(&NemesisKind::Skew))
-        || scenario.faults.iter().any(|it| matches!(it.fault, FaultKind::Skew(_)));
-    if skews {
+    let has_skew =
+        scenario.nemesis.as_ref().is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
+            || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
+    if has_skew {
         return Err(Failure::usage("the clocks of real processes cannot be skewed; remove the fault `skew`"));
     }
     // A program has no settings in the scenario, so any key below `protocol` is an error.
     document.get::<()>(&format!("protocol.{}", named.name)).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
     let nodes = args.bin.nodes(args.node_count);
-    let real = Real { args, loaded, nodes, interrupt: interrupt.flag() };
+    let test = RealTimeTest { args, loaded, nodes, interrupt: interrupt.flag() };
     if args.seeds.is_some() {
-        return real.many(seeds, &interrupt, out);
+        return test.test_many_seeds(seeds, &interrupt, out);
     }
-    let is_one = seeds.end - seeds.start == 1;
+    let is_single = seeds.end - seeds.start == 1;
     let mut code = 0;
     for seed in seeds {
-        code = real.one(seed, (!is_one).then_some(seed), paint, out)?;
+        code = test.test_one_seed(seed, (!is_single).then_some(seed), paint, out)?;
         if code != 0 {
             break;
         }
@@ -78,14 +79,14 @@ pub(super) fn test(
     Ok(code)
 }
 
-impl Real<'_> {
+impl RealTimeTest<'_> {
     /// Returns the scenario for a seed, with the program in place of the protocol, and with the names of its nodes.
     fn scenario(&self, seed: u64) -> Scenario {
         let base = &self.loaded.scenario;
         let path = self.args.bin.path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         let protocol = Choice { name: name.clone(), ..base.protocol.clone() };
-        let (nodes, absent) = absent(&self.nodes);
+        let (nodes, absent) = size_and_absent(&self.nodes);
         let name = format!("{}-{name}", base.workload.name);
         Scenario { name, seed, nodes, absent, protocol, ..base.clone() }
     }
@@ -96,7 +97,7 @@ impl Real<'_> {
         seed: u64,
         program: &Program,
         tracer: &mut Option<FileTracer>,
-    ) -> Result<Option<Ran>, Failure> {
+    ) -> Result<Option<RecordedRun>, Failure> {
         let judge = self.loaded.named.judge;
         let setup = judge.setup(&Scenario { seed, ..self.loaded.scenario.clone() }).among(&self.nodes);
         let (storm_end, settled, members) = (setup.storm_end, setup.end, setup.members.clone());
@@ -106,11 +107,11 @@ impl Real<'_> {
             .scenario
             .measures_bytes()
             .then(|| Traffic::new(setup.members.count(), setup.network.regions.clone(), None));
-        let mut observers = tracing::watching(tracer, &mut recorder);
+        let mut observers = tracing::observers(tracer, &mut recorder);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
-        let ran = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())
+        let result = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())
             .map_err(|error| cannot_start(&program.path, &error))?;
-        let (Ended { mut seen, problems, mut warnings, last_words, too_busy, interrupted }, errors) = ran;
+        let (Ended { mut seen, problems, mut warnings, last_words, too_busy, interrupted }, errors) = result;
         if interrupted {
             return Ok(None);
         }
@@ -128,49 +129,55 @@ impl Real<'_> {
         if has_bandwidth {
             warnings.push("network.bandwidth has no effect in real time; add --virtual".to_owned());
         }
-        let stories = stories_of_stderr(judged.verdict, last_words, errors);
+        let stories = stderr_excerpts(judged.verdict, last_words, errors);
         let summary = Summary { storm_end, settled, warnings, stories, ..judged };
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
         let since = summary.idle.map_or(Time::MAX, |idle| idle.since);
         let summary =
             summary.check_endless_messages(|| has_endless_chain(&recording, since, members.present()));
-        Ok(Some(Ran {
-            summary: summary.warned_after(u64::from(has_bandwidth), &self.scenario(seed)),
+        Ok(Some(RecordedRun {
+            summary: summary.with_warnings(u64::from(has_bandwidth), &self.scenario(seed)),
             recording,
         }))
     }
 
     /// Runs one seed, and prints the full report.
-    fn one(&self, seed: u64, one_of_several: Option<u64>, paint: Paint, out: &mut dyn Write) -> Done {
+    fn test_one_seed(
+        &self,
+        seed: u64,
+        log_seed: Option<u64>,
+        paint: Paint,
+        out: &mut dyn Write,
+    ) -> CliResult {
         let Args { html, trace, .. } = self.args;
         let (trace, scenario) = (trace.as_deref(), &self.scenario(seed));
-        let program = self.args.bin.program(one_of_several)?;
+        let program = self.args.bin.program(log_seed)?;
         let mut tracer = tracing::begin(trace, scenario)?;
-        let ran = self.run(seed, &program, &mut tracer)?;
-        let out = &mut *tracing::report_to(trace, out);
-        let Some(Ran { mut summary, recording }) = ran else {
+        let result = self.run(seed, &program, &mut tracer)?;
+        let out = &mut *tracing::report_writer(trace, out);
+        let Some(RecordedRun { mut summary, recording }) = result else {
             // An interrupted run cannot be judged, since the final reads are missing.
             tracing::end(tracer, trace, None)?;
             return Err(Failure::interrupted("interrupted; all nodes were stopped".to_owned()));
         };
         if scenario.profile == Profile::Ideal {
-            let told =
+            let note =
                 "ideal: client requests do not wait behind messages of other nodes; under Maelstrom they do";
-            summary.rows.push(("profile", told.to_owned()));
+            summary.rows.push(("profile", note.to_owned()));
         }
         let replay = replay_command(seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
         print(out, &self.args.format_report(&report, paint))?;
-        let told = report.told();
-        let traced = tracing::end(tracer, trace, Some((summary.ended, &told)));
-        let shown = Shown::of(scenario, &recording, &told).write(html);
-        traced.and(shown).map(|()| report.exit_code())
+        let result = report.told();
+        let trace_result = tracing::end(tracer, trace, Some((summary.ended, &result)));
+        let page_result = RunPage::new(scenario, &recording, &result).write(html);
+        trace_result.and(page_result).map(|()| report.exit_code())
     }
 
     /// Runs many seeds in parallel, and prints a summary.
-    fn many(&self, seeds: Range<u64>, interrupt: &Interrupt, out: &mut dyn Write) -> Done {
-        let usual = [
+    fn test_many_seeds(&self, seeds: Range<u64>, interrupt: &Interrupt, out: &mut dyn Write) -> CliResult {
+        let defaults = [
             "msgs_per_value",
             "time_to_all_p99",
             "time_to_all_max",
@@ -178,26 +185,28 @@ impl Real<'_> {
             "stable_latency_p99",
             "stable_latency_max",
         ];
-        let is_told = |name: &str| self.loaded.named.figures.iter().any(|figure| figure.name == name);
-        let figures = match self.args.figures.is_empty() && is_told("stable_latency_max") {
-            true => usual.map(str::to_owned).to_vec(),
+        let has_figure = |name: &str| self.loaded.named.figures.iter().any(|figure| figure.name == name);
+        let figures = match self.args.figures.is_empty() && has_figure("stable_latency_max") {
+            true => defaults.map(str::to_owned).to_vec(),
             false => self.args.figures.clone(),
         };
         let columns = &load::columns(&figures, self.loaded)?;
-        let one = |seed| {
+        let run_seed = |seed| {
             let (scenario, program) = (self.scenario(seed), self.args.bin.program(Some(seed))?);
-            let Some(Ran { summary, .. }) = self.run(seed, &program, &mut None)? else { return Ok(None) };
+            let Some(RecordedRun { summary, .. }) = self.run(seed, &program, &mut None)? else {
+                return Ok(None);
+            };
             let report = Report::new(&scenario, &summary, Overridden::Yes, "");
             Ok(Some(SeedOutcome::new(seed, &summary, report.unmet(), columns)))
         };
-        let (asked, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
+        let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
         let jobs = self
             .args
             .jobs
             .unwrap_or_else(crate::base::thread_pool::cores)
             .min(max_parallel_runs(self.nodes.len()));
-        let tally = many_seeds::count(seeds, Some(jobs), interrupt, one)?;
-        many_seeds::print_summary(self.args.json, &base, &tally, columns, asked, None, out)?;
-        many_seeds::all(&tally, asked).map(|()| tally.exit_code())
+        let counts = many_seeds::run_seeds(seeds, Some(jobs), interrupt, run_seed)?;
+        many_seeds::print_summary(self.args.json, &base, &counts, columns, requested, None, out)?;
+        many_seeds::check_complete(&counts, requested).map(|()| counts.exit_code())
     }
 }

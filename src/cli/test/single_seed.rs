@@ -5,9 +5,9 @@ use std::io::Write;
 use super::{Args, replay_command, shrink};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, Loaded};
-use crate::cli::page::Shown;
-use crate::cli::tracing::{self, Keep, Traced};
-use crate::cli::{Done, determinism, print, save};
+use crate::cli::page::RunPage;
+use crate::cli::tracing::{self, RecordOptions, TracedRun};
+use crate::cli::{CliResult, determinism, print, save};
 use crate::protocol::Protocols;
 use crate::run::Summary;
 use crate::run::report::{Overridden, Paint, Report};
@@ -21,18 +21,19 @@ pub(super) fn test(
     paint: Paint,
     interrupt: &Interrupt,
     out: &mut dyn Write,
-) -> Done {
+) -> CliResult {
     let Loaded { named, scenario, .. } = loaded;
     let columns = if args.figures.is_empty() { Vec::new() } else { load::columns(&args.figures, loaded)? };
     let picture = args.html.html.as_ref().map(|_| Window::ALL);
-    let keep = Keep { trace: args.trace.as_deref(), result: Some(Overridden::Yes), picture };
-    let Traced { summary, written, recording } = tracing::run(named.protocol, scenario, keep, interrupt)?;
-    let out = &mut *tracing::report_to(args.trace.as_deref(), out);
+    let options = RecordOptions { trace: args.trace.as_deref(), result: Some(Overridden::Yes), picture };
+    let TracedRun { summary, trace_result, recording } =
+        tracing::run(named.protocol, scenario, options, interrupt)?;
+    let out = &mut *tracing::report_writer(args.trace.as_deref(), out);
     let replay = replay_command(scenario.seed);
     let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
     print(out, &args.format_report(&report, paint))?;
     if !args.json {
-        print(out, &asked(&columns, &summary))?;
+        print(out, &format_figures(&columns, &summary))?;
     }
     if report.exit_code() != 0 {
         let path = save::save_failing_scenario(named.protocol, scenario)?;
@@ -42,16 +43,16 @@ pub(super) fn test(
         }
         shrink(built_in, args, loaded, scenario, &path, interrupt, out)?;
     }
-    let shown = recording
-        .map_or(Ok(()), |recording| Shown::of(scenario, &recording, &report.told()).write(&args.html));
-    written.and(shown).map(|()| report.exit_code())
+    let page_result = recording
+        .map_or(Ok(()), |recording| RunPage::new(scenario, &recording, &report.told()).write(&args.html));
+    trace_result.and(page_result).map(|()| report.exit_code())
 }
 
 /// Returns a line for each figure in `--figures`.
-fn asked(columns: &[Column], summary: &Summary) -> String {
-    let told = |column: &Column| {
+fn format_figures(columns: &[Column], summary: &Summary) -> String {
+    let line = |column: &Column| {
         let value = column.of(summary).map_or("none".to_owned(), |value| column.told(value));
         format!("{}: {value}\n", column.head())
     };
-    columns.iter().map(told).collect()
+    columns.iter().map(line).collect()
 }

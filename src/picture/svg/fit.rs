@@ -5,98 +5,93 @@
 
 use std::fmt::Write as _;
 
-use super::{Anchor, Label, Part, PercentOfWidth, WIDTH, class_of, escaped};
+use super::{Anchor, Label, PercentOfWidth, SvgElement, WIDTH, class_attribute, escaped};
 
 /// Vertical moves that a name can make to avoid others, in pixels.
-const MOVES: [i32; 5] = [0, 26, -13, 39, 52];
+const NAME_SHIFTS: [i32; 5] = [0, 26, -13, 39, 52];
 
 /// A rectangle in pixels.
 #[derive(Clone, Copy, Debug)]
-struct Frame {
+struct Rect {
     left: f64,
     right: f64,
     top: f64,
     bottom: f64,
 }
 
-impl Frame {
-    fn meets(&self, other: &Frame) -> bool {
+impl Rect {
+    fn overlaps(&self, other: &Rect) -> bool {
         self.left < other.right - 1.0
             && other.left < self.right - 1.0
             && self.top < other.bottom - 1.0
             && other.top < self.bottom - 1.0
     }
 
-    fn moved(&self, right: f64, down: f64) -> Frame {
-        Frame {
-            left: self.left + right,
-            right: self.right + right,
-            top: self.top + down,
-            bottom: self.bottom + down,
-        }
+    fn moved(&self, dx: f64, dy: f64) -> Rect {
+        Rect { left: self.left + dx, right: self.right + dx, top: self.top + dy, bottom: self.bottom + dy }
     }
 }
 
 /// Where a label goes, relative to its own position, or `None` if there is no room.
-type Place = Option<(f64, i32)>;
+type LabelOffset = Option<(f64, i32)>;
 
 /// Returns the markup of the parts. With a width in pixels, labels that do not fit are left out.
-pub(super) fn markup(parts: &[Part], width: Option<u32>, height: u32) -> String {
-    let places = width.map(|width| {
+pub(super) fn markup(parts: &[SvgElement], width: Option<u32>, height: u32) -> String {
+    let offsets = width.map(|width| {
         let (mut labels, mut dots) = (Vec::new(), Vec::new());
         collect(parts, width, 0.0, &mut labels, &mut dots);
-        place(&labels, &dots, [width, height])
+        place_labels(&labels, &dots, [width, height])
     });
-    let mut places = places.map(Vec::into_iter);
+    let mut offsets = offsets.map(Vec::into_iter);
     let mut markup = String::new();
     write(&mut markup, parts, &mut || {
-        places.as_mut().map_or(Some((0.0, 0)), |places| places.next().flatten())
+        offsets.as_mut().map_or(Some((0.0, 0)), |offsets| offsets.next().flatten())
     });
     markup
 }
 
 /// Collects the labels and the dots, with their positions in the whole drawing.
 fn collect<'a>(
-    parts: &'a [Part],
+    parts: &'a [SvgElement],
     width: u32,
     top: f64,
-    labels: &mut Vec<(&'a Label, Frame)>,
-    dots: &mut Vec<Frame>,
+    labels: &mut Vec<(&'a Label, Rect)>,
+    dots: &mut Vec<Rect>,
 ) {
     let pixels = |x: u32| f64::from(x) * f64::from(width) / f64::from(WIDTH);
     for part in parts {
         match part {
-            Part::Markup(_) => {}
-            Part::Obstacle { x, y, .. } => {
+            SvgElement::Markup(_) => {}
+            SvgElement::Obstacle { x, y, .. } => {
                 let y = top + f64::from(*y);
                 dots.push(match x.map(pixels) {
-                    Some(x) => Frame { left: x - 5.0, right: x + 5.0, top: y - 5.0, bottom: y + 5.0 },
-                    None => Frame { left: 0.0, right: f64::from(width), top: y - 1.5, bottom: y + 1.5 },
+                    Some(x) => Rect { left: x - 5.0, right: x + 5.0, top: y - 5.0, bottom: y + 5.0 },
+                    None => Rect { left: 0.0, right: f64::from(width), top: y - 1.5, bottom: y + 1.5 },
                 });
             }
-            Part::Text(label) => labels.push((label, frame(label, pixels(label.x), top))),
-            Part::Inner { top: inner, parts, .. } => {
+            SvgElement::Text(label) => labels.push((label, bounding_box(label, pixels(label.x), top))),
+            SvgElement::Nested { top: inner, parts, .. } => {
                 collect(parts, width, top + f64::from(*inner), labels, dots);
             }
         }
     }
 }
 
-/// Returns the estimated frame of a label.
-fn frame(label: &Label, x: f64, top: f64) -> Frame {
-    let (letter, height) = match label.class.split(' ').next() {
+/// Estimates the bounding box of a label.
+fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
+    let (char_width, height) = match label.class.split(' ').next() {
         Some("large") => (8.8, 14.0),
         Some("strong") => (6.9, 10.0),
         _ => (6.3, 10.0),
     };
-    let length = letter * label.text.chars().count() as f64;
+    let length = char_width * label.text.chars().count() as f64;
     let left = match label.anchor {
         Anchor::Start => x,
         Anchor::Middle => x - length / 2.0,
         Anchor::End => x - length,
     };
-    let base = top + f64::from(label.base);
-    Frame { left, right: left + length, top: base - height, bottom: base + 3.0 }
+    let baseline = top + f64::from(label.baseline);
+    Rect { left, right: left + length, top: baseline - height, bottom: baseline + 3.0 }
 }
 
 /// Returns the importance of a label, the highest first.
@@ -106,57 +101,57 @@ fn rank(class: &str) -> usize {
     ranks.iter().position(|rank| words.contains(rank)).unwrap_or(5)
 }
 
-fn place(labels: &[(&Label, Frame)], dots: &[Frame], [width, height]: [u32; 2]) -> Vec<Place> {
+fn place_labels(labels: &[(&Label, Rect)], dots: &[Rect], [width, height]: [u32; 2]) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
-    order.sort_by_key(|at| rank(&labels[*at].0.class));
-    let (mut places, mut taken): (Vec<Place>, Vec<Frame>) = (vec![None; labels.len()], Vec::new());
-    for at in order {
-        let (label, frame) = labels[at];
-        let right = (f64::from(width) - frame.right).min(0.0).max(-frame.left);
-        let right = if frame.left < 0.0 { -frame.left } else { right };
+    order.sort_by_key(|i| rank(&labels[*i].0.class));
+    let (mut offsets, mut taken): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
+    for i in order {
+        let (label, rect) = labels[i];
+        let dx = (f64::from(width) - rect.right).min(0.0).max(-rect.left);
+        let dx = if rect.left < 0.0 { -rect.left } else { dx };
         let is_name = label.class.split(' ').any(|word| word == "name");
-        let moves = if is_name { &MOVES[..] } else { &MOVES[..1] };
-        let is_free = |frame: &Frame| {
-            let in_the_way = if is_name { dots } else { &[] };
-            let is_below = is_name && frame.bottom > f64::from(height);
-            let is_taken = || taken.iter().chain(in_the_way).any(|other| frame.meets(other));
+        let shifts = if is_name { &NAME_SHIFTS[..] } else { &NAME_SHIFTS[..1] };
+        let is_free = |rect: &Rect| {
+            let obstacles = if is_name { dots } else { &[] };
+            let is_below = is_name && rect.bottom > f64::from(height);
+            let is_taken = || taken.iter().chain(obstacles).any(|other| rect.overlaps(other));
             !is_below && !is_taken()
         };
-        let found = moves.iter().map(|down| (*down, frame.moved(right, f64::from(*down))));
-        if let Some((down, frame)) = found.into_iter().find(|(_, frame)| is_free(frame)) {
-            places[at] = Some((right, down));
-            taken.push(frame);
+        let candidates = shifts.iter().map(|dy| (*dy, rect.moved(dx, f64::from(*dy))));
+        if let Some((dy, rect)) = candidates.into_iter().find(|(_, rect)| is_free(rect)) {
+            offsets[i] = Some((dx, dy));
+            taken.push(rect);
         }
     }
-    places
+    offsets
 }
 
-/// Writes the parts. `next` returns the place of each label in turn.
-fn write(markup: &mut String, parts: &[Part], next: &mut dyn FnMut() -> Place) {
+/// Writes the parts. `next_offset` returns the offset of each label in turn.
+fn write(markup: &mut String, parts: &[SvgElement], next_offset: &mut dyn FnMut() -> LabelOffset) {
     for part in parts {
         match part {
-            Part::Markup(text) | Part::Obstacle { markup: text, .. } => markup.push_str(text),
-            Part::Text(label) => {
-                let Some((right, down)) = next() else { continue };
-                let Label { x, base, anchor, class, text } = label;
+            SvgElement::Markup(text) | SvgElement::Obstacle { markup: text, .. } => markup.push_str(text),
+            SvgElement::Text(label) => {
+                let Some((dx, dy)) = next_offset() else { continue };
+                let Label { x, baseline, anchor, class, text } = label;
                 let anchor = match anchor {
                     Anchor::Start => "",
                     Anchor::Middle => " text-anchor=\"middle\"",
                     Anchor::End => " text-anchor=\"end\"",
                 };
-                let dx = if right == 0.0 { String::new() } else { format!(" dx=\"{right:.0}\"") };
+                let dx = if dx == 0.0 { String::new() } else { format!(" dx=\"{dx:.0}\"") };
                 _ = writeln!(
                     markup,
                     "<text x=\"{}\" y=\"{}\"{dx}{anchor}{}>{}</text>",
                     PercentOfWidth(*x),
-                    i64::from(*base) + i64::from(down),
-                    class_of(class),
+                    i64::from(*baseline) + i64::from(dy),
+                    class_attribute(class),
                     escaped(text)
                 );
             }
-            Part::Inner { top, height, parts } => {
+            SvgElement::Nested { top, height, parts } => {
                 _ = writeln!(markup, "<svg y=\"{top}\" width=\"100%\" height=\"{height}\">");
-                write(markup, parts, next);
+                write(markup, parts, next_offset);
                 markup.push_str("</svg>\n");
             }
         }

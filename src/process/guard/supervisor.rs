@@ -20,19 +20,19 @@ use rustix::{process, stdio};
 use signal_hook::consts::{SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
 use signal_hook::{flag, low_level};
 
-use super::REFUSED;
+use super::SPAWN_ERROR_PREFIX;
 use crate::process::read_clock;
 
 /// Time within which a killed process usually exits.
-const ABOUT_TO_END: Duration = Duration::from_millis(3);
+const USUAL_EXIT_TIME: Duration = Duration::from_millis(3);
 
 /// Maximum time for which a supervisor tries to kill processes. It cannot kill processes of another user.
-const PATIENCE: Duration = Duration::from_secs(2);
+const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Exit status of a supervisor whose node could not be started, or whose runner has ended.
-const NO_NODE: u8 = 1;
+const EXIT_NO_NODE: u8 = 1;
 
-/// Wanted state of the node's processes: they run. The other state is `STOPPED`.
+/// Target states of the node's processes.
 const RUNNING: usize = 0;
 const STOPPED: usize = 1;
 
@@ -43,14 +43,14 @@ const STOPPED: usize = 1;
 /// # Errors
 /// If a system call for the setup fails.
 pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<u8> {
-    let (mut woken, waker) = UnixStream::pair()?;
-    let (ending, wanted) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(RUNNING)));
+    let (mut wakeups, waker) = UnixStream::pair()?;
+    let (should_exit, target_state) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(RUNNING)));
     for signal in [SIGTERM, SIGHUP, SIGINT] {
-        flag::register(signal, Arc::clone(&ending))?;
+        flag::register(signal, Arc::clone(&should_exit))?;
     }
     // If the signals to stop and to continue arrive at the same time, the later signal counts.
-    flag::register_usize(SIGTSTP, Arc::clone(&wanted), STOPPED)?;
-    flag::register_usize(SIGCONT, Arc::clone(&wanted), RUNNING)?;
+    flag::register_usize(SIGTSTP, Arc::clone(&target_state), STOPPED)?;
+    flag::register_usize(SIGCONT, Arc::clone(&target_state), RUNNING)?;
     for signal in [SIGTERM, SIGHUP, SIGINT, SIGTSTP, SIGCONT, SIGCHLD] {
         low_level::pipe::register(signal, waker.try_clone()?)?;
     }
@@ -58,35 +58,35 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
     process::set_parent_process_death_signal(Some(Signal::TERM))?;
     // The runner may have ended before this process asked the kernel for a signal at the runner's end.
     if process::getppid().is_none_or(|parent| parent.as_raw_nonzero().get().unsigned_abs() != runner) {
-        return Ok(NO_NODE);
+        return Ok(EXIT_NO_NODE);
     }
     let node = match node.process_group(0).spawn() {
         Ok(node) => Pid::from_child(&node),
         Err(error) => {
-            refuse(&error, out)?;
-            return Ok(NO_NODE);
+            report_spawn_error(&error, out)?;
+            return Ok(EXIT_NO_NODE);
         }
     };
     // If /dev/null cannot be opened, the supervisor keeps the node's pipes open. Then the runner notices later that the node has closed
     // them.
     _ = close_pipes();
-    let mut held = RUNNING;
-    while !ending.load(Ordering::Relaxed) {
-        while let Ok(Some((ended, status))) = wait(WaitOptions::NOHANG) {
-            if ended == node {
-                end_all(node);
+    let mut state = RUNNING;
+    while !should_exit.load(Ordering::Relaxed) {
+        while let Ok(Some((pid, status))) = wait(WaitOptions::NOHANG) {
+            if pid == node {
+                kill_all(node);
                 return Ok(exit_with_status(status));
             }
         }
-        let wanted = wanted.load(Ordering::Relaxed);
-        if wanted != std::mem::replace(&mut held, wanted) {
-            signal_all(node, if wanted == STOPPED { Signal::STOP } else { Signal::CONT });
+        let target_state = target_state.load(Ordering::Relaxed);
+        if target_state != std::mem::replace(&mut state, target_state) {
+            signal_all(node, if target_state == STOPPED { Signal::STOP } else { Signal::CONT });
         }
         // Each signal handler writes to this pipe, so this read returns when a signal arrives.
-        _ = woken.read(&mut [0; 64]);
+        _ = wakeups.read(&mut [0; 64]);
     }
-    end_all(node);
-    Ok(NO_NODE)
+    kill_all(node);
+    Ok(EXIT_NO_NODE)
 }
 
 /// Stops this process with SIGSTOP. After SIGCONT, the process executes the node's program. Returns an error if the program cannot be
@@ -100,29 +100,29 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     let _ = crate::process::virtual_time::trap_environment_calls();
     pad_environment(&mut node);
     let error = node.exec();
-    _ = refuse(&error, out);
+    _ = report_spawn_error(&error, out);
     error
 }
 
 /// Returns a command that starts the program that another process is running, with the same arguments, environment and working directory.
 ///
 /// The command skips launcher scripts, whose search for an interpreter may take longer than the rest of the start.
-pub fn command_of_process(process: u32) -> Option<Command> {
-    let about = |what: &str| format!("/proc/{process}/{what}");
-    let words = |what: &str| {
-        let text = std::fs::read(about(what)).ok()?;
+pub fn command_of_process(pid: u32) -> Option<Command> {
+    let proc_path = |name: &str| format!("/proc/{pid}/{name}");
+    let read_strings = |name: &str| {
+        let text = std::fs::read(proc_path(name)).ok()?;
         let words = text.split(|byte| *byte == 0).map(|word| OsStr::from_bytes(word).to_owned());
         Some(words.collect::<Vec<OsString>>())
     };
     // The list of arguments ends with a zero byte, so the last item after splitting is empty.
-    let mut arguments = words("cmdline")?;
+    let mut arguments = read_strings("cmdline")?;
     arguments.pop();
     let (name, rest) = arguments.split_first()?;
-    let mut command = Command::new(std::fs::read_link(about("exe")).ok()?);
-    command.arg0(name).args(rest).current_dir(std::fs::read_link(about("cwd")).ok()?);
-    for variable in words("environ")? {
-        if let Some(at) = variable.as_bytes().iter().position(|byte| *byte == b'=') {
-            let (name, value) = variable.as_bytes().split_at(at);
+    let mut command = Command::new(std::fs::read_link(proc_path("exe")).ok()?);
+    command.arg0(name).args(rest).current_dir(std::fs::read_link(proc_path("cwd")).ok()?);
+    for variable in read_strings("environ")? {
+        if let Some(index) = variable.as_bytes().iter().position(|byte| *byte == b'=') {
+            let (name, value) = variable.as_bytes().split_at(index);
             command.env(OsStr::from_bytes(name), OsStr::from_bytes(&value[1..]));
         }
     }
@@ -144,38 +144,38 @@ fn pad_environment(node: &mut Command) {
     }
     variables.remove(OsStr::new(PADDING));
     // Each text ends with a zero byte, and has a pointer. The path of the program is there once more, without a pointer.
-    let text = |length: usize| length + 1 + size_of::<usize>();
-    let arguments = node.get_args().chain([node.get_program()]).map(|argument| text(argument.len()));
-    let variables = variables.iter().map(|(name, value)| text(name.len() + 1 + value.len()));
+    let stack_size = |length: usize| length + 1 + size_of::<usize>();
+    let arguments = node.get_args().chain([node.get_program()]).map(|argument| stack_size(argument.len()));
+    let variables = variables.iter().map(|(name, value)| stack_size(name.len() + 1 + value.len()));
     let length = arguments.chain(variables).sum::<usize>() + node.get_program().len();
     node.env(PADDING, "x".repeat(length.next_multiple_of(UNIT) - length));
 }
 
-fn refuse(error: &io::Error, out: &mut dyn Write) -> io::Result<()> {
-    out.write_all(REFUSED)?;
+fn report_spawn_error(error: &io::Error, out: &mut dyn Write) -> io::Result<()> {
+    out.write_all(SPAWN_ERROR_PREFIX)?;
     writeln!(out, "{}", error.raw_os_error().unwrap_or(rustix::io::Errno::IO.raw_os_error()))
 }
 
 /// Closes the supervisor's copies of the node's pipes. Otherwise the runner would not notice when the node closes its pipes.
 fn close_pipes() -> io::Result<()> {
-    let nothing = File::options().read(true).write(true).open("/dev/null")?;
-    stdio::dup2_stdin(&nothing)?;
-    stdio::dup2_stdout(&nothing)?;
-    stdio::dup2_stderr(&nothing)?;
+    let dev_null = File::options().read(true).write(true).open("/dev/null")?;
+    stdio::dup2_stdin(&dev_null)?;
+    stdio::dup2_stdout(&dev_null)?;
+    stdio::dup2_stderr(&dev_null)?;
     Ok(())
 }
 
 /// Kills the node and all its descendants, and waits for their exit.
-fn end_all(node: Pid) {
+fn kill_all(node: Pid) {
     // Usually all processes of the node are in the node's process group.
     _ = kill_process_group(node, Signal::KILL);
-    let began = read_clock();
-    while began.elapsed() < PATIENCE {
+    let start = read_clock();
+    while start.elapsed() < KILL_TIMEOUT {
         match wait(WaitOptions::NOHANG) {
             Ok(Some(_)) => {}
             Ok(None) => {
-                if began.elapsed() > ABOUT_TO_END {
-                    descendants().into_iter().for_each(|it| _ = kill_process(it, Signal::KILL));
+                if start.elapsed() > USUAL_EXIT_TIME {
+                    descendants().into_iter().for_each(|pid| _ = kill_process(pid, Signal::KILL));
                 }
                 std::thread::sleep(Duration::from_millis(1));
             }
@@ -187,7 +187,7 @@ fn end_all(node: Pid) {
 fn signal_all(node: Pid, signal: Signal) {
     // Errors are ignored: the node may already have exited.
     _ = kill_process_group(node, signal);
-    descendants().into_iter().for_each(|it| _ = kill_process(it, signal));
+    descendants().into_iter().for_each(|pid| _ = kill_process(pid, signal));
 }
 
 /// Returns all descendants of this process, as listed in /proc.
@@ -201,13 +201,13 @@ fn descendants() -> Vec<Pid> {
         Some((Pid::from_raw(pid)?, Pid::from_raw(parent)?))
     });
     let processes: Vec<(Pid, Pid)> = processes.collect();
-    let mut family = vec![process::getpid()];
-    let mut known = 0;
-    while let Some(parent) = family.get(known).copied() {
-        known += 1;
-        family.extend(processes.iter().filter(|(_, it)| *it == parent).map(|(child, _)| *child));
+    let mut tree = vec![process::getpid()];
+    let mut index = 0;
+    while let Some(parent) = tree.get(index).copied() {
+        index += 1;
+        tree.extend(processes.iter().filter(|(_, ppid)| *ppid == parent).map(|(child, _)| *child));
     }
-    family.split_off(1)
+    tree.split_off(1)
 }
 
 /// Ends this process in the same way as the node ended: by the same signal, or with the same exit status.
@@ -220,5 +220,5 @@ fn exit_with_status(status: WaitStatus) -> u8 {
         );
         _ = low_level::emulate_default_handler(signal);
     }
-    status.exit_status().and_then(|code| u8::try_from(code).ok()).unwrap_or(NO_NODE)
+    status.exit_status().and_then(|code| u8::try_from(code).ok()).unwrap_or(EXIT_NO_NODE)
 }

@@ -4,22 +4,23 @@ use super::*;
 
 #[test]
 fn the_last_non_empty_lines_of_stderr_are_kept() {
-    let last = |text: &str| copy_stderr(text.as_bytes(), NodeId(0), Log::Nowhere);
-    assert_eq!(last(""), [""; 0]);
-    assert_eq!(last("  first\nsecond\n \n\n"), ["  first", "second"]);
-    let long = format!("first\n{}the end", "x".repeat(3 * LONGEST_PART));
-    let end = format!("{}the end", "x".repeat(LONGEST_WORDS - 7));
-    assert_eq!(last(&long), ["first", &end]);
+    let tail = |text: &str| copy_stderr(text.as_bytes(), NodeId(0), LogSink::Nowhere);
+    assert_eq!(tail(""), [""; 0]);
+    assert_eq!(tail("  first\nsecond\n \n\n"), ["  first", "second"]);
+    let long = format!("first\n{}the end", "x".repeat(3 * MAX_CHUNK_BYTES));
+    let end = format!("{}the end", "x".repeat(MAX_STDERR_CHARS - 7));
+    assert_eq!(tail(&long), ["first", &end]);
     // The newline counts towards the maximum length of a quoted line, too.
-    assert_eq!(last(&format!("{long}\nshort\n")), ["first", &end[1..], "short"]);
-    assert_eq!(last(&"x\n".repeat(100)).len(), LAST_LINES);
+    assert_eq!(tail(&format!("{long}\nshort\n")), ["first", &end[1..], "short"]);
+    assert_eq!(tail(&"x\n".repeat(100)).len(), TAIL_LINES);
 }
 
 #[test]
 fn the_report_quotes_the_line_that_names_the_error() {
-    let said =
-        |text: &str| reason(&copy_stderr(text.as_bytes(), NodeId(0), Log::Nowhere)).unwrap_or_default();
-    for (language, text, words) in [
+    let cause = |text: &str| {
+        exit_cause(&copy_stderr(text.as_bytes(), NodeId(0), LogSink::Nowhere)).unwrap_or_default()
+    };
+    for (language, text, expected) in [
         (
             "Python",
             "Traceback (most recent call last):\n  File \"n.py\", line 3\nKeyError: 'x'\n",
@@ -49,29 +50,29 @@ fn the_report_quotes_the_line_that_names_the_error() {
         ("none", "first\nlast\n", "last"),
         ("none", "", ""),
     ] {
-        assert_eq!(said(text), words, "{language}");
+        assert_eq!(cause(text), expected, "{language}");
     }
 }
 
 #[test]
-fn a_log_is_kept_in_full_through_all_lives() {
+fn a_log_is_kept_in_full_across_restarts() {
     let folder = tempfile::tempdir().unwrap();
     let logs = Logs::Folder(folder.path().to_owned());
-    let long = "x".repeat(3 * LONGEST_PART);
-    for (life, text) in [(0, "an earlier run"), (0, &long), (1, "again")] {
-        copy_stderr(text.as_bytes(), NodeId(3), log(&logs, NodeId(3), life).unwrap());
+    let long = "x".repeat(3 * MAX_CHUNK_BYTES);
+    for (incarnation, text) in [(0, "an earlier run"), (0, &long), (1, "again")] {
+        copy_stderr(text.as_bytes(), NodeId(3), open_log(&logs, NodeId(3), incarnation).unwrap());
     }
     assert_eq!(std::fs::read_to_string(folder.path().join("n3.log")).unwrap(), long + "again");
 }
 
 #[test]
 fn an_error_is_found_among_the_lines_of_one_step() {
-    let mut journal = Journal::default();
-    journal.add(b"starts\n");
-    assert_eq!(journal.take_error(), None);
-    journal.add(b"Traceback (most recent call last):\n  File \"n.py\", line 3\nNameError: x\n");
-    assert_eq!(journal.take_error().unwrap()[2], "NameError: x");
-    assert_eq!(journal.take_error(), None, "each error is returned once");
+    let mut log = StderrLog::default();
+    log.add(b"starts\n");
+    assert_eq!(log.take_error(), None);
+    log.add(b"Traceback (most recent call last):\n  File \"n.py\", line 3\nNameError: x\n");
+    assert_eq!(log.take_error().unwrap()[2], "NameError: x");
+    assert_eq!(log.take_error(), None, "each error is returned once");
     let (mut errors, lines) = (NodeErrors::default(), ["Traceback", "NameError: x"].map(str::to_owned));
     errors.add("n0 wrote", [lines.clone(), lines.clone()].concat());
     errors.add("n1 wrote", lines.to_vec());

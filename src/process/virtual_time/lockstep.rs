@@ -13,18 +13,18 @@ use serde_json::value::RawValue;
 use super::Unfit;
 use super::probe::may_speak_lockstep;
 use super::stepped_process::{
-    Done, INIT_TIMEOUT, MOST_AT_ONCE, MOST_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT,
-    StepOutput,
+    INIT_TIMEOUT, MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT,
+    StepOutput, TimerUpdates,
 };
 use crate::base::id::{Members, NodeId};
 use crate::process::child::EXIT_TIMEOUT;
 use crate::process::line::shorten_line;
-use crate::process::process_tree::Limit;
-use crate::process::stderr::last_words;
+use crate::process::process_tree::ProcessTimeout;
+use crate::process::stderr::format_stderr_tail;
 use crate::process::{Program, guard, java, startup};
 
 /// Returns environment variables that make the runtimes of many languages deterministic and quick to start. All nodes get the same values.
-pub(super) fn same_for_all() -> Vec<(&'static str, &'static str)> {
+pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
     vec![
         ("PYTHONHASHSEED", "0"),
         ("PERL_HASH_SEED", "0"),
@@ -33,7 +33,7 @@ pub(super) fn same_for_all() -> Vec<(&'static str, &'static str)> {
         ("LANG", "C.UTF-8"),
         // Reading certificates makes the start of Node.js three times as long, and a node has no network.
         ("NODE_EXTRA_CA_CERTS", ""),
-        (java::VARIABLE, &JAVA_OPTIONS),
+        (java::OPTIONS_VARIABLE, &JAVA_OPTIONS),
     ]
 }
 
@@ -50,13 +50,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 pub(in crate::process) struct Lockstep {
     pub(super) process: Process,
     /// Maximum real time that the process may take to handle the next input.
-    patience: Duration,
+    timeout: Duration,
 }
 
 /// What a program's first output after `init` shows.
-enum First {
+enum InitReply {
     /// The program could not be started. The guard process that starts the program has printed the error.
-    Refused(io::Error),
+    SpawnFailed(io::Error),
     /// The program speaks the lockstep protocol. `resets`: a later `init` drops all state.
     Lockstep { resets: bool },
     /// The program has sent `done`, but has not answered `init` yet.
@@ -68,8 +68,8 @@ enum First {
 impl Lockstep {
     /// Starts the program.
     pub(super) fn start(program: &Program) -> io::Result<Lockstep> {
-        Process::start(program, &same_for_all())
-            .map(|process| Lockstep { process, patience: STARTUP_TIMEOUT })
+        Process::start(program, &deterministic_env())
+            .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
     /// Waits until the program is ready for input, and returns whether it may speak the lockstep protocol. Sends nothing.
@@ -77,16 +77,16 @@ impl Lockstep {
     /// # Errors
     /// If the program cannot be started, or has ended.
     pub(super) fn may_speak_lockstep(&mut self) -> Result<bool, Unfit> {
-        let may = may_speak_lockstep(&mut self.process);
-        let heard = self.process.read_output();
-        match (self.process.refusal(), heard) {
+        let may_speak = may_speak_lockstep(&mut self.process);
+        let result = self.process.read_output();
+        match (self.process.spawn_error(), result) {
             (Some(error), _) => Err(Unfit::NotStarted(error)),
-            (None, Err(broken)) => {
-                let told = self.process.describe_failure(broken);
-                let words = last_words("its", &self.process.journal.last_lines());
-                Err(Unfit::Unready(words.map_or(told.clone(), |words| format!("{told}\n{words}"))))
+            (None, Err(failure)) => {
+                let text = self.process.describe_failure(failure);
+                let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
+                Err(Unfit::Unready(tail.map_or(text.clone(), |tail| format!("{text}\n{tail}"))))
             }
-            (None, Ok(())) => Ok(may),
+            (None, Ok(())) => Ok(may_speak),
         }
     }
 
@@ -97,130 +97,132 @@ impl Lockstep {
     /// If the program cannot be started.
     pub(super) fn speaks_lockstep(&mut self, members: &Members) -> Result<Option<bool>, Unfit> {
         let first = members.iter().next().unwrap_or(NodeId(0));
-        let init = startup::init(first, members);
+        let init = startup::init_fields(first, members);
         let line = format!(
             "{{\"id\":0,\"src\":\"c0\",\"dest\":\"{first}\",\"at\":0,\"seed\":0,\"body\":{{{init},\"lockstep\":1,\"msg_id\":1}}}}\n"
         );
-        self.patience = INIT_TIMEOUT;
-        let heard = self.exchange(line.as_bytes(), first_answer);
-        self.patience = STARTUP_TIMEOUT;
-        match heard {
-            Ok((_, First::Refused(error))) => Err(Unfit::NotStarted(error)),
-            Ok((_, First::Lockstep { resets })) => Ok(self.exchange(b"", done).is_ok().then_some(resets)),
-            Ok((_, First::Done)) => Ok(Some(false)),
-            Ok((_, First::Plain)) | Err(_) => Ok(None),
+        self.timeout = INIT_TIMEOUT;
+        let result = self.exchange(line.as_bytes(), parse_init_reply);
+        self.timeout = STARTUP_TIMEOUT;
+        match result {
+            Ok((_, InitReply::SpawnFailed(error))) => Err(Unfit::NotStarted(error)),
+            Ok((_, InitReply::Lockstep { resets })) => {
+                Ok(self.exchange(b"", parse_done).is_ok().then_some(resets))
+            }
+            Ok((_, InitReply::Done)) => Ok(Some(false)),
+            Ok((_, InitReply::Plain)) | Err(_) => Ok(None),
         }
     }
 
     /// Sends a line, and collects the output up to the message `done`.
     pub(super) fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
         self.process.read_output()?;
-        let is_stray = !self.process.held.is_empty() && self.process.refusal().is_none();
-        let stray = is_stray.then(|| std::mem::take(&mut self.process.held));
-        let (lines, done) = self.exchange(line, done)?;
-        self.patience = STEP_TIMEOUT;
+        let is_stray = !self.process.output.is_empty() && self.process.spawn_error().is_none();
+        let stray = is_stray.then(|| std::mem::take(&mut self.process.output));
+        let (lines, done) = self.exchange(line, parse_done)?;
+        self.timeout = STEP_TIMEOUT;
         Ok(StepOutput { stray, lines, done, hint: None })
     }
 
-    /// Writes `rest` to the program, and reads its output up to the first line for which `last` returns a value. Returns the lines before
+    /// Writes `input` to the program, and reads its output up to the first line for which `parse_last` returns a value. Returns the lines before
     /// that line, and the value.
     fn exchange<T>(
         &mut self,
-        mut rest: &[u8],
-        last: impl Fn(&[u8]) -> Option<T>,
+        mut input: &[u8],
+        parse_last: impl Fn(&[u8]) -> Option<T>,
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
-        let (mut limit, mut lines) = (Limit::begin(self.patience), Vec::new());
-        let (mut looked, mut length) = (0, 0);
+        let (mut limit, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
+        let (mut scanned, mut length) = (0, 0);
         // Set if stdin is closed. Output is still read then, because it may show why the program closed stdin.
         let mut is_closed = false;
         loop {
-            while !rest.is_empty() {
-                match self.process.stdin.write(rest) {
-                    Ok(count) => rest = &rest[count..],
+            while !input.is_empty() {
+                match self.process.stdin.write(input) {
+                    Ok(count) => input = &input[count..],
                     Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                     Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                    Err(_) => (is_closed, rest) = (true, &[]),
+                    Err(_) => (is_closed, input) = (true, &[]),
                 }
             }
-            let (held, mut start) = (&mut self.process.held, 0);
-            while let Some(end) = held[looked..].iter().position(|byte| *byte == b'\n') {
-                let line = &held[start..looked + end];
-                if let Some(last) = last(line) {
-                    held.drain(..=looked + end);
-                    return Ok((lines, last));
+            let (buffer, mut start) = (&mut self.process.output, 0);
+            while let Some(end) = buffer[scanned..].iter().position(|byte| *byte == b'\n') {
+                let line = &buffer[start..scanned + end];
+                if let Some(value) = parse_last(line) {
+                    buffer.drain(..=scanned + end);
+                    return Ok((lines, value));
                 }
                 length += line.len();
                 lines.push(line.to_vec());
-                looked += end + 1;
-                start = looked;
+                scanned += end + 1;
+                start = scanned;
             }
-            held.drain(..start);
-            looked = held.len();
-            let broken = match is_closed {
-                true => (limit.passed() > EXIT_TIMEOUT).then_some(ProcessFailure::Ended),
-                false => limit.is_over(&self.process.running).then_some(ProcessFailure::Hangs),
+            buffer.drain(..start);
+            scanned = buffer.len();
+            let failure = match is_closed {
+                true => (limit.elapsed() > EXIT_TIMEOUT).then_some(ProcessFailure::Ended),
+                false => limit.is_expired(&self.process.handle).then_some(ProcessFailure::Hangs),
             };
-            let heard = broken.map_or(Ok(()), Err).and_then(|()| {
-                self.wait(!rest.is_empty());
+            let result = failure.map_or(Ok(()), Err).and_then(|()| {
+                self.wait(!input.is_empty());
                 self.process.check_memory()?;
                 self.process.read_output()
             });
-            if let Err(broken) = heard {
+            if let Err(failure) = result {
                 // Keep the output for the report: it may show why the program failed, or contain an error of the guard process that starts
                 // it.
-                lines.push(std::mem::take(&mut self.process.held));
-                self.process.held = lines.join(&b'\n');
-                return Err(broken);
+                lines.push(std::mem::take(&mut self.process.output));
+                self.process.output = lines.join(&b'\n');
+                return Err(failure);
             }
-            if self.process.held.len() + length > MOST_AT_ONCE || lines.len() > MOST_LINES {
+            if self.process.output.len() + length > MAX_STEP_BYTES || lines.len() > MAX_STEP_LINES {
                 return Err(ProcessFailure::Floods);
             }
         }
     }
 
-    /// Waits until the process has printed something or, if `writes`, can take more input. Returns after [`POLL_INTERVAL`] at the latest.
-    fn wait(&self, writes: bool) {
+    /// Waits until the process has printed something or, if `has_input`, can take more input. Returns after [`POLL_INTERVAL`] at the latest.
+    fn wait(&self, has_input: bool) {
         let timeout = Timespec { tv_sec: 0, tv_nsec: POLL_INTERVAL.as_nanos() as i64 };
         let Process { stdin, stdout, stderr, .. } = &self.process;
-        let reads = [stdout.as_fd(), stderr.as_fd()].map(|end| PollFd::from_borrowed_fd(end, PollFlags::IN));
-        let [out, talk] = reads;
-        let mut ends = [out, talk, PollFd::new(stdin, PollFlags::OUT)];
+        let readable = [stdout.as_fd(), stderr.as_fd()].map(|fd| PollFd::from_borrowed_fd(fd, PollFlags::IN));
+        let [stdout, stderr] = readable;
+        let mut fds = [stdout, stderr, PollFd::new(stdin, PollFlags::OUT)];
         // The result of `poll` does not matter: the caller tries to read and to write in any case.
-        _ = poll(&mut ends[..if writes { 3 } else { 2 }], Some(&timeout));
+        _ = poll(&mut fds[..if has_input { 3 } else { 2 }], Some(&timeout));
     }
 }
 
 /// Interprets a line as the answer to the first `init`. Returns `None` for any other message.
-fn first_answer(line: &[u8]) -> Option<First> {
+fn parse_init_reply(line: &[u8]) -> Option<InitReply> {
     #[derive(Deserialize)]
-    struct Line {
-        body: Greeting,
+    struct DoneLine {
+        body: InitBody,
     }
     #[derive(Deserialize)]
-    struct Greeting {
+    struct InitBody {
         r#type: String,
         #[serde(default)]
         lockstep: u64,
         #[serde(default)]
         reset: bool,
     }
-    if let Some(error) = guard::refusal(line) {
-        return Some(First::Refused(error));
+    if let Some(error) = guard::parse_spawn_error(line) {
+        return Some(InitReply::SpawnFailed(error));
     }
-    if done(line).is_some() {
-        return Some(First::Done);
+    if parse_done(line).is_some() {
+        return Some(InitReply::Done);
     }
-    let Line { body } = serde_json::from_slice(line).ok()?;
+    let DoneLine { body } = serde_json::from_slice(line).ok()?;
     (body.r#type == "init_ok").then_some(match body.lockstep {
-        1 => First::Lockstep { resets: body.reset },
-        _ => First::Plain,
+        1 => InitReply::Lockstep { resets: body.reset },
+        _ => InitReply::Plain,
     })
 }
 
-/// Parses a `done` message. Returns `None` for any other message.
-fn done(line: &[u8]) -> Option<Done> {
+/// Parses a `parse_done` message. Returns `None` for any other message.
+fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
     #[derive(Deserialize)]
-    struct Line<'a> {
+    struct DoneLine<'a> {
         dest: &'a str,
         #[serde(borrow)]
         body: &'a RawValue,
@@ -242,24 +244,25 @@ fn done(line: &[u8]) -> Option<Done> {
     if !line.windows(8).any(|word| word == b"lockstep") {
         return None;
     }
-    let Line { dest, body } = serde_json::from_slice(line).ok()?;
+    let DoneLine { dest, body } = serde_json::from_slice(line).ok()?;
     (dest == "lockstep").then(|| {
-        let wrong = |why: String| {
-            let shown = shorten_line(body.get().as_bytes());
-            let right = "\"timers\": [[7, 500]] sets timer 7 for 500 ms from now, \"cancel\": [7] cancels it";
-            Done {
-                wrong: Some(format!("sent an invalid \"done\" message {shown}: {why}; {right}")),
-                ..Done::default()
+        let invalid = |reason: String| {
+            let excerpt = shorten_line(body.get().as_bytes());
+            let advice =
+                "\"timers\": [[7, 500]] sets timer 7 for 500 ms from now, \"cancel\": [7] cancels it";
+            TimerUpdates {
+                error: Some(format!("sent an invalid \"done\" message {excerpt}: {reason}; {advice}")),
+                ..TimerUpdates::default()
             }
         };
         match serde_json::from_str(body.get()) {
             Ok(Body { timers, cancel, .. }) => match timers.iter().find(|(_, millis)| *millis < 0.0) {
-                Some((id, millis)) => wrong(format!("timer {id} is set for {millis} ms")),
-                None => Done { timers, cancel, wrong: None },
+                Some((id, millis)) => invalid(format!("timer {id} is set for {millis} ms")),
+                None => TimerUpdates { timers, cancel, error: None },
             },
             Err(error) => {
                 let error = error.to_string();
-                wrong(error.split(" at line ").next().unwrap_or(&error).to_owned())
+                invalid(error.split(" at line ").next().unwrap_or(&error).to_owned())
             }
         }
     })
@@ -270,21 +273,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_wrong_with_the_timers_is_said() {
-        let said = |body: &str| {
+    fn invalid_timers_are_reported_with_a_reason() {
+        let parse = |body: &str| {
             let line = format!("{{\"src\": \"n0\", \"dest\": \"lockstep\", \"body\": {body}}}");
-            done(line.as_bytes()).unwrap()
+            parse_done(line.as_bytes()).unwrap()
         };
-        let right = said(r#"{"type": "done", "timers": [[7, 0.5]], "cancel": [3]}"#);
-        assert_eq!((right.timers, right.cancel, right.wrong), (vec![(7, 0.5)], vec![3], None));
-        for (body, why) in [
+        let valid = parse(r#"{"type": "done", "timers": [[7, 0.5]], "cancel": [3]}"#);
+        assert_eq!((valid.timers, valid.cancel, valid.error), (vec![(7, 0.5)], vec![3], None));
+        for (body, reason) in [
             (r#"{"type": "done", "timers": [7]}"#, "invalid type: integer `7`"),
             (r#"{"type": "done", "timer": [[7, 500]]}"#, "unknown field `timer`"),
             (r#"{"type": "done", "timers": [[7, -1]]}"#, "timer 7 is set for -1 ms"),
         ] {
-            let wrong = said(body).wrong.unwrap();
-            assert!(wrong.contains(why), "{wrong}");
+            let error = parse(body).error.unwrap();
+            assert!(error.contains(reason), "{error}");
         }
-        assert!(done(br#"{"dest": "n1", "body": {"type": "lockstep"}}"#).is_none());
+        assert!(parse_done(br#"{"dest": "n1", "body": {"type": "lockstep"}}"#).is_none());
     }
 }

@@ -3,40 +3,45 @@
 use std::collections::BTreeMap;
 use std::task::Poll;
 
-use super::processor::{Processor, for_beginner};
+use super::processor::{PinnedCpu, startup_cpu};
 use super::stepped_process::POLL_INTERVAL;
-use super::traced::{Ordered, TracedProcess};
+use super::traced::{PendingFork, TracedProcess};
 use super::{Incarnation, ProgramPool, Unfit};
 
 /// Processes that have been requested for a run and are not in use yet.
 pub(super) struct PendingSpawns {
     pool: &'static ProgramPool,
     /// Whether processes may be forked from templates.
-    copies: bool,
-    ordered: BTreeMap<Incarnation, Ordered>,
-    begun: BTreeMap<Incarnation, Result<TracedProcess, Unfit>>,
+    may_fork: bool,
+    forks: BTreeMap<Incarnation, PendingFork>,
+    spawned: BTreeMap<Incarnation, Result<TracedProcess, Unfit>>,
 }
 
 impl PendingSpawns {
-    pub(super) fn new(company: &'static ProgramPool, copies: bool) -> PendingSpawns {
-        PendingSpawns { pool: company, copies, ordered: BTreeMap::new(), begun: BTreeMap::new() }
+    pub(super) fn new(pool: &'static ProgramPool, may_fork: bool) -> PendingSpawns {
+        PendingSpawns { pool, may_fork, forks: BTreeMap::new(), spawned: BTreeMap::new() }
     }
 
     /// Requests a process for this incarnation.
-    pub(super) fn expect(&mut self, life: Incarnation, run: Option<&Processor>) {
-        match self.pool.fork_server().filter(|_| self.copies) {
-            Some(originals) => _ = self.ordered.insert(life, originals.order(life)),
-            None => self.begin(life, None, run),
+    pub(super) fn request(&mut self, incarnation: Incarnation, processor: Option<&PinnedCpu>) {
+        match self.pool.fork_server().filter(|_| self.may_fork) {
+            Some(server) => _ = self.forks.insert(incarnation, server.request(incarnation)),
+            None => self.spawn(incarnation, None, processor),
         }
     }
 
-    /// Prepares the forked process `copy` for this incarnation. Starts a new process if `copy` is `None`.
-    fn begin(&mut self, life: Incarnation, copy: Option<TracedProcess>, run: Option<&Processor>) {
-        let begun = copy.map_or_else(|| self.pool.begin(life), Ok);
-        if let Ok(begun) = &begun {
-            begun.run_on(for_beginner(life.node, run));
+    /// Prepares the forked process `fork` for this incarnation. Starts a new process if `fork` is `None`.
+    fn spawn(
+        &mut self,
+        incarnation: Incarnation,
+        fork: Option<TracedProcess>,
+        processor: Option<&PinnedCpu>,
+    ) {
+        let process = fork.map_or_else(|| self.pool.spawn_traced(incarnation), Ok);
+        if let Ok(process) = &process {
+            process.pin_to(startup_cpu(incarnation.node, processor));
         }
-        self.begun.insert(life, begun);
+        self.spawned.insert(incarnation, process);
     }
 
     /// Waits until the process for this incarnation reads its first line, and returns it.
@@ -45,29 +50,29 @@ impl PendingSpawns {
     /// If the process cannot be started or traced.
     pub(super) fn take(
         &mut self,
-        life: Incarnation,
-        run: Option<&Processor>,
+        incarnation: Incarnation,
+        processor: Option<&PinnedCpu>,
     ) -> Result<TracedProcess, Unfit> {
-        if !self.begun.contains_key(&life) && !self.ordered.contains_key(&life) {
-            self.expect(life, run);
+        if !self.spawned.contains_key(&incarnation) && !self.forks.contains_key(&incarnation) {
+            self.request(incarnation, processor);
         }
-        let mut taken = loop {
-            self.receive(run);
-            if let Some(begun) = self.begun.remove(&life) {
-                break begun?;
+        let mut process = loop {
+            self.poll_forks(processor);
+            if let Some(process) = self.spawned.remove(&incarnation) {
+                break process?;
             }
             std::thread::sleep(POLL_INTERVAL);
         };
-        taken.wait_until_reading(&mut self.begun.values_mut().flatten().collect::<Vec<_>>())?;
-        Ok(taken)
+        process.wait_until_reading(&mut self.spawned.values_mut().flatten().collect::<Vec<_>>())?;
+        Ok(process)
     }
 
     /// Resumes the forked processes that are ready. Starts a new process for each one that could not be forked.
-    fn receive(&mut self, run: Option<&Processor>) {
-        for (life, ordered) in std::mem::take(&mut self.ordered) {
-            match ordered.arrived() {
-                Poll::Ready(copy) => self.begin(life, copy, run),
-                Poll::Pending => _ = self.ordered.insert(life, ordered),
+    fn poll_forks(&mut self, processor: Option<&PinnedCpu>) {
+        for (incarnation, pending) in std::mem::take(&mut self.forks) {
+            match pending.poll() {
+                Poll::Ready(fork) => self.spawn(incarnation, fork, processor),
+                Poll::Pending => _ = self.forks.insert(incarnation, pending),
             }
         }
     }

@@ -11,53 +11,53 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::stepped_process::{Process, STARTUP_TIMEOUT};
-use crate::process::process_tree::{Limit, family, state, threads};
+use crate::process::process_tree::{ProcessTimeout, thread_state, threads, with_descendants};
 
 const WORD: &[u8; 8] = b"lockstep";
 
 /// Interval between two checks of a program that starts.
-const LOOK_AGAIN: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Maximum size of one memory mapping that is searched, and of all searched mappings together, in bytes. Some runtimes reserve far more
 /// than they use.
-const MOST_AT_ONCE: u64 = 1 << 29;
-const MOST_IN_ALL: u64 = 1 << 30;
+const MAX_MAPPING_BYTES: u64 = 1 << 29;
+const MAX_SCANNED_BYTES: u64 = 1 << 30;
 
 /// Size of the pieces in which memory is read, in bytes.
-const PIECE: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
 /// Waits until the program waits for its first line, or has ended. Then returns whether the memory of the program or of one of its child
 /// processes contains the word `lockstep`. Returns true if the memory cannot be read.
 pub(super) fn may_speak_lockstep(process: &mut Process) -> bool {
-    let mut limit = Limit::begin(STARTUP_TIMEOUT);
+    let mut limit = ProcessTimeout::start(STARTUP_TIMEOUT);
     let input =
         std::fs::read_link(format!("/proc/self/fd/{}", process.stdin.as_raw_fd())).unwrap_or_default();
     loop {
-        let family = process.running.node().map(family).unwrap_or_default();
-        let has_begun = || (0..2).all(|_| waits_for(&input, &family));
-        if has_begun() || process.running.ended().is_some() || limit.is_over(&process.running) {
-            return family.iter().any(|process| holds(*process, WORD).unwrap_or(true));
+        let pids = process.handle.pid().map(with_descendants).unwrap_or_default();
+        let is_ready = || (0..2).all(|_| is_waiting_for_input(&input, &pids));
+        if is_ready() || process.handle.exit_status().is_some() || limit.is_expired(&process.handle) {
+            return pids.iter().any(|pid| memory_contains(*pid, WORD).unwrap_or(true));
         }
-        std::thread::sleep(LOOK_AGAIN);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
 /// Returns whether all threads of these processes sleep, and at least one of them in a system call that may read stdin. Stdin must be the
 /// pipe `input`: a wrapper script that is still looking for an interpreter reads other files.
-fn waits_for(input: &Path, family: &[i32]) -> bool {
-    let threads = family.iter().flat_map(|process| threads(*process).into_iter().map(|it| (*process, it)));
-    let mut reads = false;
-    for (process, thread) in threads {
-        let about = |what: &str| {
-            std::fs::read_to_string(format!("/proc/{process}/task/{thread}/{what}")).unwrap_or_default()
+fn is_waiting_for_input(input: &Path, pids: &[i32]) -> bool {
+    let threads = pids.iter().flat_map(|pid| threads(*pid).into_iter().map(|thread| (*pid, thread)));
+    let mut is_reading = false;
+    for (pid, thread) in threads {
+        let read_proc = |name: &str| {
+            std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
         };
-        if state(&about("stat")) != 'S' {
+        if thread_state(&read_proc("stat")) != 'S' {
             return false;
         }
-        reads |= may_read_input(&about("syscall"))
-            && std::fs::read_link(format!("/proc/{process}/fd/0")).is_ok_and(|stdin| stdin == input);
+        is_reading |= may_read_input(&read_proc("syscall"))
+            && std::fs::read_link(format!("/proc/{pid}/fd/0")).is_ok_and(|stdin| stdin == input);
     }
-    reads
+    is_reading
 }
 
 /// Returns whether a thread is blocked in read on stdin, or in poll, select, epoll_wait, pselect6, ppoll, epoll_pwait or epoll_pwait2.
@@ -72,31 +72,33 @@ fn may_read_input(call: &str) -> bool {
 }
 
 /// Returns whether the memory of a process contains a word in UTF-8 or UTF-16, or `None` if the memory cannot be read.
-fn holds(process: i32, word: &[u8; 8]) -> Option<bool> {
-    let maps = std::fs::read_to_string(format!("/proc/{process}/maps")).ok()?;
-    let memory = File::open(format!("/proc/{process}/mem")).ok()?;
-    let pages = File::open(format!("/proc/{process}/pagemap")).ok();
-    let mut left = MOST_IN_ALL;
-    let mut piece = vec![0; PIECE + 2 * word.len()];
+fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
+    let maps = std::fs::read_to_string(format!("/proc/{pid}/maps")).ok()?;
+    let memory = File::open(format!("/proc/{pid}/mem")).ok()?;
+    let pages = File::open(format!("/proc/{pid}/pagemap")).ok();
+    let mut budget = MAX_SCANNED_BYTES;
+    let mut chunk = vec![0; CHUNK_BYTES + 2 * word.len()];
     for map in maps.lines() {
         let fields: Vec<&str> = map.split_whitespace().collect();
-        let [range, rights, _, _, inode, path @ ..] = fields.as_slice() else { continue };
+        let [range, permissions, _, _, inode, path @ ..] = fields.as_slice() else { continue };
         let Some((begin, end)) = range.split_once('-') else { continue };
-        let [Ok(begin), Ok(end)] = [begin, end].map(|at| u64::from_str_radix(at, 16)) else { continue };
+        let [Ok(begin), Ok(end)] = [begin, end].map(|hex| u64::from_str_radix(hex, 16)) else { continue };
         // Skip the stack: it holds the arguments and environment variables, and a path there may contain the word by accident.
-        if !rights.starts_with('r') || path == ["[stack]"] || end - begin > MOST_AT_ONCE.min(left) {
+        if !permissions.starts_with('r') || path == ["[stack]"] || end - begin > MAX_MAPPING_BYTES.min(budget)
+        {
             continue;
         }
-        left -= end - begin;
-        let is_of_file = *inode != "0";
-        for at in (begin..end).step_by(PIECE) {
-            let length = usize::try_from(end - at).unwrap_or(usize::MAX).min(piece.len());
+        budget -= end - begin;
+        let is_file_backed = *inode != "0";
+        for address in (begin..end).step_by(CHUNK_BYTES) {
+            let length = usize::try_from(end - address).unwrap_or(usize::MAX).min(chunk.len());
             // Large parts of a heap are often unused, and reading them would take most of the time.
-            if !is_of_file && pages.as_ref().is_some_and(|pages| is_unused(pages, at, length)) {
+            if !is_file_backed && pages.as_ref().is_some_and(|pages| is_unused(pages, address, length)) {
                 continue;
             }
             // Some pages that the kernel maps cannot be read.
-            if memory.read_exact_at(&mut piece[..length], at).is_ok() && contains(&piece[..length], word) {
+            if memory.read_exact_at(&mut chunk[..length], address).is_ok() && contains(&chunk[..length], word)
+            {
                 return Some(true);
             }
         }
@@ -118,13 +120,13 @@ fn is_unused(pages: &File, begin: u64, length: usize) -> bool {
 /// Returns whether a text contains a word in UTF-8 or UTF-16. All letters of the word must differ. Only every eighth byte of the text is
 /// looked up in the word, because a plain search through the memory of Node.js takes seconds in an unoptimized build.
 fn contains(text: &[u8], word: &[u8; 8]) -> bool {
-    let wide = word.map(|letter| [letter, 0]);
-    (0..text.len()).step_by(word.len()).any(|at| {
-        let Some(place) = word.iter().position(|letter| *letter == text[at]) else { return false };
-        let stands = |wanted: &[u8], before: usize| {
-            at.checked_sub(before).is_some_and(|start| text[start..].starts_with(wanted))
+    let utf16 = word.map(|letter| [letter, 0]);
+    (0..text.len()).step_by(word.len()).any(|offset| {
+        let Some(index) = word.iter().position(|letter| *letter == text[offset]) else { return false };
+        let matches_at = |needle: &[u8], before: usize| {
+            offset.checked_sub(before).is_some_and(|start| text[start..].starts_with(needle))
         };
-        stands(word, place) || stands(wide.as_flattened(), 2 * place)
+        matches_at(word, index) || matches_at(utf16.as_flattened(), 2 * index)
     })
 }
 
@@ -133,13 +135,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_word_is_found_wherever_it_stands() {
+    fn a_word_is_found_at_any_offset() {
         for before in 0..17 {
             let text = |word: &[u8]| [&vec![b'o'; before], word, b"step"].concat();
             assert!(contains(&text(WORD), WORD), "{before}");
             assert!(!contains(&text(b"locksmith"), WORD), "{before}");
-            let wide = WORD.map(|letter| [letter, 0]);
-            assert_eq!(contains(&text(wide.as_flattened()), WORD), before % 2 == 0, "{before}");
+            let utf16 = WORD.map(|letter| [letter, 0]);
+            assert_eq!(contains(&text(utf16.as_flattened()), WORD), before % 2 == 0, "{before}");
         }
     }
 }

@@ -13,67 +13,67 @@ use crate::base::id::NodeId;
 use crate::process::read_clock;
 
 /// Time after which the operating system may choose another processor for a run, because the load of the processors changes.
-const STAY: Duration = Duration::from_millis(50);
+const REPIN_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Duration of a sleep after which the operating system chooses a processor for the thread.
-const NAP: Duration = Duration::from_nanos(1);
+const MIGRATION_SLEEP: Duration = Duration::from_nanos(1);
 
 /// The processor that this thread is pinned to. Dropping it removes the restriction.
 #[derive(Debug)]
-pub(super) struct Processor {
-    number: usize,
+pub(super) struct PinnedCpu {
+    cpu: usize,
     /// Processors that the thread may use without the restriction.
     allowed: CpuSet,
-    since: Instant,
+    pinned_at: Instant,
 }
 
-impl Processor {
+impl PinnedCpu {
     /// Pins this thread to its current processor. Returns `None` if the affinity of the thread cannot be read.
-    pub(super) fn take() -> Option<Processor> {
+    pub(super) fn pin() -> Option<PinnedCpu> {
         let allowed = sched_getaffinity(None).ok()?;
-        Some(Processor { number: stay(), allowed, since: read_clock() })
+        Some(PinnedCpu { cpu: pin_to_current_cpu(), allowed, pinned_at: read_clock() })
     }
 
-    /// Returns the number of the processor that this thread is pinned to. If [`STAY`] has passed, first lets the operating system choose a
+    /// Returns the number of the processor that this thread is pinned to. If [`REPIN_INTERVAL`] has passed, first lets the operating system choose a
     /// processor again.
-    pub(super) fn number(&mut self) -> usize {
-        if self.since.elapsed() > STAY {
+    pub(super) fn cpu(&mut self) -> usize {
+        if self.pinned_at.elapsed() > REPIN_INTERVAL {
             _ = sched_setaffinity(None, &self.allowed);
-            std::thread::sleep(NAP);
-            (self.number, self.since) = (stay(), read_clock());
+            std::thread::sleep(MIGRATION_SLEEP);
+            (self.cpu, self.pinned_at) = (pin_to_current_cpu(), read_clock());
         }
-        self.number
+        self.cpu
     }
 }
 
-impl Drop for Processor {
+impl Drop for PinnedCpu {
     fn drop(&mut self) {
         _ = sched_setaffinity(None, &self.allowed);
     }
 }
 
 /// Pins this thread to its current processor, and returns the number. If the system does not allow pinning, the run only takes longer.
-fn stay() -> usize {
-    let number = sched_getcpu();
-    _ = sched_setaffinity(None, &only(number));
-    number
+fn pin_to_current_cpu() -> usize {
+    let cpu = sched_getcpu();
+    _ = sched_setaffinity(None, &single_cpu(cpu));
+    cpu
 }
 
 /// Returns the processor for a process that is started ahead of its use. Such processes are spread over all allowed processors.
-pub(super) fn for_beginner(node: NodeId, run: Option<&Processor>) -> usize {
-    let all = run.map_or_else(|| sched_getaffinity(None).unwrap_or_default(), |run| run.allowed);
-    let allowed = (0..CpuSet::MAX_CPU).filter(|number| all.is_set(*number));
+pub(super) fn startup_cpu(node: NodeId, pinned: Option<&PinnedCpu>) -> usize {
+    let cpus = pinned.map_or_else(|| sched_getaffinity(None).unwrap_or_default(), |pinned| pinned.allowed);
+    let allowed = (0..CpuSet::MAX_CPU).filter(|cpu| cpus.is_set(*cpu));
     allowed.cycle().nth(node.0 as usize % CpuSet::MAX_CPU).unwrap_or_else(sched_getcpu)
 }
 
 /// Pins a thread of another process to one processor. On several processors, the order in which the threads of a program act would differ
 /// from run to run.
-pub(super) fn put(thread: i32, number: usize) {
-    _ = sched_setaffinity(Pid::from_raw(thread), &only(number));
+pub(super) fn pin_thread(thread: i32, cpu: usize) {
+    _ = sched_setaffinity(Pid::from_raw(thread), &single_cpu(cpu));
 }
 
-fn only(number: usize) -> CpuSet {
+fn single_cpu(cpu: usize) -> CpuSet {
     let mut set = CpuSet::new();
-    set.set(number);
+    set.set(cpu);
     set
 }

@@ -4,17 +4,19 @@ use std::io;
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
-use super::run_state::{Findings, SharedRunState};
-use super::{GRACE, MOST_AFTER_THE_END, MOST_AT_ONE_INSTANT, ORIGINALS, Processes, ProgramPool};
+use super::run_state::{ProgramFindings, SharedRunState};
+use super::{GRACE, LIVELOCK_CHECK_EVENTS, MAX_EVENTS_AFTER_RUN, ProgramPool, SpawnMode, TEMPLATES_PER_NODE};
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
-use crate::process::erased_workload::{ErasedWorkload, stories_of_stderr, with_stories};
+use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
 use crate::process::{Observed, open_file_limit};
-use crate::run::{Drawn, Judgement, Protocol, RanToEnd, RepeatedRuns, Summary, catch_node_panic, run_to_end};
+use crate::run::{
+    Drawn, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic, run_to_end,
+};
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::expect::good;
+use crate::scenario::expect::valid_bounds;
 use crate::sim::deviations::Deviation;
 use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
 use crate::watch::recording::{Observations, Recorder};
@@ -32,13 +34,13 @@ impl Protocol for ExternalProtocol {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
-        let unfit =
-            |unfit| ScenarioError::at("", format!("{} {unfit}", self.pool.name)).standing("--virtual");
-        self.pool.kind(&scenario.members()).map_err(unfit)?;
+        let to_error =
+            |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).standing("--virtual");
+        self.pool.mode(&scenario.members()).map_err(to_error)?;
         let (program, workload) = (&self.pool.name, &scenario.workload.name);
         // A generated name contains the name of the protocol. Replace the protocol's name with the program's name.
-        let is_made = scenario.name == format!("{workload}-{}", scenario.protocol.name);
-        let name = if is_made { format!("{workload}-{program}") } else { scenario.name.clone() };
+        let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
+        let name = if is_generated { format!("{workload}-{program}") } else { scenario.name.clone() };
         Ok(Scenario { name, program: Some(program.clone()), ..scenario })
     }
 
@@ -54,9 +56,9 @@ impl Protocol for ExternalProtocol {
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
-        onlooker: Option<&mut dyn Observer>,
+        observer: Option<&mut dyn Observer>,
     ) -> Summary {
-        self.played(scenario, reseed, onlooker, None).0
+        self.run_within_file_limit(scenario, reseed, observer, None).0
     }
 
     fn tells_stories(&self) -> bool {
@@ -64,7 +66,7 @@ impl Protocol for ExternalProtocol {
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-        Box::new(Repeated { external: self, scenario: scenario.clone() })
+        Box::new(ExternalTrials { external: self, scenario: scenario.clone() })
     }
 }
 
@@ -74,8 +76,8 @@ fn check_bounds(
     judge: &dyn ErasedWorkload,
     document: &Document,
 ) -> Result<(), ScenarioError> {
-    let is_announced = |name: &&str| judge.announced().iter().any(|announced| name.starts_with(announced));
-    let Some(name) = good(&scenario.expect.bounds).map(|(name, _)| name).find(is_announced) else {
+    let needs_events = |name: &&str| judge.announced().iter().any(|prefix| name.starts_with(prefix));
+    let Some(name) = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name).find(needs_events) else {
         return Ok(());
     };
     let text = format!(
@@ -86,126 +88,129 @@ fn check_bounds(
 }
 
 impl ExternalProtocol {
-    /// Runs the scenario, and returns its summary and the places in the time range `noted` at which a fault could be injected. First waits
-    /// until the limit on open files leaves room for the processes of this run.
-    fn played(
+    /// Runs the scenario, and returns its summary and the injection points in `injection_window`. First waits until the limit on open files leaves
+    /// room for the processes of this run.
+    fn run_within_file_limit(
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
-        onlooker: Option<&mut dyn Observer>,
-        noted: Option<&Range<Time>>,
+        observer: Option<&mut dyn Observer>,
+        injection_window: Option<&Range<Time>>,
     ) -> (Summary, Vec<InjectionPoint>) {
-        let company = self.pool;
+        let pool = self.pool;
         let nodes = u64::from(scenario.members().present());
         // With faults, the replacement of a node's process starts while the old process still runs.
         let has_faults = scenario.nemesis.is_some() || !scenario.faults.is_empty();
-        let files = company.files.load(Ordering::Relaxed) * nodes * if has_faults { 2 } else { 1 };
-        let (all, originals) = (open_file_limit::raise(), ORIGINALS * files);
+        let files = pool.files_per_node.load(Ordering::Relaxed) * nodes * if has_faults { 2 } else { 1 };
+        let (limit, template_files) = (open_file_limit::raise(), TEMPLATES_PER_NODE * files);
         // Observed runs use new processes: they are compared event by event, and must show every value that differs between processes, such
         // as the first process id. Forked processes share such values.
-        let (processes, left) = match onlooker {
-            _ if files > all => (Processes::None, all),
-            None if originals + files <= all => (Processes::Copies, all - originals),
+        let (spawn_mode, available) = match observer {
+            _ if files > limit => (SpawnMode::None, limit),
+            None if template_files + files <= limit => (SpawnMode::Fork, limit - template_files),
             _ => (
-                Processes::New,
-                all.saturating_sub(if company.fork_server().is_some() { originals } else { 0 }),
+                SpawnMode::New,
+                limit.saturating_sub(if pool.fork_server().is_some() { template_files } else { 0 }),
             ),
         };
-        let place = company.room.enter(files, left);
-        let can_repeat = onlooker.is_none();
-        let (mut played, shortage) = self.play(scenario, reseed, onlooker, noted, processes);
-        drop(place);
-        let Some(mut shortage) = shortage else { return played };
-        if can_repeat && processes != Processes::None {
+        let permit = pool.file_semaphore.acquire(files, available);
+        let can_repeat = observer.is_none();
+        let (mut result, shortage) = self.run_once(scenario, reseed, observer, injection_window, spawn_mode);
+        drop(permit);
+        let Some(mut shortage) = shortage else { return result };
+        if can_repeat && spawn_mode != SpawnMode::None {
             // Repeat the run while no other run is active: processes, files and memory may suffice for a single run.
-            let _place = company.room.enter(open_file_limit::ALL, left);
-            match self.play(scenario, reseed, None, noted, processes) {
-                (played, None) => return played,
-                (again, Some(error)) => (played, shortage) = (again, error),
+            let _permit = pool.file_semaphore.acquire(open_file_limit::EXCLUSIVE, available);
+            match self.run_once(scenario, reseed, None, injection_window, spawn_mode) {
+                (result, None) => return result,
+                (retry, Some(error)) => (result, shortage) = (retry, error),
             }
         }
-        _ = company.shortage.set(shortage);
-        played
+        _ = pool.shortage.set(shortage);
+        result
     }
 
     /// Runs the scenario once. Also returns the system's error if there were too few processes, files or memory.
-    fn play(
+    fn run_once(
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
-        onlooker: Option<&mut dyn Observer>,
-        noted: Option<&Range<Time>>,
-        processes: Processes,
+        observer: Option<&mut dyn Observer>,
+        injection_window: Option<&Range<Time>>,
+        spawn_mode: SpawnMode,
     ) -> ((Summary, Vec<InjectionPoint>), Option<io::Error>) {
         let setup = Setup { reseed, ..self.judge.setup(scenario) };
         let (members, faults) = (setup.members.clone(), setup.faults.clone());
         let regions = setup.network.regions.clone();
         let (storm_end, settled) = (setup.storm_end, setup.end);
-        let play = SharedRunState::new(self.pool, processes, self.judge, &setup);
-        let setup = Setup { config: play.clone(), ..setup };
-        let sim = Sim::new(setup, ()).most_at_one_instant(MOST_AT_ONE_INSTANT);
-        let sim = if let Some(within) = noted { sim.noting(within.clone()) } else { sim };
+        let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup);
+        let setup = Setup { config: state.clone(), ..setup };
+        let sim = Sim::new(setup, ()).most_at_one_instant(LIVELOCK_CHECK_EVENTS);
+        let sim = if let Some(window) = injection_window { sim.noting(window.clone()) } else { sim };
         // External programs report no events, so the values that a node holds are derived from its messages and reads.
         let mut recorder = Recorder::new(Window::NONE);
         let mut traffic = scenario.measures_bytes().then(|| Traffic::new(scenario.nodes, regions, None));
-        let mut watching = MultiObserver(vec![&mut recorder]);
-        watching.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
-        if let Some(onlooker) = onlooker {
-            watching.0.push(onlooker);
+        let mut observers = MultiObserver(vec![&mut recorder]);
+        observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
+        if let Some(observer) = observer {
+            observers.0.push(observer);
         }
-        let RanToEnd { mut sim, trouble, .. } = run_to_end(sim, scenario.max_events, Some(&mut watching));
+        let FinishedRun { mut sim, problem: abort, .. } =
+            run_to_end(sim, scenario.max_events, Some(&mut observers));
         let (decisions, missed) = (sim.decisions().to_vec(), sim.missed());
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
-        let mut down: Vec<(NodeId, _)> = sim.wipes().iter().chain(crashes).copied().collect();
-        down.sort_unstable_by_key(|(node, at)| (*at, *node));
-        let mut seen = Observed {
+        let mut wipes: Vec<(NodeId, _)> = sim.wipes().iter().chain(crashes).copied().collect();
+        wipes.sort_unstable_by_key(|(node, time)| (*time, *node));
+        let mut observed = Observed {
             history: sim.history().to_vec(),
             counters: sim.counters(),
             ended: sim.now(),
             members: members.clone(),
             cut_by: sim.cut_by()[..faults.len()].to_vec(),
             faults,
-            wipes: down,
+            wipes,
             observations: Observations::default(),
             crashes: sim.kills().to_vec(),
         };
         let digest = sim.sealed();
-        let Findings { problems, warnings, last_words, errors, shortage } = play.end();
-        let newer_warnings = play.machine_warnings();
+        let ProgramFindings { problems, warnings, stderr_tails: last_words, errors, shortage } =
+            state.finish();
+        let machine_warnings = state.machine_warnings();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
-        let never_rests = trouble.is_none()
-            && noted.is_none()
-            && catch_node_panic(|| sim.sends_forever(MOST_AFTER_THE_END)).unwrap_or(false);
+        let sends_forever = abort.is_none()
+            && injection_window.is_none()
+            && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false);
         drop(sim);
-        let run = recorder.finish();
-        seen.observations = Observations::of(&run);
+        let recording = recorder.finish();
+        observed.observations = Observations::of(&recording);
         // If the run was aborted, report the reason, but not the unfinished operations, which are only a consequence.
-        let only = trouble.is_some().then(|| trouble.iter().chain(&problems).cloned().collect());
+        let abort_problems = abort.is_some().then(|| abort.iter().chain(&problems).cloned().collect());
         let mut judged =
-            self.judge.judged(scenario, seen, trouble.into_iter().chain(problems).collect(), GRACE);
-        judged.problems = only.unwrap_or(judged.problems);
-        let stories = stories_of_stderr(judged.verdict, last_words, errors);
+            self.judge.judged(scenario, observed, abort.into_iter().chain(problems).collect(), GRACE);
+        judged.problems = abort_problems.unwrap_or(judged.problems);
+        let stories = stderr_excerpts(judged.verdict, last_words, errors);
         let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..judged };
-        let summary = with_stories(summary, &run, &members).with_traffic(traffic, scenario);
-        let summary = summary.check_endless_messages(|| never_rests).warned_after(newer_warnings, scenario);
+        let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
+        let summary =
+            summary.check_endless_messages(|| sends_forever).with_warnings(machine_warnings, scenario);
         ((summary, decisions), shortage)
     }
 }
 
 /// A scenario that is run repeatedly, each time with other deviations.
-struct Repeated<'a> {
+struct ExternalTrials<'a> {
     external: &'a ExternalProtocol,
     scenario: Scenario,
 }
 
-impl RepeatedRuns for Repeated<'_> {
+impl RepeatedRuns for ExternalTrials<'_> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
         self.scenario.deviations = deviations.to_vec();
         Judgement::of(&self.external.run(&self.scenario, None, None), &self.scenario)
     }
 
-    fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {
+    fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint> {
         self.scenario.deviations = deviations.to_vec();
-        self.external.played(&self.scenario, None, None, Some(within)).1
+        self.external.run_within_file_limit(&self.scenario, None, None, Some(window)).1
     }
 }

@@ -7,14 +7,14 @@ use std::time::Duration;
 use rustix::io::ioctl_fionbio;
 
 use super::lockstep::Lockstep;
-use super::processor::put;
+use super::processor::pin_thread;
 use super::traced::TracedProcess;
 use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;
 use crate::process::child::EXIT_TIMEOUT;
 use crate::process::line::shorten_line;
-use crate::process::process_handle::{Pipes, Running};
-use crate::process::stderr::{Journal, reason};
+use crate::process::process_handle::{Pipes, ProcessHandle};
+use crate::process::stderr::{StderrLog, exit_cause};
 use crate::process::{Program, guard, read_clock};
 
 /// Maximum real time that a program may take to handle one input.
@@ -31,14 +31,14 @@ pub(super) const POLL_INTERVAL: Duration = Duration::from_micros(250);
 pub(super) const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum output of a program for one input, in bytes and in lines.
-pub(super) const MOST_AT_ONCE: usize = 16 * LONGEST_LINE;
-pub(super) const MOST_LINES: usize = 100_000;
+pub(super) const MAX_STEP_BYTES: usize = 16 * LONGEST_LINE;
+pub(super) const MAX_STEP_LINES: usize = 100_000;
 
 /// Maximum resident memory of a node, in KiB. A program that exhausts the memory of the machine would cause other programs to be killed.
-const MOST_MEMORY: u64 = 2 << 20;
+const MAX_RESIDENT_KIB: u64 = 2 << 20;
 
 /// Number of calls of `check_memory` for each actual reading of the memory use, which is slow.
-const LOOKS_AT_MEMORY: u32 = 64;
+const MEMORY_CHECK_PERIOD: u32 = 64;
 
 /// The process of a node.
 #[derive(Debug)]
@@ -56,20 +56,20 @@ pub(super) struct StepOutput {
     pub(super) stray: Option<Vec<u8>>,
     /// The printed lines, one message each.
     pub(super) lines: Vec<Vec<u8>>,
-    pub(super) done: Done,
-    /// A warning for the report, as a predicate that follows the program's name.
+    pub(super) done: TimerUpdates,
+    /// A warning for the report. It continues a sentence that begins with the program's name.
     pub(super) hint: Option<&'static str>,
 }
 
 /// The timers that a program sets and cancels at the end of a step.
 #[derive(Debug, Default)]
-pub(super) struct Done {
+pub(super) struct TimerUpdates {
     /// Timers to set: their ids, and the time until they fire in milliseconds.
     pub(super) timers: Vec<(u64, f64)>,
     /// Ids of timers to cancel.
     pub(super) cancel: Vec<u64>,
-    /// Why the `done` message is invalid, as a predicate that follows the program's name. An invalid message sets and cancels no timer.
-    pub(super) wrong: Option<String>,
+    /// Why the `done` message is invalid, as a sentence without its subject. An invalid message sets and cancels no timer.
+    pub(super) error: Option<String>,
 }
 
 /// Reason why a program failed to handle an input.
@@ -84,11 +84,11 @@ pub(super) enum ProcessFailure {
         not(all(target_os = "linux", target_arch = "x86_64")),
         expect(dead_code, reason = "only traced programs are checked for polling")
     )]
-    Restless,
+    Polls,
     /// The process has printed more for one input than allowed.
     Floods,
     /// The process exceeds the memory limit.
-    TakesMemory,
+    OutOfMemory,
     /// The process has started a child process, which is not traced.
     #[cfg_attr(
         not(all(target_os = "linux", target_arch = "x86_64")),
@@ -108,48 +108,48 @@ impl SteppedProcess {
     pub(super) fn step(&mut self, now: Time, line: Option<&[u8]>) -> Result<StepOutput, ProcessFailure> {
         self.process().check_memory()?;
         match self {
-            SteppedProcess::Lockstep(part) => part.step(line.unwrap_or_default()),
-            SteppedProcess::Traced(part) => part.step(now, line),
+            SteppedProcess::Lockstep(lockstep) => lockstep.step(line.unwrap_or_default()),
+            SteppedProcess::Traced(traced) => traced.step(now, line),
         }
     }
 
     /// Returns the output that has been read but not handled yet, such as an incomplete line.
-    pub(super) fn unfinished(&mut self) -> &[u8] {
-        &self.process().held
+    pub(super) fn pending_output(&mut self) -> &[u8] {
+        &self.process().output
     }
 
     /// Pins the process to the processor that the simulator uses for this run.
-    pub(super) fn follow(&mut self, processor: usize) {
+    pub(super) fn pin_to(&mut self, processor: usize) {
         let process = self.process();
         if process.processor.replace(processor) == Some(processor) {
             return;
         }
         match self {
             // The main thread alone determines the output, so other threads are not pinned.
-            SteppedProcess::Lockstep(part) => {
-                part.process.running.node().into_iter().for_each(|pid| put(pid, processor));
+            SteppedProcess::Lockstep(lockstep) => {
+                lockstep.process.handle.pid().into_iter().for_each(|pid| pin_thread(pid, processor));
             }
-            SteppedProcess::Traced(part) => part.run_on(processor),
+            SteppedProcess::Traced(traced) => traced.pin_to(processor),
         }
     }
 
     /// Returns why the program could not be started, if its guard process reported an error.
-    pub(super) fn refusal(&mut self) -> Option<io::Error> {
-        self.process().refusal()
+    pub(super) fn spawn_error(&mut self) -> Option<io::Error> {
+        self.process().spawn_error()
     }
 
     fn process(&mut self) -> &mut Process {
         match self {
-            SteppedProcess::Lockstep(part) => &mut part.process,
-            SteppedProcess::Traced(part) => &mut part.process,
+            SteppedProcess::Lockstep(lockstep) => &mut lockstep.process,
+            SteppedProcess::Traced(traced) => &mut traced.process,
         }
     }
 
-    /// Describes a failure as a predicate that follows the program's name.
-    pub(super) fn describe_failure(&mut self, broken: ProcessFailure) -> String {
-        if broken == ProcessFailure::Hangs && !self.is_lockstep() {
+    /// Describes a failure. The text continues a sentence that begins with the program's name.
+    pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
+        if failure == ProcessFailure::Hangs && !self.is_lockstep() {
             let seconds = STEP_TIMEOUT.as_secs();
-            let printed = match self.process().held.iter().filter(|byte| **byte == b'\n').count() {
+            let printed = match self.process().output.iter().filter(|byte| **byte == b'\n').count() {
                 0 => String::new(),
                 lines => format!(" (it printed {lines} lines in that time)"),
             };
@@ -159,45 +159,46 @@ impl SteppedProcess {
             );
         }
         match self {
-            SteppedProcess::Lockstep(part) => part.process.describe_failure(broken),
-            SteppedProcess::Traced(part) => part.told(broken),
+            SteppedProcess::Lockstep(lockstep) => lockstep.process.describe_failure(failure),
+            SteppedProcess::Traced(traced) => traced.describe_failure(failure),
         }
     }
 
     /// Returns the log of the process's stderr.
-    pub(super) fn journal(&mut self) -> &mut Journal {
-        &mut self.process().journal
+    pub(super) fn stderr_log(&mut self) -> &mut StderrLog {
+        &mut self.process().stderr_log
     }
 }
 
 /// A process with its pipes and unread output.
 #[derive(Debug)]
 pub(super) struct Process {
-    pub(super) running: Running,
+    pub(super) handle: ProcessHandle,
     pub(super) stdin: ChildStdin,
     pub(super) stdout: ChildStdout,
     /// Output that has been read from the pipe and not been parsed.
-    pub(super) held: Vec<u8>,
+    pub(super) output: Vec<u8>,
     /// The processor that the process is pinned to.
     processor: Option<usize>,
     /// Number of calls of `check_memory`. Only some of them read the memory use.
-    looks: u32,
+    memory_checks: u32,
     pub(super) stderr: ChildStderr,
-    pub(super) journal: Journal,
+    pub(super) stderr_log: StderrLog,
 }
 
 impl Process {
     /// Starts the program, with pipes that never block this thread.
     pub(super) fn start(program: &Program, variables: &[(&str, &str)]) -> io::Result<Process> {
-        let (running, pipes) = Running::start(program, variables)?;
-        Process::with(running, pipes)
+        let (handle, pipes) = ProcessHandle::spawn(program, variables)?;
+        Process::new(handle, pipes)
     }
 
     /// Creates a `Process` from a running process and the simulator's ends of its pipes.
-    pub(super) fn with(running: Running, (stdin, stdout, stderr): Pipes) -> io::Result<Process> {
-        let (held, journal) = (Vec::new(), Journal::default());
+    pub(super) fn new(handle: ProcessHandle, (stdin, stdout, stderr): Pipes) -> io::Result<Process> {
+        let (output, stderr_log) = (Vec::new(), StderrLog::default());
         // If a call below fails, dropping `process` kills it.
-        let process = Process { running, stdin, stdout, stderr, held, journal, processor: None, looks: 0 };
+        let process =
+            Process { handle, stdin, stdout, stderr, output, stderr_log, processor: None, memory_checks: 0 };
         ioctl_fionbio(&process.stdin, true)?;
         ioctl_fionbio(&process.stdout, true)?;
         ioctl_fionbio(&process.stderr, true)?;
@@ -206,102 +207,106 @@ impl Process {
 
     /// Checks from time to time whether the process exceeds its memory limit. Does nothing on systems without /proc.
     pub(super) fn check_memory(&mut self) -> Result<(), ProcessFailure> {
-        self.looks += 1;
-        if !self.looks.is_multiple_of(LOOKS_AT_MEMORY) {
+        self.memory_checks += 1;
+        if !self.memory_checks.is_multiple_of(MEMORY_CHECK_PERIOD) {
             return Ok(());
         }
-        let status = self.running.node().map(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")));
+        let status = self.handle.pid().map(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")));
         let status = status.and_then(Result::ok).unwrap_or_default();
         let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
         let resident = resident.and_then(|text| text.trim().strip_suffix(" kB")?.parse::<u64>().ok());
-        if resident.is_some_and(|kib| kib > MOST_MEMORY) { Err(ProcessFailure::TakesMemory) } else { Ok(()) }
+        if resident.is_some_and(|kib| kib > MAX_RESIDENT_KIB) {
+            Err(ProcessFailure::OutOfMemory)
+        } else {
+            Ok(())
+        }
     }
 
     /// Returns why the program could not be started, if its guard process reported an error.
-    pub(super) fn refusal(&self) -> Option<io::Error> {
-        self.held.split(|byte| *byte == b'\n').find_map(guard::refusal)
+    pub(super) fn spawn_error(&self) -> Option<io::Error> {
+        self.output.split(|byte| *byte == b'\n').find_map(guard::parse_spawn_error)
     }
 
     /// Reads all available output without blocking.
     pub(super) fn read_output(&mut self) -> Result<(), ProcessFailure> {
         let (mut chunk, mut result) = ([0; 1 << 13], Ok(()));
-        while let Some(count) = read(&mut self.stdout, &mut chunk) {
+        while let Some(count) = try_read(&mut self.stdout, &mut chunk) {
             if count == 0 {
                 result = Err(ProcessFailure::Ended);
                 break;
             }
-            self.held.extend_from_slice(&chunk[..count]);
+            self.output.extend_from_slice(&chunk[..count]);
             if count < chunk.len() {
                 break;
             }
         }
         // Stderr comes second, so that everything is read that the program wrote there before its last message.
-        while let Some(count @ 1..) = read(&mut self.stderr, &mut chunk) {
-            self.journal.add(&chunk[..count]);
+        while let Some(count @ 1..) = try_read(&mut self.stderr, &mut chunk) {
+            self.stderr_log.add(&chunk[..count]);
         }
         result
     }
 
     /// Reads stderr to its end, for at most [`EXIT_TIMEOUT`]: a child process may keep the pipe open.
-    fn hear_last_words(&mut self) {
-        let (began, mut chunk) = (read_clock(), [0; 1 << 13]);
-        while began.elapsed() < EXIT_TIMEOUT {
-            match read(&mut self.stderr, &mut chunk) {
+    fn drain_stderr(&mut self) {
+        let (start, mut chunk) = (read_clock(), [0; 1 << 13]);
+        while start.elapsed() < EXIT_TIMEOUT {
+            match try_read(&mut self.stderr, &mut chunk) {
                 Some(0) => break,
-                Some(count) => self.journal.add(&chunk[..count]),
+                Some(count) => self.stderr_log.add(&chunk[..count]),
                 None => std::thread::sleep(Duration::from_millis(1)),
             }
         }
-        self.journal.end();
+        self.stderr_log.flush();
         // A process closes its files shortly before its exit status is available.
-        while self.running.ended().is_none() && began.elapsed() < EXIT_TIMEOUT {
+        while self.handle.exit_status().is_none() && start.elapsed() < EXIT_TIMEOUT {
             std::thread::sleep(Duration::from_millis(1));
         }
     }
 
-    /// Describes a failure as a predicate that follows the program's name.
-    pub(super) fn describe_failure(&mut self, broken: ProcessFailure) -> String {
-        match broken {
+    /// Describes a failure. The text continues a sentence that begins with the program's name.
+    pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
+        match failure {
             ProcessFailure::Ended => {
-                self.hear_last_words();
-                let ended = self.running.ended();
-                let how = ended.map_or("closed its stdin or stdout".to_owned(), |it| format!("ended ({it})"));
-                let words = self.journal.last_lines();
-                let words = reason(&words).map_or("it wrote nothing to stderr".to_owned(), |words| {
-                    format!("it wrote to stderr: {}", shorten_line(words.trim().as_bytes()))
+                self.drain_stderr();
+                let status = self.handle.exit_status();
+                let summary = status.map_or("closed its stdin or stdout".to_owned(), |status| format!("ended ({status})"));
+                let tail = self.stderr_log.last_lines();
+                let cause = exit_cause(&tail).map_or("it wrote nothing to stderr".to_owned(), |cause| {
+                    format!("it wrote to stderr: {}", shorten_line(cause.trim().as_bytes()))
                 });
-                format!("{how}; {words}")
+                format!("{summary}; {cause}")
             }
             ProcessFailure::Hangs => {
-                let begun = match self.held.as_slice() {
+                let printed = match self.output.as_slice() {
                     [] => String::new(),
-                    held => format!(" (it printed {})", shorten_line(held)),
+                    output => format!(" (it printed {})", shorten_line(output)),
                 };
                 format!(
-                    "did not print its \"done\" message within {} s{begun}; after each input line, print a message to \"lockstep\" of \
+                    "did not print its \"done\" message within {} s{printed}; after each input line, print a message to \"lockstep\" of \
                      type \"done\", and flush stdout",
                     STEP_TIMEOUT.as_secs()
                 )
             }
-            ProcessFailure::TakesMemory => {
-                format!("used more than {} GiB of memory and was killed", MOST_MEMORY >> 20)
+            ProcessFailure::OutOfMemory => {
+                format!("used more than {} GiB of memory and was killed", MAX_RESIDENT_KIB >> 20)
             }
-            ProcessFailure::Restless => "wakes up more than 10,000 times per second of virtual time; sleep longer, or wait for input without a \
+            ProcessFailure::Polls => "wakes up more than 10,000 times per second of virtual time; sleep longer, or wait for input without a \
                                  timeout"
                 .to_owned(),
             ProcessFailure::Forks => "starts child processes, which cannot run in virtual time; use threads instead; if a \
                                        script starts the node, end the script with `exec` and the node's command"
                 .to_owned(),
             ProcessFailure::Floods => format!(
-                "printed more than {} MiB or {MOST_LINES} lines for one input line and was killed",
-                MOST_AT_ONCE >> 20
+                "printed more than {} MiB or {MAX_STEP_LINES} lines for one input line and was killed",
+                MAX_STEP_BYTES >> 20
             ),
         }
     }
 }
 
 /// Reads from a non-blocking pipe. Returns the number of bytes, `None` if no data is available, and 0 at the end of the data.
-fn read(pipe: &mut impl Read, chunk: &mut [u8]) -> Option<usize> {
+fn try_read(pipe: &mut impl Read, chunk: &mut [u8]) -> Option<usize> {
     loop {
         match pipe.read(chunk) {
             Ok(count) => return Some(count),

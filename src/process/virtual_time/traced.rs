@@ -18,11 +18,13 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::thread::sched_yield;
 
 use super::Unfit;
-use super::processor::put;
-use super::stepped_process::{MOST_AT_ONCE, MOST_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepOutput};
+use super::processor::pin_thread;
+use super::stepped_process::{
+    MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepOutput,
+};
 use crate::base::time::Time;
 use crate::process::child::EXIT_TIMEOUT;
-use crate::process::process_tree::Limit;
+use crate::process::process_tree::ProcessTimeout;
 use crate::process::read_clock;
 
 mod alarms;
@@ -45,12 +47,12 @@ mod tracer;
 mod waits;
 
 pub(in crate::process) use filter::trap_environment_calls;
-pub(super) use fork_server::{ForkServer, Ordered};
+pub(super) use fork_server::{ForkServer, PendingFork};
 
 use environment::VirtualEnvironment;
 use fork_server::KeepAlive;
-use threads::{Thread, Threads};
-use tracer::{Outcome, Tracer};
+use threads::{BlockedThread, ThreadProbe};
+use tracer::{Ptracer, ThreadStatus};
 use waits::Waits;
 
 /// Offset of the program's clock from the node's clock, in nanoseconds. The offset grows by `CLOCK_OFFSET_STEP` with each input line, and
@@ -61,37 +63,37 @@ const CLOCK_OFFSET_STEP: u64 = 50;
 const CLOCK_OFFSET_COUNT: u64 = 1_000;
 
 /// Maximum number of wake-ups per second of virtual time. A program that exceeds it is polling.
-const MOST_WAKES: u32 = 10_000;
+const MAX_WAKEUPS_PER_SECOND: u32 = 10_000;
 
 /// Maximum number of times that Go's monitor thread may check the other threads for each input. After that it has nothing left to do.
-const ROUNDS: u32 = 6;
+const MAX_MONITOR_ROUNDS: u32 = 6;
 
-/// Number of checks of a program before which the simulator only yields the processor. Before later checks it sleeps.
-const GIVES_WAY: u32 = 4;
+/// Number of times that the simulator yields to a busy program before it sleeps between checks instead.
+const MAX_YIELDS: u32 = 4;
 
 /// Maximum duration of a yield before the processor counts as shared with other programs. On a shared processor sleeping is faster than
-/// yielding, so the simulator sleeps before each of the next `FEWEST_WAITS` checks. If the next yield is slow again, it does so for twice
-/// as many checks, up to `MOST_WAITS`.
+/// yielding, so the simulator sleeps before each of the next `MIN_YIELD_BACKOFF` checks. If the next yield is slow again, it does so for twice
+/// as many checks, up to `MAX_YIELD_BACKOFF`.
 const MAX_YIELD_TIME: Duration = Duration::from_millis(1);
-const FEWEST_WAITS: u32 = 4;
-const MOST_WAITS: u32 = 256;
+const MIN_YIELD_BACKOFF: u32 = 4;
+const MAX_YIELD_BACKOFF: u32 = 256;
 
 /// Maximum number of events of scheduled threads that are handled in a row before the simulator checks anything else.
-const MOST_TURNS: u32 = 1_000;
+const MAX_FAST_PATH_EVENTS: u32 = 1_000;
 
 /// Time after which the simulator also resumes the next scheduled thread, because the running thread may be spinning until another thread
 /// acts.
-const LONGEST_TURN: Duration = Duration::from_millis(10);
+const MAX_TIME_SLICE: Duration = Duration::from_millis(10);
 
 /// Shortest and longest sleep between two checks of a busy program, in nanoseconds.
-const SHORTEST_WAIT: u64 = 10_000;
-const LONGEST_WAIT: u64 = 1_000_000;
+const MIN_SLEEP_NANOS: u64 = 10_000;
+const MAX_SLEEP_NANOS: u64 = 1_000_000;
 
 /// Error message if the system does not permit ptrace.
-const NOT_TRACED: &str = "cannot run in virtual time: the system does not allow rumormill to trace it; set \
+const PTRACE_DENIED: &str = "cannot run in virtual time: the system does not allow rumormill to trace it; set \
                           /proc/sys/kernel/yama/ptrace_scope to 0 or 1, and use no sandbox that forbids ptrace";
 
-fn no_other_clock(error: &io::Error) -> Unfit {
+fn virtual_time_error(error: &io::Error) -> Unfit {
     Unfit::Unready(format!("cannot run in virtual time: {error}"))
 }
 
@@ -99,11 +101,11 @@ fn no_other_clock(error: &io::Error) -> Unfit {
 #[derive(Debug)]
 pub(in crate::process) struct TracedProcess {
     pub(super) process: Process,
-    threads: Threads,
-    tracer: Tracer,
+    threads: ThreadProbe,
+    tracer: Ptracer,
     environment: VirtualEnvironment,
     /// Input that did not fit into the pipe yet, because the program has not read the earlier lines.
-    unread: Vec<u8>,
+    pending_input: Vec<u8>,
     /// System calls and deadlines of the blocked threads.
     waits: Waits,
     /// A warning about restrictions of the sandbox, until it has been reported.
@@ -111,17 +113,17 @@ pub(in crate::process) struct TracedProcess {
     /// Whether the last check resumed a scheduled thread. This thread needs time to run before the next check.
     has_resumed_thread: bool,
     /// How often Go's monitor thread has checked the other threads since the last input.
-    rounds: u32,
+    monitor_rounds: u32,
     /// Start of the current period of at most one second, in nanoseconds of virtual time, and the number of wake-ups in this period.
-    woken: (u64, u32),
-    /// Number of further checks before which the simulator sleeps instead of yielding the processor.
-    only_waits: u32,
+    wakeups: (u64, u32),
+    /// Number of remaining checks for which the simulator sleeps instead of yielding.
+    sleeps_left: u32,
     /// Number of times that the program slept before it read its first line.
-    naps: u32,
-    /// The value that `only_waits` was last set to.
-    crowded: u32,
+    startup_sleeps: u32,
+    /// The value that `sleeps_left` was last set to.
+    yield_backoff: u32,
     /// Number of input lines so far.
-    lines: u64,
+    input_count: u64,
     /// The time of the last input, on the clock that the program sees. The program's clock is ahead of it if the program has polled the
     /// clock, or if a fault has set the clock of the node back.
     input_time: u64,
@@ -131,17 +133,17 @@ pub(in crate::process) struct TracedProcess {
 
 impl TracedProcess {
     /// Pins all threads to this processor.
-    pub(super) fn run_on(&self, processor: usize) {
-        self.threads.list().into_iter().flatten().for_each(|thread| put(thread, processor));
+    pub(super) fn pin_to(&self, processor: usize) {
+        self.threads.list().into_iter().flatten().for_each(|thread| pin_thread(thread, processor));
     }
 
-    /// Describes a failure as a predicate that follows the program's name.
-    pub(super) fn told(&mut self, broken: ProcessFailure) -> String {
-        if broken == ProcessFailure::Ended {
+    /// Describes a failure. The text continues a sentence that begins with the program's name.
+    pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
+        if failure == ProcessFailure::Ended {
             self.tracer.reap(EXIT_TIMEOUT);
-            self.process.running.hear_end(self.tracer.ended());
+            self.process.handle.set_exit_status(self.tracer.exit_status());
         }
-        self.process.describe_failure(broken)
+        self.process.describe_failure(failure)
     }
 
     /// Returns the virtual time of the process, in nanoseconds.
@@ -156,21 +158,21 @@ impl TracedProcess {
             self.threads.retain(|id| self.tracer.unparked().contains(&id));
         }
         let threads: Vec<i32> = self.tracer.unparked().iter().copied().collect();
-        let mut goes_on = self.tracer.handle_events(&threads, &mut self.environment)?;
-        goes_on |= self.tracer.deliver_signals(|thread| self.waits.until(thread), &self.environment);
+        let mut has_resumed = self.tracer.handle_events(&threads, &mut self.environment)?;
+        has_resumed |= self.tracer.deliver_signals(|thread| self.waits.deadline(thread), &self.environment);
         // Without the scheduler there are few threads, and checking all of them is cheap.
-        self.has_resumed_thread = goes_on && self.tracer.is_scheduled();
+        self.has_resumed_thread = has_resumed && self.tracer.is_scheduled();
         Ok((!self.tracer.has_changed() && !self.has_resumed_thread).then_some(threads))
     }
 
     /// Handles pending ptrace events. If all threads are blocked, returns the system call of each.
-    fn look(&mut self) -> io::Result<Option<BTreeMap<i32, Thread>>> {
+    fn poll_blocked(&mut self) -> io::Result<Option<BTreeMap<i32, BlockedThread>>> {
         let Some(threads) = self.handle_events()? else { return Ok(None) };
-        let napping = self.tracer.napping();
-        let blocked = self.threads.blocked(&threads, napping);
-        if blocked.is_some() && napping.is_some() && self.rounds < ROUNDS {
-            self.rounds += 1;
-            self.tracer.one_round();
+        let monitor = self.tracer.stopped_monitor();
+        let blocked = self.threads.blocked(&threads, monitor);
+        if blocked.is_some() && monitor.is_some() && self.monitor_rounds < MAX_MONITOR_ROUNDS {
+            self.monitor_rounds += 1;
+            self.tracer.run_monitor_once();
             return Ok(None);
         }
         Ok(blocked)
@@ -178,25 +180,25 @@ impl TracedProcess {
 
     /// Advances the clock to `now`, sends a line if there is one, and waits until the program has handled the new time and the line.
     pub(super) fn step(&mut self, now: Time, line: Option<&[u8]>) -> Result<StepOutput, ProcessFailure> {
-        self.lines += u64::from(line.is_some());
-        let shown = now.as_nanos() + (self.lines % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP;
-        self.input_time = shown;
+        self.input_count += u64::from(line.is_some());
+        let time = now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP;
+        self.input_time = time;
         // The clock of the process is monotonic, so it keeps its value if a fault sets the node's clock back.
-        self.environment.pass_to(shown.max(self.now())).map_err(|_| ProcessFailure::Ended)?;
+        self.environment.advance_to(time.max(self.now())).map_err(|_| ProcessFailure::Ended)?;
         // End the wait of one thread at a time, so that the order of the threads does not depend on the kernel's scheduler.
-        let (mut patience, mut is_settled) = (Limit::begin(STEP_TIMEOUT), false);
-        while let Some(due) = self.due() {
-            self.end(due)?;
+        let (mut timeout, mut is_settled) = (ProcessTimeout::start(STEP_TIMEOUT), false);
+        while let Some(due) = self.next_due() {
+            self.handle_deadline(due)?;
             is_settled = true;
-            self.count_wakes()?;
+            self.count_wakeup()?;
             // The time limit applies to all waits of this step together.
-            if patience.is_over(&self.process.running) {
+            if timeout.is_expired(&self.process.handle) {
                 return Err(ProcessFailure::Hangs);
             }
         }
         if let Some(line) = line {
-            self.unread.extend_from_slice(line);
-            self.tracer.wakes_by_input();
+            self.pending_input.extend_from_slice(line);
+            self.tracer.on_input();
         }
         if line.is_some() || !is_settled {
             self.wait_until_blocked()?;
@@ -205,51 +207,52 @@ impl TracedProcess {
             return Err(ProcessFailure::Forks);
         }
         let hint = self.hint.take();
-        Ok(StepOutput { stray: None, lines: self.said(), done: self.next(), hint })
+        Ok(StepOutput { stray: None, lines: self.take_lines(), done: self.timer_updates(), hint })
     }
 
-    fn count_wakes(&mut self) -> Result<(), ProcessFailure> {
+    fn count_wakeup(&mut self) -> Result<(), ProcessFailure> {
         const SECOND: u64 = 1_000_000_000;
-        if self.now() - self.woken.0 > SECOND {
-            self.woken = (self.now(), 0);
+        if self.now() - self.wakeups.0 > SECOND {
+            self.wakeups = (self.now(), 0);
         }
-        self.woken.1 += 1;
-        if self.woken.1 > MOST_WAKES { Err(ProcessFailure::Restless) } else { Ok(()) }
+        self.wakeups.1 += 1;
+        if self.wakeups.1 > MAX_WAKEUPS_PER_SECOND { Err(ProcessFailure::Polls) } else { Ok(()) }
     }
 
     /// Waits until all threads are blocked. Writing input wakes the thread that waits for it, so once all are blocked the program has read
     /// its input.
     fn wait_until_blocked(&mut self) -> Result<(), ProcessFailure> {
-        let (mut patience, mut turn, mut looks) = (Limit::begin(STEP_TIMEOUT), read_clock(), 0_u32);
-        self.rounds = 0;
+        let (mut timeout, mut slice_start, mut polls) =
+            (ProcessTimeout::start(STEP_TIMEOUT), read_clock(), 0_u32);
+        self.monitor_rounds = 0;
         loop {
-            self.write_unread()?;
+            self.flush_input()?;
             let has_yielded = self.tracer.running().is_some();
-            if self.take_turns().map_err(|_| ProcessFailure::Ended)? {
+            if self.run_scheduled_threads().map_err(|_| ProcessFailure::Ended)? {
                 return self.process.read_output();
             }
-            if !has_yielded || looks > 0 {
-                self.wait_for_it(looks);
+            if !has_yielded || polls > 0 {
+                self.yield_or_sleep(polls);
             }
-            looks += 1;
+            polls += 1;
             self.process.read_output()?;
-            if self.process.held.len() > MOST_AT_ONCE {
+            if self.process.output.len() > MAX_STEP_BYTES {
                 return Err(ProcessFailure::Floods);
             }
-            if self.unread.len() > MOST_AT_ONCE {
+            if self.pending_input.len() > MAX_STEP_BYTES {
                 return Err(ProcessFailure::Hangs);
             }
-            let rounds = self.rounds;
-            let blocked = self.look().map_err(|_| ProcessFailure::Ended)?;
+            let rounds = self.monitor_rounds;
+            let blocked = self.poll_blocked().map_err(|_| ProcessFailure::Ended)?;
             // Check again soon: Go's monitor thread runs only briefly, and so does a thread whose system call the simulator has answered.
-            looks = if self.rounds > rounds || self.has_resumed_thread { 0 } else { looks };
+            polls = if self.monitor_rounds > rounds || self.has_resumed_thread { 0 } else { polls };
             if let Some(threads) = blocked {
                 self.process.read_output()?;
-                self.environment.count_reads();
-                self.waits.note(threads, &self.tracer, &self.environment);
+                self.environment.charge_clock_reads();
+                self.waits.update(threads, &self.tracer, &self.environment);
                 // If the program has read a part of a long line, there is room in the pipe for the rest, and the program waits for it.
                 if self.waits.remove_real_timeouts(&mut self.tracer, &mut self.threads, &mut self.environment)
-                    && !self.write_unread()?
+                    && !self.flush_input()?
                 {
                     if self.waits.park(&mut self.tracer, &mut self.environment) {
                         self.threads.retain(|id| self.tracer.unparked().contains(&id));
@@ -257,19 +260,17 @@ impl TracedProcess {
                     if !self.tracer.resume_next() {
                         return Ok(());
                     }
-                    (looks, turn) = (0, read_clock());
+                    (polls, slice_start) = (0, read_clock());
                 }
-            } else if looks > GIVES_WAY && self.tracer.is_scheduled() {
-                self.tracer
-                    .handle_ends_of_parked(&mut self.environment)
-                    .map_err(|_| ProcessFailure::Ended)?;
+            } else if polls > MAX_YIELDS && self.tracer.is_scheduled() {
+                self.tracer.reap_parked(&mut self.environment).map_err(|_| ProcessFailure::Ended)?;
                 // The running thread may be spinning until another thread has done something.
-                if turn.elapsed() > LONGEST_TURN {
+                if slice_start.elapsed() > MAX_TIME_SLICE {
                     self.tracer.resume_next();
-                    turn = read_clock();
+                    slice_start = read_clock();
                 }
             }
-            if patience.is_over(&self.process.running) {
+            if timeout.is_expired(&self.process.handle) {
                 return Err(ProcessFailure::Hangs);
             }
             self.process.check_memory()?;
@@ -277,17 +278,17 @@ impl TracedProcess {
     }
 
     /// Writes as much of the unread input as fits into the pipe. Returns whether anything was written.
-    fn write_unread(&mut self) -> Result<bool, ProcessFailure> {
-        let before = self.unread.len();
-        while !self.unread.is_empty() {
-            match self.process.stdin.write(&self.unread) {
-                Ok(count) => _ = self.unread.drain(..count),
+    fn flush_input(&mut self) -> Result<bool, ProcessFailure> {
+        let before = self.pending_input.len();
+        while !self.pending_input.is_empty() {
+            match self.process.stdin.write(&self.pending_input) {
+                Ok(count) => _ = self.pending_input.drain(..count),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(_) => return Err(ProcessFailure::Ended),
             }
         }
-        Ok(self.unread.len() < before)
+        Ok(self.pending_input.len() < before)
     }
 
     /// Runs scheduled threads one after the other, as long as the simulator answers all their system calls. Returns whether all threads are
@@ -295,19 +296,21 @@ impl TracedProcess {
     ///
     /// This is a fast path. `wait_until_blocked` alone would lead to the same state, but it checks all threads after each event and takes
     /// several times as long.
-    fn take_turns(&mut self) -> io::Result<bool> {
-        for _ in 0..MOST_TURNS {
+    fn run_scheduled_threads(&mut self) -> io::Result<bool> {
+        for _ in 0..MAX_FAST_PATH_EVENTS {
             let Some(thread) = self.tracer.running() else { return Ok(false) };
             sched_yield();
             match self.tracer.next_event(thread, &mut self.environment)? {
-                Some(Outcome::Resumed) => continue,
-                Some(Outcome::Stopped) => {}
+                Some(ThreadStatus::Resumed) => continue,
+                Some(ThreadStatus::Stopped) => {}
                 // The thread computes, or is blocked in the kernel.
                 None => return Ok(false),
             }
             // The thread may have woken threads that are blocked in the kernel, which the simulator's scheduler does not know.
             self.waits.retain(self.tracer.unparked());
-            if self.tracer.has_signals() || !self.waits.last(self.tracer.unparked(), &mut self.threads) {
+            if self.tracer.has_signals()
+                || !self.waits.are_still_blocked(self.tracer.unparked(), &mut self.threads)
+            {
                 return Ok(false);
             }
             if !self.tracer.resume_next() {
@@ -321,36 +324,40 @@ impl TracedProcess {
     ///
     /// Before later checks the simulator sleeps, and longer each time, because polling would take the processor from the program. Output of
     /// the program ends the sleep.
-    fn wait_for_it(&mut self, looks: u32) {
-        if looks < GIVES_WAY && self.only_waits == 0 {
-            let began = read_clock();
+    fn yield_or_sleep(&mut self, polls: u32) {
+        if polls < MAX_YIELDS && self.sleeps_left == 0 {
+            let start = read_clock();
             sched_yield();
-            let was_crowded = began.elapsed() > MAX_YIELD_TIME;
-            self.crowded = if was_crowded { (2 * self.crowded).clamp(FEWEST_WAITS, MOST_WAITS) } else { 0 };
-            self.only_waits = self.crowded;
+            let was_slow = start.elapsed() > MAX_YIELD_TIME;
+            self.yield_backoff = if was_slow {
+                (2 * self.yield_backoff).clamp(MIN_YIELD_BACKOFF, MAX_YIELD_BACKOFF)
+            } else {
+                0
+            };
+            self.sleeps_left = self.yield_backoff;
             return;
         }
-        self.only_waits = self.only_waits.saturating_sub(1);
-        let nanos = (SHORTEST_WAIT << looks.min(10)).min(LONGEST_WAIT);
+        self.sleeps_left = self.sleeps_left.saturating_sub(1);
+        let nanos = (MIN_SLEEP_NANOS << polls.min(10)).min(MAX_SLEEP_NANOS);
         let timeout = Timespec { tv_sec: 0, tv_nsec: nanos as i64 };
         // The result of `poll` does not matter: the caller checks everything again.
         _ = poll(&mut [PollFd::new(&self.process.stdout, PollFlags::IN)], Some(&timeout));
     }
 
     /// Removes the complete lines from the output and returns them.
-    fn said(&mut self) -> Vec<Vec<u8>> {
-        let held = &mut self.process.held;
-        let Some(end) = held.iter().rposition(|byte| *byte == b'\n') else { return Vec::new() };
-        let text: Vec<u8> = held.drain(..=end).collect();
-        text[..end].split(|byte| *byte == b'\n').take(MOST_LINES).map(<[u8]>::to_vec).collect()
+    fn take_lines(&mut self) -> Vec<Vec<u8>> {
+        let output = &mut self.process.output;
+        let Some(end) = output.iter().rposition(|byte| *byte == b'\n') else { return Vec::new() };
+        let text: Vec<u8> = output.drain(..=end).collect();
+        text[..end].split(|byte| *byte == b'\n').take(MAX_STEP_LINES).map(<[u8]>::to_vec).collect()
     }
 }
 
 impl Drop for TracedProcess {
     fn drop(&mut self) {
         // The tracer must reap a process before its parent can.
-        self.tracer.end();
-        self.process.running.hear_end(self.tracer.ended());
-        self.process.running.end();
+        self.tracer.kill();
+        self.process.handle.set_exit_status(self.tracer.exit_status());
+        self.process.handle.kill();
     }
 }

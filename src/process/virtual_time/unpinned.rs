@@ -6,20 +6,20 @@ use crate::base::id::NodeId;
 
 /// Stub of the processor that a thread is pinned to. The type has no values.
 #[derive(Debug)]
-pub(super) struct Processor(Infallible);
+pub(super) struct PinnedCpu(Infallible);
 
-impl Processor {
-    pub(super) fn take() -> Option<Processor> {
+impl PinnedCpu {
+    pub(super) fn pin() -> Option<PinnedCpu> {
         None
     }
 
-    pub(super) fn number(&mut self) -> usize {
+    pub(super) fn cpu(&mut self) -> usize {
         match self.0 {}
     }
 }
 
-pub(super) fn for_beginner(_: NodeId, _: Option<&Processor>) -> usize {
+pub(super) fn startup_cpu(_: NodeId, _: Option<&PinnedCpu>) -> usize {
     0
 }
 
-pub(super) fn put(_: i32, _: usize) {}
+pub(super) fn pin_thread(_: i32, _: usize) {}

@@ -21,27 +21,27 @@ pub(in crate::process) struct TracedProcess {
 pub(super) struct ForkServer(Infallible);
 
 impl ForkServer {
-    pub(super) fn gather(_: &Program, _: Option<i32>) -> Option<ForkServer> {
+    pub(super) fn start(_: &Program, _: Option<i32>) -> Option<ForkServer> {
         None
     }
 
-    pub(super) fn order(&self, _: Incarnation) -> Ordered {
+    pub(super) fn request(&self, _: Incarnation) -> PendingFork {
         match self.0 {}
     }
 }
 
 /// Stub of a forked process that has been requested. The type has no values, because no process is forked on such systems.
 #[derive(Debug)]
-pub(super) struct Ordered(Infallible);
+pub(super) struct PendingFork(Infallible);
 
-impl Ordered {
-    pub(super) fn arrived(&self) -> Poll<Option<TracedProcess>> {
+impl PendingFork {
+    pub(super) fn poll(&self) -> Poll<Option<TracedProcess>> {
         match self.0 {}
     }
 }
 
 impl TracedProcess {
-    pub(super) fn begin(_: &Program, _: Option<i32>, _: Incarnation) -> Result<TracedProcess, Unfit> {
+    pub(super) fn spawn(_: &Program, _: Option<i32>, _: Incarnation) -> Result<TracedProcess, Unfit> {
         Err(Unfit::Unready(
             "answers init without \"lockstep\": 1. Only Linux on x86-64 can run such a program in virtual time; use one of the libraries \
              in contrib/nodes, or leave out --virtual to run it in real time"
@@ -53,11 +53,11 @@ impl TracedProcess {
         match self.never {}
     }
 
-    pub(super) fn can_be_copied(&self) -> bool {
+    pub(super) fn can_fork(&self) -> bool {
         match self.never {}
     }
 
-    pub(super) fn run_on(&self, _: usize) {
+    pub(super) fn pin_to(&self, _: usize) {
         match self.never {}
     }
 
@@ -65,7 +65,7 @@ impl TracedProcess {
         match self.never {}
     }
 
-    pub(super) fn told(&mut self, _: ProcessFailure) -> String {
+    pub(super) fn describe_failure(&mut self, _: ProcessFailure) -> String {
         match self.never {}
     }
 }

@@ -29,29 +29,29 @@ pub struct Knob {
 }
 
 /// Returns the settings in the schema of an object.
-fn knobs(schema: &Value) -> Vec<Knob> {
+fn settings_in(schema: &Value) -> Vec<Knob> {
     let properties = schema["properties"].as_object();
-    let required =
-        |name: &str| schema["required"].as_array().is_some_and(|all| all.iter().any(|it| it == name));
-    let knob = |(name, it): (&String, &Value)| Knob {
+    let is_required =
+        |name: &str| schema["required"].as_array().is_some_and(|keys| keys.iter().any(|key| key == name));
+    let setting = |(name, property): (&String, &Value)| Knob {
         name: name.clone(),
-        default: it.get("default").map(Value::to_string),
-        is_required: required(name),
-        about: sentence(it["description"].as_str().unwrap_or_default()),
+        default: property.get("default").map(Value::to_string),
+        is_required: is_required(name),
+        about: single_line(property["description"].as_str().unwrap_or_default()),
     };
-    properties.into_iter().flatten().map(knob).collect()
+    properties.into_iter().flatten().map(setting).collect()
 }
 
 /// Joins a description into one line.
-fn sentence(text: &str) -> String {
+fn single_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the settings of each protocol, in the order of registration.
 pub fn of_protocols(protocols: &Protocols) -> Vec<(&Named, Vec<Knob>)> {
     let schema = schema(protocols);
-    let of = |named: &Named| knobs(&schema["properties"]["protocol"]["properties"][named.name]);
-    protocols.iter().map(|named| (named, of(named))).collect()
+    let settings = |entry: &Named| settings_in(&schema["properties"]["protocol"]["properties"][entry.name]);
+    protocols.iter().map(|entry| (entry, settings(entry))).collect()
 }
 
 /// Returns the glossary as Markdown.
@@ -61,80 +61,80 @@ pub fn glossary(protocols: &Protocols) -> String {
         "# Glossary\n\nA short description of each figure, setting, fault and key of the scenario file. \
         `rumormill list --glossary` prints this page, with the protocols and workloads of your own program.\n"
             .to_owned();
-    figures(&mut page, protocols);
+    write_figures(&mut page, protocols);
     page.push_str("\n## Protocols\n\nThe settings of a protocol are under its name: `\"protocol\": { \"gossip\": { \"fanout\": 3 } }`.\n");
-    for (named, knobs) in of_protocols(protocols) {
-        _ = write!(page, "\n### {}\n\nServes {}: {}.\n", named.name, named.workload, named.about);
-        table(&mut page, &knobs);
+    for (entry, settings) in of_protocols(protocols) {
+        _ = write!(page, "\n### {}\n\nServes {}: {}.\n", entry.name, entry.workload, entry.about);
+        write_settings(&mut page, &settings);
     }
     page.push_str(
         "\n## Workloads\n\nWhat clients do. A workload without a table has the settings of the workload before it.\n",
     );
     let workloads = &schema["properties"]["workload"]["properties"];
-    let (mut told, mut last) = (Vec::new(), Vec::new());
-    for named in protocols.iter() {
-        if told.contains(&named.workload) {
+    let (mut listed, mut previous) = (Vec::new(), Vec::new());
+    for entry in protocols.iter() {
+        if listed.contains(&entry.workload) {
             continue;
         }
-        told.push(named.workload);
-        _ = write!(page, "\n### {}\n\n{}.\n", named.workload, capital(named.workload_about));
-        let knobs = knobs(&workloads[named.workload]);
-        if knobs != last {
-            table(&mut page, &knobs);
+        listed.push(entry.workload);
+        _ = write!(page, "\n### {}\n\n{}.\n", entry.workload, capitalize(entry.workload_about));
+        let settings = settings_in(&workloads[entry.workload]);
+        if settings != previous {
+            write_settings(&mut page, &settings);
         }
-        last = knobs;
+        previous = settings;
     }
     page.push_str(
         "\n## Faults\n\nThe kinds of `faults` in a scenario. Each fault also has a start and a duration.\n\n",
     );
-    variants(&mut page, &schema["$defs"]["FaultKind"]);
+    write_variants(&mut page, &schema["$defs"]["FaultKind"]);
     page.push_str("\n### Random faults\n\nThe kinds of `nemesis`, and of `test --nemesis`.\n\n");
-    variants(&mut page, &schema["$defs"]["NemesisKind"]);
+    write_variants(&mut page, &schema["$defs"]["NemesisKind"]);
     page.push_str("\n## The scenario file\n");
-    table(&mut page, &knobs(&schema));
+    write_settings(&mut page, &settings_in(&schema));
     for (title, key) in
         [("network", "NetworkConfig"), ("nemesis", "Nemesis"), ("operations", "ExplicitOperation")]
     {
         _ = write!(page, "\n### `{title}`\n");
-        table(&mut page, &knobs(&schema["$defs"][key]));
+        write_settings(&mut page, &settings_in(&schema["$defs"][key]));
     }
     page
 }
 
-fn figures(page: &mut String, protocols: &Protocols) {
+fn write_figures(page: &mut String, protocols: &Protocols) {
     page.push_str(
         "\n## Figures\n\n`expect`, `--figures` and `--json` use these names. In JSON and CSV, durations are in \
          nanoseconds, and their keys end with `_ns`. The value `never` means that the duration had not ended when the run ended.\n",
     );
-    let mut told: Vec<&[Figure]> = Vec::new();
-    for named in protocols.iter() {
-        if told.contains(&named.figures) {
+    let mut listed: Vec<&[Figure]> = Vec::new();
+    for entry in protocols.iter() {
+        if listed.contains(&entry.figures) {
             continue;
         }
-        told.push(named.figures);
+        listed.push(entry.figures);
         let mut workloads: Vec<&str> = Vec::new();
-        for other in protocols.iter().filter(|other| other.figures == named.figures) {
+        for other in protocols.iter().filter(|other| other.figures == entry.figures) {
             if !workloads.contains(&other.workload) {
                 workloads.push(other.workload);
             }
         }
-        let terms = match named.workload {
+        let terms = match entry.workload {
             Membership::NAME => membership::TERMS.to_owned(),
             Broadcast::NAME | GSet::NAME => format!("{} {}", set_figures::TERMS, time_to_all::TERMS),
-            _ if named.figures.starts_with(time_to_all::FIGURES) => time_to_all::TERMS.to_owned(),
+            _ if entry.figures.starts_with(time_to_all::FIGURES) => time_to_all::TERMS.to_owned(),
             _ => String::new(),
         };
-        rows(page, &workloads.join(", "), &terms, named.figures);
+        write_figure_table(page, &workloads.join(", "), &terms, entry.figures);
     }
-    rows(page, "Every run", BYTES, METRICS);
+    write_figure_table(page, "Every run", BYTES_NOTE, METRICS);
 }
 
 /// Explains the figures in bytes.
-const BYTES: &str = "The bytes of a message are the length of its line in Maelstrom's format, with the end of the line. Messages that the network loses \
+const BYTES_NOTE: &str = "The bytes of a message are the length of its line in Maelstrom's format, with the end of the line. Messages that the network loses \
      count as sent, and its duplicates count again.";
 
 /// Writes a table of figures, below the terms that their descriptions use.
-fn rows(page: &mut String, title: &str, terms: &str, figures: &[Figure]) {
+fn write_figure_table(page: &mut String, title: &str, terms: &str, figures: &[Figure]) {
     let terms = if terms.is_empty() { String::new() } else { format!("{terms}\n\n") };
     _ = write!(page, "\n### {title}\n\n{terms}| figure | unit | meaning |\n|---|---|---|\n");
     for figure in figures {
@@ -148,29 +148,31 @@ fn rows(page: &mut String, title: &str, terms: &str, figures: &[Figure]) {
     }
 }
 
-fn table(page: &mut String, knobs: &[Knob]) {
-    if knobs.is_empty() {
+fn write_settings(page: &mut String, settings: &[Knob]) {
+    if settings.is_empty() {
         page.push_str("\nIt has no settings.\n");
         return;
     }
     page.push_str("\n| key | default | meaning |\n|---|---|---|\n");
-    for Knob { name, default, about, .. } in knobs {
-        let default = default.as_ref().map_or(String::new(), |it| format!("`{}`", it.replace('|', "\\|")));
+    for Knob { name, default, about, .. } in settings {
+        let default =
+            default.as_ref().map_or(String::new(), |json| format!("`{}`", json.replace('|', "\\|")));
         _ = writeln!(page, "| `{name}` | {default} | {} |", about.replace('|', "\\|"));
     }
 }
 
 /// Writes a list of the values of an enum with their descriptions.
-fn variants(page: &mut String, schema: &Value) {
+fn write_variants(page: &mut String, schema: &Value) {
     for variant in schema["oneOf"].as_array().into_iter().flatten() {
-        let key = variant["properties"].as_object().and_then(|it| it.keys().next()).map(String::as_str);
-        let word = variant["const"].as_str().or(key).unwrap_or_default();
-        let about = sentence(variant["description"].as_str().unwrap_or_default());
-        _ = writeln!(page, "- `{word}`: {about}");
+        let key =
+            variant["properties"].as_object().and_then(|fields| fields.keys().next()).map(String::as_str);
+        let name = variant["const"].as_str().or(key).unwrap_or_default();
+        let about = single_line(variant["description"].as_str().unwrap_or_default());
+        _ = writeln!(page, "- `{name}`: {about}");
     }
 }
 
-fn capital(text: &str) -> String {
+fn capitalize(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or(String::new(), |first| first.to_uppercase().chain(chars).collect())
 }

@@ -18,19 +18,19 @@ use value::{is_keyword, is_number, quoted};
 /// Maximum width of a line, in characters.
 const WIDTH: usize = 70;
 /// Maximum number of scalars shown of a list.
-const MOST_WORDS: usize = 12;
+const MAX_LISTED_SCALARS: usize = 12;
 /// Maximum number of maps shown of a list.
-const MOST_MAPS: usize = 3;
+const MAX_LISTED_MAPS: usize = 3;
 
 /// Keys that Maelstrom's results do not have. They are left out.
 const OMITTED_KEYS: [&str; 2] = ["strict", "spread"];
 /// Keys whose strings are printed as keywords.
-const KEYWORDS: [&str; 7] =
+const KEYWORD_KEYS: [&str; 7] =
     ["valid", "outcome", "anomaly_types", "not", "also_not", "bad_error_types", "error_types"];
 /// Keys whose numbers are 32-bit floats in Maelstrom.
-const FLOATS: [&str; 2] = ["msgs_per_op", "ok_fraction"];
+const FLOAT_KEYS: [&str; 2] = ["msgs_per_op", "ok_fraction"];
 /// Keys that hold values from clients and nodes.
-const VALUES: [&str; 10] = [
+const VALUE_KEYS: [&str; 10] = [
     "element",
     "lost",
     "stale",
@@ -43,99 +43,104 @@ const VALUES: [&str; 10] = [
     "value",
 ];
 /// The key whose list of pairs is printed as a map.
-const PAIRS: &str = "duplicated";
+const PAIRS_KEY: &str = "duplicated";
 /// Keys whose lists are printed as vectors.
-const VECTORS: [&str; 3] = ["range", "failures", "value"];
+const VECTOR_KEYS: [&str; 3] = ["range", "failures", "value"];
 /// Keys whose lists are printed as sets.
-const SETS: [&str; 2] = ["not", "also_not"];
+const SET_KEYS: [&str; 2] = ["not", "also_not"];
 /// Suffix of keys that hold durations in nanoseconds. Maelstrom has milliseconds.
-const LENGTH: &str = "_ns";
+const DURATION_SUFFIX: &str = "_ns";
 /// The key of a timestamp, which is in nanoseconds in Maelstrom, too.
-const INSTANT: &str = "at_ns";
+const TIMESTAMP_KEY: &str = "at_ns";
 
 /// Converts a JSON text to formatted EDN.
 pub(super) fn pretty(json: &str) -> String {
     let mut text = String::new();
-    Form::of(json, "").write(0, &mut text);
+    Edn::from_json(json, "").write(0, &mut text);
     text
 }
 
 /// An EDN form.
-enum Form {
+enum Edn {
     /// A scalar.
-    Word(String),
+    Scalar(String),
     /// A collection: the opening delimiter, the elements (with keys in a map), and the closing delimiter.
-    Many(&'static str, Vec<(Option<Form>, Form)>, &'static str),
+    Collection(&'static str, Vec<(Option<Edn>, Edn)>, &'static str),
 }
 
-type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
+type ResultFields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
-impl Form {
+impl Edn {
     /// Converts a value of the results; `key` is the key that holds it.
-    fn of(json: &str, key: &str) -> Form {
-        if VALUES.contains(&key) {
-            return Form::convert_value(json, key);
+    fn from_json(json: &str, key: &str) -> Edn {
+        if VALUE_KEYS.contains(&key) {
+            return Edn::convert_value(json, key);
         }
-        if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
+        if let Ok(fields) = serde_json::from_str::<ResultFields<'_>>(json) {
             let fields = fields.into_iter().filter(|(key, _)| !OMITTED_KEYS.contains(&key.as_str()));
             // The keys of quantiles are numbers. Their values have the unit of the key that holds the quantiles.
-            let below = |name: &str| if is_number(name) { key.to_owned() } else { name.to_owned() };
+            let child_key = |name: &str| if is_number(name) { key.to_owned() } else { name.to_owned() };
             // Keys of clients can have names that become the same keyword.
-            let mut taken: IndexSet<String, BuildWordHasher> = IndexSet::default();
+            let mut used_keys: IndexSet<String, BuildWordHasher> = IndexSet::default();
             let fields = fields.map(|(name, value)| {
-                let key = Some(keyword(&name)).filter(|key| taken.insert(key.clone()));
-                (Some(Form::Word(key.unwrap_or_else(|| quoted(&name)))), Form::of(value.get(), &below(&name)))
+                let key = Some(keyword(&name)).filter(|key| used_keys.insert(key.clone()));
+                (
+                    Some(Edn::Scalar(key.unwrap_or_else(|| quoted(&name)))),
+                    Edn::from_json(value.get(), &child_key(&name)),
+                )
             });
-            return Form::Many("{", fields.collect(), "}");
+            return Edn::Collection("{", fields.collect(), "}");
         }
         let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) else {
-            return Form::Word(word(json, key));
+            return Edn::Scalar(convert_scalar(json, key));
         };
-        let item = |item: &&RawValue| match Form::of(item.get(), key) {
+        let item = |item: &&RawValue| match Edn::from_json(item.get(), key) {
             // Maelstrom prints a list within a list as a vector.
-            Form::Many("(", parts, _) => (None, Form::Many("[", parts, "]")),
+            Edn::Collection("(", parts, _) => (None, Edn::Collection("[", parts, "]")),
             other => (None, other),
         };
-        if SETS.contains(&key) {
-            return Form::Many("#{", items.iter().map(item).collect(), "}");
+        if SET_KEYS.contains(&key) {
+            return Edn::Collection("#{", items.iter().map(item).collect(), "}");
         }
-        Form::Many("(", cut(items.iter().map(item)), ")")
+        Edn::Collection("(", truncate(items.iter().map(item)), ")")
     }
 
     /// Converts a value from a client or node, or a list of such values.
-    fn convert_value(json: &str, key: &str) -> Form {
+    fn convert_value(json: &str, key: &str) -> Edn {
         let items = serde_json::from_str::<Vec<&RawValue>>(json);
         match items {
-            Ok(pairs) if key == PAIRS => {
+            Ok(pairs) if key == PAIRS_KEY => {
                 let pair = |item: &&RawValue| {
                     let [value, count] = serde_json::from_str::<[&RawValue; 2]>(item.get()).ok()?;
                     Some((Some(value::convert(value.get())), value::convert(count.get())))
                 };
-                Form::map(cut(pairs.iter().filter_map(pair)))
+                Edn::map(truncate(pairs.iter().filter_map(pair)))
             }
-            Ok(items) if !VECTORS.contains(&key) => {
-                Form::Many("(", cut(items.iter().map(|it| (None, value::convert(it.get())))), ")")
-            }
+            Ok(items) if !VECTOR_KEYS.contains(&key) => Edn::Collection(
+                "(",
+                truncate(items.iter().map(|item| (None, value::convert(item.get())))),
+                ")",
+            ),
             Ok(_) | Err(_) => value::convert(json),
         }
     }
 
     /// Creates a map. Of several equal keys, which EDN does not allow, the last one counts.
-    fn map(fields: Vec<(Option<Form>, Form)>) -> Form {
-        let mut parts: IndexMap<String, (Option<Form>, Form), BuildWordHasher> = IndexMap::default();
+    fn map(fields: Vec<(Option<Edn>, Edn)>) -> Edn {
+        let mut parts: IndexMap<String, (Option<Edn>, Edn), BuildWordHasher> = IndexMap::default();
         for (key, value) in fields {
-            parts.insert(key.as_ref().map(Form::line).unwrap_or_default(), (key, value));
+            parts.insert(key.as_ref().map(Edn::to_line).unwrap_or_default(), (key, value));
         }
-        Form::Many("{", parts.into_values().collect(), "}")
+        Edn::Collection("{", parts.into_values().collect(), "}")
     }
 
-    fn line(&self) -> String {
+    fn to_line(&self) -> String {
         match self {
-            Form::Word(word) => word.clone(),
-            Form::Many(open, parts, close) => {
-                let part = |(key, value): &(Option<Form>, Form)| match key {
-                    Some(key) => format!("{} {}", key.line(), value.line()),
-                    None => value.line(),
+            Edn::Scalar(word) => word.clone(),
+            Edn::Collection(open, parts, close) => {
+                let part = |(key, value): &(Option<Edn>, Edn)| match key {
+                    Some(key) => format!("{} {}", key.to_line(), value.to_line()),
+                    None => value.to_line(),
                 };
                 let comma = if *open == "{" { ", " } else { " " };
                 format!("{open}{}{close}", parts.iter().map(part).collect::<Vec<_>>().join(comma))
@@ -144,18 +149,18 @@ impl Form {
     }
 
     fn write(&self, column: usize, text: &mut String) {
-        let line = self.line();
-        let Form::Many(open, parts, close) = self else { return text.push_str(&line) };
+        let line = self.to_line();
+        let Edn::Collection(open, parts, close) = self else { return text.push_str(&line) };
         if column + line.chars().count() <= WIDTH {
             return text.push_str(&line);
         }
         text.push_str(open);
-        for (at, (key, value)) in parts.iter().enumerate() {
-            if at > 0 {
+        for (index, (key, value)) in parts.iter().enumerate() {
+            if index > 0 {
                 text.push_str(if *open == "{" { ",\n" } else { "\n" });
                 text.push_str(&" ".repeat(column + open.len()));
             }
-            let key = key.as_ref().map(|key| key.line() + " ").unwrap_or_default();
+            let key = key.as_ref().map(|key| key.to_line() + " ").unwrap_or_default();
             text.push_str(&key);
             value.write(column + open.len() + key.chars().count(), text);
         }
@@ -168,39 +173,41 @@ fn keyword(key: &str) -> String {
     match key {
         _ if is_number(key) => key.to_owned(),
         "valid" => ":valid?".to_owned(),
-        INSTANT => ":time".to_owned(),
-        key if is_keyword(key) => format!(":{}", key.strip_suffix(LENGTH).unwrap_or(key).replace('_', "-")),
+        TIMESTAMP_KEY => ":time".to_owned(),
+        key if is_keyword(key) => {
+            format!(":{}", key.strip_suffix(DURATION_SUFFIX).unwrap_or(key).replace('_', "-"))
+        }
         key => quoted(key),
     }
 }
 
 /// Converts a scalar; `key` is the key that holds it.
-fn word(json: &str, key: &str) -> String {
+fn convert_scalar(json: &str, key: &str) -> String {
     if let Ok(text) = serde_json::from_str::<String>(json)
-        && KEYWORDS.contains(&key)
+        && KEYWORD_KEYS.contains(&key)
         && is_keyword(&text)
     {
         return format!(":{text}");
     }
-    let nanos = json.parse::<u64>().ok().filter(|_| key.ends_with(LENGTH) && key != INSTANT);
-    let float = json.parse::<f64>().ok().filter(|it| it.is_finite() && json.contains(['.', 'e', 'E']));
+    let nanos = json.parse::<u64>().ok().filter(|_| key.ends_with(DURATION_SUFFIX) && key != TIMESTAMP_KEY);
+    let float = json.parse::<f64>().ok().filter(|float| float.is_finite() && json.contains(['.', 'e', 'E']));
     match (nanos, float) {
         (Some(nanos), _) => (nanos / 1_000_000).to_string(),
-        (None, Some(float)) if FLOATS.contains(&key) => format!("{:?}", float as f32),
-        (None, _) => value::convert(json).line(),
+        (None, Some(float)) if FLOAT_KEYS.contains(&key) => format!("{:?}", float as f32),
+        (None, _) => value::convert(json).to_line(),
     }
 }
 
 /// Truncates a long list, and appends `...` to it.
-fn cut(parts: impl Iterator<Item = (Option<Form>, Form)>) -> Vec<(Option<Form>, Form)> {
+fn truncate(parts: impl Iterator<Item = (Option<Edn>, Edn)>) -> Vec<(Option<Edn>, Edn)> {
     let mut parts: Vec<_> = parts.collect();
-    let maps = parts.iter().any(|(_, part)| matches!(part, Form::Many("{", _, _)));
-    let most = if maps { MOST_MAPS } else { MOST_WORDS };
-    if parts.len() > most {
-        parts.truncate(most);
+    let has_maps = parts.iter().any(|(_, part)| matches!(part, Edn::Collection("{", _, _)));
+    let limit = if has_maps { MAX_LISTED_MAPS } else { MAX_LISTED_SCALARS };
+    if parts.len() > limit {
+        parts.truncate(limit);
         // A map needs a value for each key.
-        let rest = || Form::Word("...".to_owned());
-        parts.push((parts[0].0.is_some().then(rest), rest()));
+        let ellipsis = || Edn::Scalar("...".to_owned());
+        parts.push((parts[0].0.is_some().then(ellipsis), ellipsis()));
     }
     parts
 }
@@ -213,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_fits_stays_on_its_line_up_to_70_columns() {
+    fn collections_stay_on_one_line_up_to_70_columns() {
         // These layouts are taken from Maelstrom's output.
         let net = |count: &str| {
             let counts = format!(r#"{{"send_count":{count},"recv_count":{count},"msg_count":{count}}}"#);
@@ -239,8 +246,8 @@ mod tests {
     }
 
     #[test]
-    fn some_keys_say_more_than_json() {
-        let same = [
+    fn known_keys_get_maelstroms_edn_types() {
+        let cases = [
             (
                 r#"{"valid":"unknown","outcome":"stable","word":"stable"}"#,
                 r#"{:valid? :unknown, :outcome :stable, :word "stable"}"#,
@@ -265,13 +272,13 @@ mod tests {
                 r#"{:not #{:read-committed :a}, :txns ({:value [["r" 1 [2]]]})}"#,
             ),
         ];
-        for (json, edn) in same {
+        for (json, edn) in cases {
             assert_eq!(pretty(json), edn);
         }
     }
 
     #[test]
-    fn what_nodes_said_is_shown_as_it_is() {
+    fn values_from_nodes_are_printed_unchanged() {
         for (value, edn) in [
             ("1e400", "1e400"),
             (r#""\ud800""#, r#""\ud800""#),
@@ -304,7 +311,7 @@ mod tests {
         let edn = edn.trim_start_matches([' ', ',', '\n']);
         let (edn, is_set) = (edn.strip_prefix('#').unwrap_or(edn), edn.starts_with('#'));
         let first = edn.chars().next().unwrap_or_else(|| panic!("a form is missing"));
-        if let Some(close) = [('(', ')'), ('[', ']'), ('{', '}')].iter().find(|it| it.0 == first) {
+        if let Some(close) = [('(', ')'), ('[', ']'), ('{', '}')].iter().find(|pair| pair.0 == first) {
             let (mut rest, mut count) = (&edn[1..], 0);
             loop {
                 rest = rest.trim_start_matches([' ', ',', '\n']);
@@ -317,9 +324,9 @@ mod tests {
         }
         if first == '"' {
             let mut escaped = false;
-            for (at, c) in edn.char_indices().skip(1) {
+            for (index, c) in edn.char_indices().skip(1) {
                 match (escaped, c) {
-                    (false, '"') => return &edn[at + 1..],
+                    (false, '"') => return &edn[index + 1..],
                     (true, c) => assert!("tnr\\\"u".contains(c), "unknown escape in {edn}"),
                     (false, c) => assert!(!c.is_control(), "a control character in {edn:?}"),
                 }
@@ -341,12 +348,14 @@ mod tests {
     fn json(depth: u32) -> impl Strategy<Value = String> {
         let text =
             prop_oneof![".{0,8}", "[a-z_:/ .-]{0,4}"].prop_map(|text| serde_json::to_string(&text).unwrap());
-        let half = Just(r#""\ud83d \ude00\b\f""#.to_owned());
+        let lone_surrogates = Just(r#""\ud83d \ude00\b\f""#.to_owned());
         let leaf = prop_oneof![
             text.clone(),
-            half,
+            lone_surrogates,
             any::<i64>().prop_map(|number| number.to_string()),
-            any::<f32>().prop_filter("finite", |it| it.is_finite()).prop_map(|number| format!("{number:?}")),
+            any::<f32>()
+                .prop_filter("finite", |float| float.is_finite())
+                .prop_map(|number| format!("{number:?}")),
             Just("null".to_owned())
         ];
         leaf.prop_recursive(depth, 24, 20, move |inner| {

@@ -13,12 +13,12 @@ impl Report<'_> {
     pub fn json(&self, deterministic: Option<bool>) -> String {
         let faults = serde_json::value::to_raw_value(&self.summary.faults);
         let results = self.results();
-        let json = Json {
+        let json = JsonReport {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION"),
             scenario: &self.scenario.name,
             verdict: self.summary.verdict,
-            maelstrom_verdict: self.maelstrom(),
+            maelstrom_verdict: self.maelstrom_verdict(),
             as_expected: self.exit_code() == 0,
             unmet: self.all_unmet(),
             warnings: &self.summary.warnings,
@@ -35,7 +35,7 @@ impl Report<'_> {
             stats: results.stats,
             availability: results.availability,
             net: results.net,
-            load: load::Load::of(self.scenario, self.summary),
+            load: load::AchievedLoad::new(self.scenario, self.summary),
             workload: results.workload,
             figures: self.summary.by_key(self.scenario, std::iter::empty()),
             faults: faults.expect("faults can be written as JSON"),
@@ -47,7 +47,7 @@ impl Report<'_> {
 }
 
 #[derive(Serialize)]
-struct Json<'a> {
+struct JsonReport<'a> {
     format: u32,
     version: &'a str,
     scenario: &'a str,
@@ -70,7 +70,7 @@ struct Json<'a> {
     availability: map::Availability,
     net: map::Net,
     #[serde(skip_serializing_if = "Option::is_none")]
-    load: Option<load::Load>,
+    load: Option<load::AchievedLoad>,
     workload: Box<RawValue>,
     figures: indexmap::IndexMap<String, Metric, crate::base::hash::BuildWordHasher>,
     faults: Box<RawValue>,

@@ -10,11 +10,11 @@ use crate::scenario::document::Document;
 use crate::sim::Pace;
 
 /// A cause of a low request rate is reported only if it held the clients up for at least this share of the run.
-const LITTLE: f64 = 0.005;
+const MIN_REPORTED_SHARE: f64 = 0.005;
 
 /// The load of a run with closed-loop clients: each sends its next request only after the last one has ended.
 #[derive(Debug, Serialize)]
-pub(super) struct Load {
+pub(super) struct AchievedLoad {
     /// Requests per second that the scenario asks for.
     rate: f64,
     /// Requests per second that the clients sent.
@@ -24,33 +24,33 @@ pub(super) struct Load {
     why: Option<String>,
 }
 
-impl Load {
+impl AchievedLoad {
     /// Returns the load of a run; `None` with open-loop clients, or if the scenario lists its operations.
-    pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Option<Load> {
+    pub(super) fn new(scenario: &Scenario, summary: &Summary) -> Option<AchievedLoad> {
         let pace = summary.counters.pace.filter(|_| scenario.operations.is_none())?;
         let rate = Document::parse("the workload", &scenario.workload.config.0).ok()?.get("rate")?.ok()?;
         let Pace { clients, lasts, late, all_waited, .. } = pace;
-        let waited = match clients {
+        let waiting_text = match clients {
             1 => "the only client was waiting for answers".to_owned(),
             2 => "both clients were waiting for answers".to_owned(),
             _ => format!("all {} were waiting for answers", counted(clients.into(), "client")),
         };
-        let busy = "this machine was too busy to send requests".to_owned();
+        let busy_text = "this machine was too busy to send requests".to_owned();
         let causes = [
-            (waited, all_waited),
-            (busy, Span::from_nanos(late.as_nanos().saturating_sub(all_waited.as_nanos()))),
+            (waiting_text, all_waited),
+            (busy_text, Span::from_nanos(late.as_nanos().saturating_sub(all_waited.as_nanos()))),
         ];
         let share = |span: Span| span.as_secs_f64() / lasts.as_secs_f64();
-        let causes = causes.into_iter().filter(|(_, held_up)| share(*held_up) >= LITTLE);
+        let causes = causes.into_iter().filter(|(_, delay)| share(*delay) >= MIN_REPORTED_SHARE);
         let causes =
-            causes.map(|(cause, held_up)| format!("{cause} for {:.0} % of the time", 100.0 * share(held_up)));
+            causes.map(|(cause, delay)| format!("{cause} for {:.0} % of the time", 100.0 * share(delay)));
         let why = causes.collect::<Vec<_>>().join("; ");
-        Some(Load { rate, reached: pace.rate(), clients, why: (!why.is_empty()).then_some(why) })
+        Some(AchievedLoad { rate, reached: pace.rate(), clients, why: (!why.is_empty()).then_some(why) })
     }
 
     /// Returns the load in one line of text.
     pub(super) fn describe(&self) -> String {
-        let Load { rate, reached, why, .. } = self;
+        let AchievedLoad { rate, reached, why, .. } = self;
         match why {
             None if *rate == 0.0 => "none".to_owned(),
             None => format!("all of {rate} requests a second"),

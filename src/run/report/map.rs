@@ -32,15 +32,15 @@ pub(super) struct Availability {
 /// Message counts: for all messages, for messages between clients and nodes, and for messages between nodes and services.
 #[derive(Serialize)]
 pub(super) struct Net {
-    all: Traffic,
-    clients: Traffic,
-    servers: Traffic,
+    all: NetCounts,
+    clients: NetCounts,
+    servers: NetCounts,
     valid: Validity,
 }
 
 /// Numbers of messages sent and received. A duplicate made by the network is not counted as sent.
 #[derive(Serialize)]
-struct Traffic {
+struct NetCounts {
     send_count: u64,
     recv_count: u64,
     msg_count: u64,
@@ -49,15 +49,15 @@ struct Traffic {
 }
 
 impl<'a> Results<'a> {
-    pub(super) fn of(scenario: &Scenario, summary: &'a Summary) -> Results<'a> {
+    pub(super) fn new(scenario: &Scenario, summary: &'a Summary) -> Results<'a> {
         let Summary { stats, workload, .. } = summary;
         Results {
             stats,
             availability: Availability {
-                valid: available(scenario, summary).into(),
+                valid: availability_verdict(scenario, summary).into(),
                 ok_fraction: stats.availability(),
             },
-            net: Net::of(summary),
+            net: Net::new(summary),
             workload: RawValue::from_string(workload.clone()).expect("the figures are JSON"),
             valid: verdict(scenario, summary).into(),
         }
@@ -66,10 +66,10 @@ impl<'a> Results<'a> {
 
 /// Returns the verdict of the whole map: the worst one of all checkers (jepsen.checker/merge-valid).
 pub(super) fn verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
-    summary.stats.verdict().max(available(scenario, summary)).max(summary.maelstrom)
+    summary.stats.verdict().max(availability_verdict(scenario, summary)).max(summary.maelstrom)
 }
 
-fn available(scenario: &Scenario, summary: &Summary) -> Verdict {
+fn availability_verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
     let share = Metric::Number(summary.stats.availability().as_f64());
     match scenario.expect.bounds.get("availability") {
         Some(Ok(bound)) if !bound.holds(share) => Verdict::Fail,
@@ -78,25 +78,25 @@ fn available(scenario: &Scenario, summary: &Summary) -> Verdict {
 }
 
 impl Net {
-    fn of(summary: &Summary) -> Net {
+    fn new(summary: &Summary) -> Net {
         let Summary { counters, greetings, .. } = summary;
         let clients = greetings + counters.invocations + counters.answers;
-        let heard = clients - counters.requests_dropped;
-        let per_op = |traffic: Traffic| {
-            let per_op = Quotient::of(traffic.msg_count, counters.invocations);
-            Traffic { msgs_per_op: (counters.invocations > 0).then_some(per_op), ..traffic }
+        let received = clients - counters.requests_dropped;
+        let per_op = |counts: NetCounts| {
+            let per_op = Quotient::of(counts.msg_count, counters.invocations);
+            NetCounts { msgs_per_op: (counters.invocations > 0).then_some(per_op), ..counts }
         };
         Net {
-            all: per_op(Traffic::of(counters.sent + clients, counters.delivered + heard)),
-            clients: Traffic::of(clients, heard),
-            servers: per_op(Traffic::of(counters.sent, counters.delivered)),
+            all: per_op(NetCounts::new(counters.sent + clients, counters.delivered + received)),
+            clients: NetCounts::new(clients, received),
+            servers: per_op(NetCounts::new(counters.sent, counters.delivered)),
             valid: Verdict::Pass.into(),
         }
     }
 }
 
-impl Traffic {
-    fn of(sent: u64, received: u64) -> Traffic {
-        Traffic { send_count: sent, recv_count: received, msg_count: sent, msgs_per_op: None }
+impl NetCounts {
+    fn new(sent: u64, received: u64) -> NetCounts {
+        NetCounts { send_count: sent, recv_count: received, msg_count: sent, msgs_per_op: None }
     }
 }

@@ -10,19 +10,19 @@ use crate::sim::fault::Fault;
 use crate::watch::descriptions;
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
-const MOST: usize = 8;
+const MAX_LISTED_FAULTS: usize = 8;
 
 /// Returns the summary of the storm in one line.
 pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], counters: &Counters) -> String {
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
     }
-    let mut text = kinds(faults.iter().map(|fault| fault.fault.name()));
+    let mut text = count_by_kind(faults.iter().map(|fault| fault.fault.name()));
     if !deviations.is_empty() {
-        let kinds = kinds(deviations.iter().map(Deviation::kind));
+        let kinds = count_by_kind(deviations.iter().map(Deviation::kind));
         _ = write!(text, "{}deviations: {kinds}", if text.is_empty() { "" } else { "; " });
     }
-    for (count, what) in [
+    for (count, label) in [
         (counters.crashes, "node crashes"),
         (counters.wipes, "disks wiped"),
         (counters.pauses, "node pauses"),
@@ -30,14 +30,14 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
         (counters.requests_dropped, "requests to nodes that were down"),
     ] {
         if count > 0 {
-            _ = write!(text, "; {what}: {count}");
+            _ = write!(text, "; {label}: {count}");
         }
     }
     text
 }
 
 /// Counts equal names: "2 x crash, 1 x cut".
-fn kinds<'a>(names: impl Iterator<Item = &'a str>) -> String {
+fn count_by_kind<'a>(names: impl Iterator<Item = &'a str>) -> String {
     let mut kinds: Vec<(&str, usize)> = Vec::new();
     for name in names {
         match kinds.iter_mut().find(|(kind, _)| *kind == name) {
@@ -50,25 +50,26 @@ fn kinds<'a>(names: impl Iterator<Item = &'a str>) -> String {
 }
 
 /// Returns a line for each fault: its time, its kind, its nodes, and the number of messages that it dropped at cut links.
-pub(super) fn one_by_one(summary: &Summary) -> Vec<String> {
+pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
     let Summary { faults, cut_by, storm_end, .. } = summary;
-    let told = |(place, (fault, cut)): (usize, (&Fault, &u64))| {
+    let describe = |(index, (fault, cut)): (usize, (&Fault, &u64))| {
         let (begin, end) = fault.period(*storm_end);
-        let end = if end == Time::MAX { "the end".to_owned() } else { clock(end) };
+        let end = if end == Time::MAX { "the end".to_owned() } else { format_time(end) };
         let dropped = match fault.is_cut() {
             false => String::new(),
             true if *cut == 1 => ": 1 message dropped".to_owned(),
             true => format!(": {cut} messages dropped"),
         };
-        format!("{} to {}, {}{dropped}", clock(begin), end, descriptions::fault(place, fault))
+        format!("{} to {}, {}{dropped}", format_time(begin), end, descriptions::fault(index, fault))
     };
-    let mut lines: Vec<String> = faults.iter().zip(cut_by).enumerate().take(MOST).map(told).collect();
-    if faults.len() > MOST {
-        lines.push(format!("and {} more (--json lists them)", faults.len() - MOST));
+    let mut lines: Vec<String> =
+        faults.iter().zip(cut_by).enumerate().take(MAX_LISTED_FAULTS).map(describe).collect();
+    if faults.len() > MAX_LISTED_FAULTS {
+        lines.push(format!("and {} more (--json lists them)", faults.len() - MAX_LISTED_FAULTS));
     }
     lines
 }
 
-fn clock(at: Time) -> String {
-    format!("{:.3}s", at.as_nanos() as f64 / 1e9)
+fn format_time(time: Time) -> String {
+    format!("{:.3}s", time.as_nanos() as f64 / 1e9)
 }

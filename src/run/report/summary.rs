@@ -20,7 +20,7 @@ pub struct ReportSummary {
     /// A sentence with the strict verdict and the one that Maelstrom would have given.
     pub verdicts: String,
     /// The problems that the judge found.
-    pub problems: Vec<Trouble>,
+    pub problems: Vec<ReportedProblem>,
     /// Explanations of how values were lost.
     pub stories: Vec<String>,
     /// Expectations of the scenario that the run does not meet.
@@ -33,7 +33,7 @@ pub struct ReportSummary {
     /// The figures as `run` prints them.
     pub text: String,
     /// Every figure.
-    pub figures: Vec<Shown>,
+    pub figures: Vec<ReportedFigure>,
     /// The digest of the run.
     pub digest: String,
     /// The command that repeats the run. It is empty in a trace, because a trace may be read on another machine.
@@ -54,7 +54,7 @@ impl ReportSummary {
 
 /// A problem that the judge found in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Trouble {
+pub struct ReportedProblem {
     /// The description, in a sentence.
     pub text: String,
     /// The value concerned, as JSON.
@@ -64,7 +64,7 @@ pub struct Trouble {
 
 /// A figure of the report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Shown {
+pub struct ReportedFigure {
     /// Its key in the output of `--json`.
     pub key: String,
     /// Its value in the output of `--json`.
@@ -81,30 +81,30 @@ impl Report<'_> {
     pub fn told(&self) -> ReportSummary {
         let problems = self.summary.problems.iter().map(|problem| {
             let value = problem.value.as_ref().map(|value| value.text().into_owned());
-            Trouble { text: problem.text.clone(), value }
+            ReportedProblem { text: problem.text.clone(), value }
         });
         let figures =
             self.summary.by_key(self.scenario, std::iter::empty()).into_iter().map(|(key, metric)| {
-                let named = self
+                let definition = self
                     .summary
                     .metrics
                     .iter()
                     .find(|(figure, _)| crate::base::figure::key(figure.name, figure.unit) == key);
-                Shown {
+                ReportedFigure {
                     key,
                     value: serde_json::to_value(metric).expect("a figure can be written as JSON"),
                     text: metric.to_string(),
-                    about: named.map_or(String::new(), |(figure, _)| figure.about.to_owned()),
+                    about: definition.map_or(String::new(), |(figure, _)| figure.about.to_owned()),
                 }
             });
         let mut text = String::new();
-        self.figures(&mut text);
+        self.write_figures(&mut text);
         ReportSummary {
             scenario: self.scenario.name.clone(),
             subject: self.subject(),
             verdict: self.summary.verdict,
-            expected: self.expected(),
-            verdicts: self.verdicts(),
+            expected: self.verdict_remark(),
+            verdicts: self.describe_verdicts(),
             problems: problems.collect(),
             stories: self.summary.stories.clone(),
             unmet: self.all_unmet().into_iter().map(str::to_owned).collect(),

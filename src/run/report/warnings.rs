@@ -8,18 +8,18 @@ use crate::base::hash::BuildWordHasher;
 const MAX_KINDS: usize = 10;
 
 /// Returns the first warning of each kind, with the number of others of this kind.
-pub(super) fn in_short(warnings: &[String]) -> Vec<String> {
+pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
     let mut kinds: IndexMap<String, (&str, usize), BuildWordHasher> = IndexMap::default();
     for warning in warnings {
         kinds.entry(kind(warning)).or_insert((warning, 0)).1 += 1;
     }
-    let more = kinds.len().saturating_sub(MAX_KINDS);
-    let described = |(warning, count): (&str, usize)| match count {
+    let omitted = kinds.len().saturating_sub(MAX_KINDS);
+    let describe = |(warning, count): (&str, usize)| match count {
         1 => warning.to_owned(),
         _ => format!("{warning} (and {} more like this)", count - 1),
     };
-    let rest = (more > 0).then(|| format!("and {more} more kinds of warnings (--json lists them)"));
-    kinds.into_values().take(MAX_KINDS).map(described).chain(rest).collect()
+    let rest = (omitted > 0).then(|| format!("and {omitted} more kinds of warnings (--json lists them)"));
+    kinds.into_values().take(MAX_KINDS).map(describe).chain(rest).collect()
 }
 
 /// Returns the text that all warnings of a kind share: without the index and, for a deviation, without its description at the end.
@@ -36,22 +36,23 @@ mod tests {
 
     #[test]
     fn warnings_of_one_kind_are_counted() {
-        let idle =
-            |kind: &'static str| (0..300).map(move |place| format!("faults[{place}] ({kind}) had no effect"));
+        let no_effect =
+            |kind: &'static str| (0..300).map(move |index| format!("faults[{index}] ({kind}) had no effect"));
         let warnings: Vec<String> =
-            idle("partition").chain(["too few results".to_owned()]).chain(idle("cut")).collect();
+            no_effect("partition").chain(["too few results".to_owned()]).chain(no_effect("cut")).collect();
         assert_eq!(
-            in_short(&warnings),
+            summarize(&warnings),
             [
                 "faults[0] (partition) had no effect (and 299 more like this)",
                 "too few results",
                 "faults[0] (cut) had no effect (and 299 more like this)"
             ]
         );
-        let missed =
-            |at: usize| format!("deviations[{at}] had no effect: it did not occur (drop message {at})");
-        assert_eq!(in_short(&[missed(0), missed(1)]), [format!("{} (and 1 more like this)", missed(0))]);
+        let missed = |index: usize| {
+            format!("deviations[{index}] had no effect: it did not occur (drop message {index})")
+        };
+        assert_eq!(summarize(&[missed(0), missed(1)]), [format!("{} (and 1 more like this)", missed(0))]);
         let all: Vec<String> = (0..12).map(|number| format!("warning {number}")).collect();
-        assert_eq!(in_short(&all).last().unwrap(), "and 2 more kinds of warnings (--json lists them)");
+        assert_eq!(summarize(&all).last().unwrap(), "and 2 more kinds of warnings (--json lists them)");
     }
 }

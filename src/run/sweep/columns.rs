@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::table::{Cell, Table};
-use crate::base::figure::{Figure, Metric, NEVER, Place, Unit, key};
+use crate::base::figure::{Figure, Metric, NEVER, Prominence, Unit, key};
 use crate::run::{METRICS, Summary};
 use crate::scenario::Scenario;
 use crate::scenario::document::nearest;
-use crate::scenario::expect::good;
+use crate::scenario::expect::valid_bounds;
 
 /// Number of figures shown by default for a workload without headline figures.
-const FIRST: usize = 3;
+const FALLBACK_COLUMNS: usize = 3;
 
 /// A figure shown for many runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,25 +61,30 @@ impl Column {
 ///
 /// # Errors
 /// Reports the first unknown name, with the most similar known name and a list of all names.
-pub fn columns(asked: &[String], scenario: &Scenario, workload: &[Figure]) -> Result<Vec<Column>, String> {
-    let all = || workload.iter().chain(METRICS);
-    if asked.is_empty() {
+pub fn columns(
+    requested: &[String],
+    scenario: &Scenario,
+    workload: &[Figure],
+) -> Result<Vec<Column>, String> {
+    let figures = || workload.iter().chain(METRICS);
+    if requested.is_empty() {
         return Ok(default_columns(scenario, workload));
     }
     let column = |name: &String| {
         // Accept JSON keys as well as names.
-        let plain = name.strip_suffix("_ns").filter(|_| Figure::find(all(), name).is_none()).unwrap_or(name);
-        let found = Figure::find(all(), plain);
-        let found = found.map(|figure| Column { name: plain.to_owned(), unit: figure.unit });
-        found.ok_or_else(|| {
-            let names: Vec<String> = all().map(Figure::shown).collect();
+        let plain =
+            name.strip_suffix("_ns").filter(|_| Figure::find(figures(), name).is_none()).unwrap_or(name);
+        let figure = Figure::find(figures(), plain);
+        let column = figure.map(|figure| Column { name: plain.to_owned(), unit: figure.unit });
+        column.ok_or_else(|| {
+            let names: Vec<String> = figures().map(Figure::shown).collect();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            let near =
+            let hint =
                 nearest(name, &names).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
-            format!("there is no figure `{name}`{near}\n  figures: {}", names.join(", "))
+            format!("there is no figure `{name}`{hint}\n  figures: {}", names.join(", "))
         })
     };
-    asked.iter().map(column).collect()
+    requested.iter().map(column).collect()
 }
 
 /// Headline figures of earlier versions. Tables use them for stored runs that lack the current ones.
@@ -104,15 +109,15 @@ pub fn default_columns_of_stored(
 }
 
 fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
-    let headlines = || workload.iter().filter(|figure| figure.place == Place::Headline);
-    let of_workload: Vec<&Figure> = match headlines().next() {
+    let headlines = || workload.iter().filter(|figure| figure.place == Prominence::Headline);
+    let workload_figures: Vec<&Figure> = match headlines().next() {
         Some(_) => headlines().collect(),
-        None => workload.iter().filter(|figure| figure.unit != Unit::Within).take(FIRST).collect(),
+        None => workload.iter().filter(|figure| figure.unit != Unit::Within).take(FALLBACK_COLUMNS).collect(),
     };
-    let of_every_run = METRICS.iter().filter(|figure| figure.place == Place::Headline);
-    let bounded = good(&scenario.expect.bounds).map(|(name, _)| name.to_owned());
-    let names =
-        bounded.chain(of_workload.into_iter().chain(of_every_run).map(|figure| figure.name.to_owned()));
+    let common_figures = METRICS.iter().filter(|figure| figure.place == Prominence::Headline);
+    let bounded = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name.to_owned());
+    let names = bounded
+        .chain(workload_figures.into_iter().chain(common_figures).map(|figure| figure.name.to_owned()));
     let mut columns: Vec<Column> = Vec::new();
     for name in names {
         let figure = Figure::find(workload.iter().chain(METRICS), &name);
@@ -151,7 +156,7 @@ impl Quantiles {
         if column.unit.less_is_worse() {
             values.reverse();
         }
-        let at = |percent: usize| values[(values.len() * percent).div_ceil(100) - 1];
+        let percentile = |percent: usize| values[(values.len() * percent).div_ceil(100) - 1];
         let count = values.len() as f64;
         let mean = values.iter().sum::<f64>() / count;
         let squares: f64 = values.iter().map(|value| (value - mean) * (value - mean)).sum();
@@ -159,10 +164,10 @@ impl Quantiles {
         let sd = if mean.is_finite() { libm::sqrt(squares / (count - 1.0)) } else { mean };
         (!values.is_empty()).then(|| Quantiles {
             runs: values.len() as u64,
-            p50: at(50),
-            p95: at(95),
-            p99: at(99),
-            worst: at(100),
+            p50: percentile(50),
+            p95: percentile(95),
+            p99: percentile(99),
+            worst: percentile(100),
             mean,
             sd,
         })
@@ -183,14 +188,14 @@ impl Quantiles {
 /// Converts a distribution to JSON. Infinite values become the string [`NEVER`].
 pub fn in_json(quantiles: Option<Quantiles>) -> Value {
     let Some(quantiles) = quantiles else { return Value::Null };
-    let value = |value: f64| if value.is_infinite() { NEVER.into() } else { value.into() };
-    let named = quantiles.for_programs().map(|(name, it)| (name.to_owned(), value(it)));
+    let to_json = |to_json: f64| if to_json.is_infinite() { NEVER.into() } else { to_json.into() };
+    let named = quantiles.for_programs().map(|(name, number)| (name.to_owned(), to_json(number)));
     let runs = ("runs".to_owned(), quantiles.runs.into());
     Value::Object(std::iter::once(runs).chain(named).collect())
 }
 
 /// Formats a table with one row per figure and one column per quantile.
-pub fn distributions(columns: &[Column], values: &[Vec<f64>], what: &str) -> String {
+pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> String {
     let quantiles = columns
         .iter()
         .zip(values)
@@ -203,7 +208,7 @@ pub fn distributions(columns: &[Column], values: &[Vec<f64>], what: &str) -> Str
     if rows.is_empty() {
         return String::new();
     }
-    let head = [what, "50 %", "95 %", "99 %", "worst"].map(str::to_owned).to_vec();
+    let head = [title, "50 %", "95 %", "99 %", "worst"].map(str::to_owned).to_vec();
     Table { head, rows, ..Table::default() }.aligned()
 }
 
@@ -215,30 +220,30 @@ mod tests {
     use crate::workload::Workload as _;
     use crate::workload::broadcast::Broadcast;
 
-    fn told(asked: &[&str], expect: &str) -> Result<Vec<String>, String> {
+    fn headings(requested: &[&str], expect: &str) -> Result<Vec<String>, String> {
         let file = format!(
             r#"{{ "name": "x", "nodes": 3, "protocol": {{ "gossip": {{}} }}, "workload": {{ "broadcast": {{}} }}, "expect": {expect} }}"#
         );
         let scenario = read(of::<Gossip>(), "x", &file).unwrap();
-        let asked: Vec<String> = asked.iter().map(|name| (*name).to_owned()).collect();
-        let columns = columns(&asked, &scenario, Broadcast::METRICS)?;
+        let requested: Vec<String> = requested.iter().map(|name| (*name).to_owned()).collect();
+        let columns = columns(&requested, &scenario, Broadcast::METRICS)?;
         Ok(columns.iter().map(Column::head).collect())
     }
 
     #[test]
     fn bounded_figures_come_before_headline_figures() {
-        let usual = ["time_to_all_p99 (ms)", "time_to_all_max (ms)", "msgs_per_value"];
-        assert_eq!(told(&[], "{}").unwrap(), usual);
+        let defaults = ["time_to_all_p99 (ms)", "time_to_all_max (ms)", "msgs_per_value"];
+        assert_eq!(headings(&[], "{}").unwrap(), defaults);
         let bounded = r#"{ "time_to_all_within_400ms": ">=0.999", "msgs_per_value": "<9" }"#;
-        let bounded = told(&[], bounded).unwrap();
+        let bounded = headings(&[], bounded).unwrap();
         assert_eq!(bounded[..2], ["msgs_per_value", "time_to_all_within_400ms"]);
         assert_eq!(bounded.len(), 4);
     }
 
     #[test]
     fn any_figure_can_be_asked_for() {
-        assert_eq!(told(&["rmr", "spread_to_95_ns"], "{}").unwrap(), ["rmr", "spread_to_95 (ms)"]);
-        let error = told(&["rrm"], "{}").unwrap_err();
+        assert_eq!(headings(&["rmr", "spread_to_95_ns"], "{}").unwrap(), ["rmr", "spread_to_95 (ms)"]);
+        let error = headings(&["rrm"], "{}").unwrap_err();
         assert!(error.starts_with("there is no figure `rrm`; did you mean `rmr`?"), "{error}");
     }
 
@@ -258,11 +263,11 @@ mod tests {
     #[test]
     fn for_shares_the_lowest_value_is_the_worst() {
         let values: Vec<f64> = (1..=100).map(|percent| f64::from(percent) / 100.0).collect();
-        let of = |unit| {
+        let quantiles = |unit| {
             let quantiles = Quantiles::of(&Column { name: "x".into(), unit }, &values).unwrap();
             (quantiles.p50, quantiles.p99, quantiles.worst)
         };
-        assert_eq!(of(Unit::Within), (0.51, 0.02, 0.01));
-        assert_eq!(of(Unit::Number), (0.5, 0.99, 1.0));
+        assert_eq!(quantiles(Unit::Within), (0.51, 0.02, 0.01));
+        assert_eq!(quantiles(Unit::Number), (0.5, 0.99, 1.0));
     }
 }

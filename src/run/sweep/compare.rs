@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
+pub use crate::former_names::compare::*;
 
 /// Result of one run: the values of the compared columns, and whether the run failed.
 #[derive(Clone, Debug)]
@@ -20,14 +21,14 @@ type Pair<'a> = (&'a RunResult, &'a RunResult);
 
 /// The runs of one of the two sweeps, indexed for pairing.
 #[derive(Clone, Debug, Default)]
-pub struct Side {
+pub struct ComparedRuns {
     /// Points of the grid, in the order in which they were added.
     points: Vec<String>,
     /// Results by point and seed.
     runs: BTreeMap<(String, u64), RunResult>,
 }
 
-impl Side {
+impl ComparedRuns {
     /// Adds a run.
     pub fn add(&mut self, point: &str, run: &RunLine, columns: &[Column]) {
         if self.points.last().is_none_or(|last| last != point) {
@@ -35,8 +36,8 @@ impl Side {
         }
         let figures =
             columns.iter().map(|column| run.figures.get(&column.key()).copied().flatten()).collect();
-        let came = RunResult { figures, failed: run.fingerprint.is_some() };
-        self.runs.insert((point.to_owned(), run.seed), came);
+        let result = RunResult { figures, failed: run.fingerprint.is_some() };
+        self.runs.insert((point.to_owned(), run.seed), result);
     }
 }
 
@@ -77,14 +78,14 @@ const SIGNIFICANCE_LEVEL: f64 = 0.05;
 
 impl Comparison {
     /// Compares the second sweep with the first.
-    pub fn of(before: &Side, after: &Side, columns: &[Column]) -> Comparison {
+    pub fn of(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison {
         let mut comparison = Comparison::default();
         let mut points: BTreeMap<&str, Vec<Pair<'_>>> = BTreeMap::new();
-        for ((point, seed), now) in &after.runs {
+        for ((point, seed), later) in &after.runs {
             let Some(earlier) = before.runs.get(&(point.clone(), *seed)) else { continue };
             comparison.pairs += 1;
-            points.entry(point).or_default().push((earlier, now));
-            match (earlier.failed, now.failed) {
+            points.entry(point).or_default().push((earlier, later));
+            match (earlier.failed, later.failed) {
                 (false, true) => match comparison.broken.last_mut().filter(|(other, ..)| other == point) {
                     Some((_, count, _)) => *count += 1,
                     None => comparison.broken.push((point.clone(), 1, *seed)),
@@ -93,15 +94,13 @@ impl Comparison {
                 (true, true) | (false, false) => {}
             }
         }
-        let place = |point: &str| after.points.iter().position(|other| other == point);
-        comparison.broken.sort_by_key(|(point, ..)| place(point));
+        let position = |point: &str| after.points.iter().position(|other| other == point);
+        comparison.broken.sort_by_key(|(point, ..)| position(point));
         let in_order = after.points.iter().filter_map(|point| Some((point, points.remove(point.as_str())?)));
         for (point, pairs) in in_order.collect::<Vec<_>>() {
-            for (place, column) in columns.iter().enumerate() {
-                let pairs = pairs
-                    .iter()
-                    .filter_map(|(one, other)| Some((one.figures[place]?, other.figures[place]?)));
-                comparison.changes.extend(change(point, place, column, &pairs.collect::<Vec<_>>()));
+            for (index, column) in columns.iter().enumerate() {
+                let pairs = pairs.iter().filter_map(|(a, b)| Some((a.figures[index]?, b.figures[index]?)));
+                comparison.changes.extend(compare_column(point, index, column, &pairs.collect::<Vec<_>>()));
             }
         }
         comparison
@@ -120,8 +119,8 @@ impl Comparison {
 
     /// Returns the minimum number of pairs with which a change can be significant.
     pub fn least_pairs(&self) -> u32 {
-        let each = SIGNIFICANCE_LEVEL / self.changes.len().max(1) as f64;
-        (1..200).find(|pairs| sign_test(u64::from(*pairs), 0) <= each).unwrap_or(200)
+        let threshold = SIGNIFICANCE_LEVEL / self.changes.len().max(1) as f64;
+        (1..200).find(|pairs| sign_test(u64::from(*pairs), 0) <= threshold).unwrap_or(200)
     }
 }
 
@@ -129,27 +128,27 @@ impl Change {
     /// Returns the relative change of the median. Positive means worse, negative means better.
     pub fn worse_by(&self, column: &Column) -> f64 {
         let (before, after) = (self.before.p50, self.after.p50);
-        let by = match (before.is_finite(), after.is_finite()) {
+        let change = match (before.is_finite(), after.is_finite()) {
             (true, false) => f64::INFINITY,
             (false, true) => f64::NEG_INFINITY,
             (false, false) => 0.0,
             (true, true) if before == after => 0.0,
             (true, true) => (after - before) / before.abs().max(f64::MIN_POSITIVE),
         };
-        if column.unit.less_is_worse() { -by } else { by }
+        if column.unit.less_is_worse() { -change } else { change }
     }
 }
 
-fn change(point: &str, place: usize, column: &Column, pairs: &[(f64, f64)]) -> Option<Change> {
+fn compare_column(point: &str, index: usize, column: &Column, pairs: &[(f64, f64)]) -> Option<Change> {
     let (before, after): (Vec<f64>, Vec<f64>) = pairs.iter().copied().unzip();
     let (less, more) = (
-        pairs.iter().filter(|(one, other)| other < one).count() as u64,
-        pairs.iter().filter(|(one, other)| other > one).count() as u64,
+        pairs.iter().filter(|(a, b)| b < a).count() as u64,
+        pairs.iter().filter(|(a, b)| b > a).count() as u64,
     );
     let (better, worse) = if column.unit.less_is_worse() { (more, less) } else { (less, more) };
     Some(Change {
         point: point.to_owned(),
-        column: place,
+        column: index,
         before: Quantiles::of(column, &before)?,
         after: Quantiles::of(column, &after)?,
         better,
@@ -159,12 +158,12 @@ fn change(point: &str, place: usize, column: &Column, pairs: &[(f64, f64)]) -> O
 }
 
 /// Returns the two-sided p-value of a sign test for two counts. Pairs without a difference must not be counted.
-pub fn sign_test(one: u64, other: u64) -> f64 {
-    let (count, least) = (one + other, one.min(other));
+pub fn sign_test(a: u64, b: u64) -> f64 {
+    let (count, min) = (a + b, a.min(b));
     // Logarithm of the binomial probability 2^-n * C(n, k), updated from one k to the next.
     let mut log = -(count as f64) * libm::log(2.0);
     let mut sum = 0.0;
-    for k in 0..=least {
+    for k in 0..=min {
         sum += libm::exp(log);
         log += libm::log((count - k) as f64) - libm::log((k + 1) as f64);
     }
@@ -181,7 +180,7 @@ mod tests {
     /// Expected values are from tables of the binomial distribution.
     #[test]
     fn a_sign_test_is_that_of_a_fair_coin() {
-        for (one, other, chance) in [
+        for (a, b, p_value) in [
             (5, 0, 0.0625),
             (6, 0, 0.03125),
             (0, 0, 1.0),
@@ -189,21 +188,17 @@ mod tests {
             (9, 1, 22.0 / 1024.0),
             (60, 40, 0.056_887_9),
         ] {
-            assert!(
-                (sign_test(one, other) - chance).abs() < 1e-6,
-                "{one} {other}: {}",
-                sign_test(one, other)
-            );
+            assert!((sign_test(a, b) - p_value).abs() < 1e-6, "{a} {b}: {}", sign_test(a, b));
         }
     }
 
-    fn side(shift: impl Fn(u64) -> f64, fails: u64) -> Side {
+    fn runs(shift: impl Fn(u64) -> f64, failing_seed: u64) -> ComparedRuns {
         let columns = columns();
-        let mut side = Side::default();
+        let mut runs = ComparedRuns::default();
         for seed in 0..40 {
             let figures: IndexMap<String, Option<f64>, _> =
                 [("a".to_owned(), Some(100.0 + (seed * 7 % 50) as f64 + shift(seed)))].into_iter().collect();
-            let fingerprint = (seed == fails).then(|| "x".to_owned());
+            let fingerprint = (seed == failing_seed).then(|| "x".to_owned());
             let run = RunLine {
                 seed,
                 line: String::new(),
@@ -212,9 +207,9 @@ mod tests {
                 digest: String::new(),
                 figures,
             };
-            side.add("k=1", &run, &columns);
+            runs.add("k=1", &run, &columns);
         }
-        side
+        runs
     }
 
     fn columns() -> Vec<Column> {
@@ -224,15 +219,18 @@ mod tests {
     #[test]
     fn a_small_change_in_all_pairs_is_significant_despite_noise() {
         let columns = columns();
-        let of = |shift: fn(u64) -> f64| Comparison::of(&side(|_| 0.0, 7), &side(shift, 9), &columns);
-        let moved = of(|_| 2.0);
-        assert_eq!((moved.pairs, moved.mended, &moved.broken[..]), (40, 1, &[("k=1".to_owned(), 1, 9)][..]));
-        let change = &moved.changes[0];
-        assert!(moved.is_beyond_chance(change) && (change.better, change.worse) == (0, 40), "{change:?}");
+        let compare = |shift: fn(u64) -> f64| Comparison::of(&runs(|_| 0.0, 7), &runs(shift, 9), &columns);
+        let shifted = compare(|_| 2.0);
+        assert_eq!(
+            (shifted.pairs, shifted.mended, &shifted.broken[..]),
+            (40, 1, &[("k=1".to_owned(), 1, 9)][..])
+        );
+        let change = &shifted.changes[0];
+        assert!(shifted.is_beyond_chance(change) && (change.better, change.worse) == (0, 40), "{change:?}");
         assert!(change.worse_by(&columns[0]) > 0.01);
-        let noise = of(|seed| if seed % 2 == 0 { 9.0 } else { -9.0 });
+        let noise = compare(|seed| if seed % 2 == 0 { 9.0 } else { -9.0 });
         assert!(!noise.is_beyond_chance(&noise.changes[0]));
-        assert_eq!(of(|_| 0.0).changes[0].chance, 1.0);
-        assert_eq!(moved.least_pairs(), 6);
+        assert_eq!(compare(|_| 0.0).changes[0].chance, 1.0);
+        assert_eq!(shifted.least_pairs(), 6);
     }
 }

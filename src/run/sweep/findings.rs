@@ -7,10 +7,10 @@ use std::fmt::Write as _;
 use serde_json::{Map, Value, json};
 
 use super::columns::{Column, Quantiles, distributions, in_json};
-use super::manifest::{Manifest, told};
+use super::manifest::{Manifest, format_seeds};
 use super::survey::{Row, SweepSummary};
 use super::table::{Cell, Table};
-use super::vary::{Point, label, shown};
+use super::vary::{Point, format_unquoted, label};
 use crate::base::figure::NEVER;
 use crate::base::text::{counted, printable, shell_word, wrapped};
 use crate::base::time::Span;
@@ -21,12 +21,12 @@ use crate::sim::ENGINE;
 pub const FORMAT: u32 = 2;
 /// Figure by which the cheapest point of the grid is chosen, among the points without failed runs.
 pub const COST: &str = "msgs_per_value";
-/// The same for bytes, if they were measured.
-pub(super) const BYTES: &str = "bytes_per_value";
+/// Like [`COST`], but in bytes. Only used if bytes were measured.
+pub(super) const BYTES_COST: &str = "bytes_per_value";
 /// Figure that the latency limit applies to.
 pub const LATENCY: &str = "time_to_all_p99";
 /// Maximum number of failure kinds in the text output. The JSON summary lists all kinds.
-const MOST_KINDS: usize = 10;
+const MAX_PRINTED_KINDS: usize = 10;
 
 /// The results of a sweep together with what was run.
 #[derive(Debug)]
@@ -73,7 +73,7 @@ impl Findings<'_> {
     /// Returns the first part of the text output: the verdict and the totals over all runs.
     pub fn head(&self) -> String {
         let Findings { scenario: Scenario { name, nodes, workload, .. }, survey, .. } = self;
-        let word = match survey.failures() {
+        let verdict = match survey.failures() {
             0 if survey.runs() < self.all() => "UNKNOWN",
             0 => "PASS",
             _ => "FAIL",
@@ -84,7 +84,7 @@ impl Findings<'_> {
         let nodes =
             if varies("nodes") { String::new() } else { format!(", {}", counted((*nodes).into(), "node")) };
         let head = format!(
-            "{word}  {}: {} under {}{nodes}: {} of {} runs failed",
+            "{verdict}  {}: {} under {}{nodes}: {} of {} runs failed",
             printable(name),
             printable(protocol),
             printable(&workload.name),
@@ -94,32 +94,32 @@ impl Findings<'_> {
         let mut text = format!("{}\n\n", wrapped(&head, 6));
         if survey.warned > 0 {
             let (warned, runs) = (survey.warned, survey.runs());
-            let told = format!(
+            let warning = format!(
                 "WARN  {warned} of {runs} runs have warnings; `run` with the seed of such a run shows them"
             );
-            _ = writeln!(text, "{}\n", wrapped(&told, 6));
+            _ = writeln!(text, "{}\n", wrapped(&warning, 6));
         }
-        let mut row = |label: &str, told: &str| {
-            let told = format!("{label:<15} {}", printable(told));
+        let mut row = |label: &str, value: &str| {
+            let line = format!("{label:<15} {}", printable(value));
             // Do not wrap lines that people copy.
             let is_copied = ["saved", "replay"].contains(&label);
-            _ = writeln!(text, "{}", if is_copied { told } else { wrapped(&told, 16) });
+            _ = writeln!(text, "{}", if is_copied { line } else { wrapped(&line, 16) });
         };
-        row("seeds", &self.seeds());
+        row("seeds", &self.describe_seeds());
         if !self.manifest.is_of_this_engine() {
-            let made = self.manifest.engine_names(" and ");
+            let engines = self.manifest.engine_names(" and ");
             row(
                 "engine",
                 &format!(
-                    "these runs were made by engine {made}; this program has engine {ENGINE}, whose runs may differ"
+                    "these runs were made by engine {engines}; this program has engine {ENGINE}, whose runs may differ"
                 ),
             );
         }
         row("failure rate", &survey.rate().to_string());
-        self.kinds(&mut row);
+        self.write_kinds(&mut row);
         if let Some(first) = &survey.first {
-            let with = self.with(first.point);
-            row("first failure", &format!("seed {}{with}: {}", first.seed, first.reason));
+            let settings = self.settings_suffix(first.point);
+            row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
         }
         match &self.kept {
             Some(Kept::Saved { path, replay }) => {
@@ -148,8 +148,8 @@ impl Findings<'_> {
         if !self.manifest.vary.is_empty() {
             text.push_str("\n50 %: the median over the runs of a table row; worst: the worst run\n");
         }
-        for (at, cheapest) in self.cheapest().iter().enumerate() {
-            let (space, label) = if at == 0 { ("\n", "cheapest") } else { ("", "") };
+        for (index, cheapest) in self.cheapest().iter().enumerate() {
+            let (space, label) = if index == 0 { ("\n", "cheapest") } else { ("", "") };
             _ = writeln!(text, "{space}{}", wrapped(&format!("{label:<15} {}", printable(cheapest)), 16));
         }
         if let Some(fewest) = self.fewest_bytes() {
@@ -160,8 +160,8 @@ impl Findings<'_> {
 
     /// Returns the distribution of a figure over the runs of one point.
     pub fn quantiles(&self, row: &Row, figure: &str) -> Option<Quantiles> {
-        let place = self.survey.all_columns().position(|column| column.name == figure)?;
-        row.quantiles(self.survey.all_columns()).nth(place).flatten()
+        let index = self.survey.all_columns().position(|column| column.name == figure)?;
+        row.quantiles(self.survey.all_columns()).nth(index).flatten()
     }
 
     /// Returns whether all runs of a point passed and stayed within the latency limit.
@@ -180,7 +180,8 @@ impl Findings<'_> {
         if self.manifest.vary.is_empty() || self.survey.runs() < self.all() {
             return Vec::new();
         }
-        let cheapest = |(setting, indices): &(Point, Vec<usize>)| self.cheapest_of(setting, indices);
+        let cheapest =
+            |(environment, indices): &(Point, Vec<usize>)| self.describe_cheapest(environment, indices);
         self.environments().iter().filter_map(cheapest).collect()
     }
 
@@ -191,17 +192,17 @@ impl Findings<'_> {
         }
         let environments = self.environments();
         let [(_, indices)] = environments.as_slice() else { return None };
-        let (index, bytes) = self.best_by(BYTES, indices)?;
-        Some(format!("{}: {bytes:.0} {BYTES}", self.points[index]))
+        let (index, bytes) = self.best_by(BYTES_COST, indices)?;
+        Some(format!("{}: {bytes:.0} {BYTES_COST}", self.points[index]))
     }
 
     /// Returns the sentence for one environment. `indices` are its points.
-    fn cheapest_of(&self, setting: &Point, indices: &[usize]) -> Option<String> {
+    fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
         let is_none_good = !indices.iter().any(|index| self.is_good(&survey.points[*index]));
-        let with = if setting.0.is_empty() { String::new() } else { format!(" with {setting}") };
-        let least = self.best_by(COST, indices).map(|(index, cost)| (&points[index], cost));
-        Some(match (least, within) {
+        let settings = if environment.0.is_empty() { String::new() } else { format!(" with {environment}") };
+        let best = self.best_by(COST, indices).map(|(index, cost)| (&points[index], cost));
+        Some(match (best, within) {
             (Some((point, cost)), None) => {
                 format!("{point}: {cost:.2} {COST}, no failed run")
             }
@@ -209,65 +210,68 @@ impl Findings<'_> {
                 "{point}: {cost:.2} {COST}, no failed run, and in each run 99 % of the values reached all nodes within {limit}"
             ),
             (None, Some(limit)) => format!(
-                "none{with}: at every point a run failed, or needed more than {limit} until 99 % of its values had reached all nodes"
+                "none{settings}: at every point a run failed, or needed more than {limit} until 99 % of its values had reached all nodes"
             ),
-            (None, None) if is_none_good => format!("none{with}: at every point a run failed"),
+            (None, None) if is_none_good => format!("none{settings}: at every point a run failed"),
             (None, None) => return None,
         })
     }
 
     /// Returns the number of runs of a complete sweep.
     pub fn all(&self) -> u64 {
-        let share = self.manifest.share();
-        (share.end - share.start).saturating_mul(self.points.len() as u64)
+        let shard_seeds = self.manifest.share();
+        (shard_seeds.end - shard_seeds.start).saturating_mul(self.points.len() as u64)
     }
 
-    fn seeds(&self) -> String {
+    fn describe_seeds(&self) -> String {
         let Manifest { seeds, shard, .. } = self.manifest;
-        let share = self.manifest.share();
-        let part = shard.map_or(String::new(), |shard| format!(", shard {shard} of {}", told(seeds)));
-        let all = self.all();
-        let missing = all.saturating_sub(self.survey.runs());
+        let shard_seeds = self.manifest.share();
+        let part = shard.map_or(String::new(), |shard| format!(", shard {shard} of {}", format_seeds(seeds)));
+        let total = self.all();
+        let missing = total.saturating_sub(self.survey.runs());
         let missing = if missing == 0 {
             String::new()
         } else {
-            format!("; interrupted, {missing} of {all} runs missing")
+            format!("; interrupted, {missing} of {total} runs missing")
         };
         let points = self.points.len();
         let points = if points == 1 { String::new() } else { format!(" at {points} points") };
-        format!("{}{part}{points}{missing}", told(&share))
+        format!("{}{part}{points}{missing}", format_seeds(&shard_seeds))
     }
 
-    fn kinds(&self, row: &mut impl FnMut(&str, &str)) {
+    fn write_kinds(&self, row: &mut impl FnMut(&str, &str)) {
         let kinds = self.survey.kinds();
-        for (at, (fingerprint, kind)) in kinds.iter().take(MOST_KINDS).enumerate() {
-            let with = self.with(kind.point);
-            let told = format!("{} x {fingerprint} (first: seed {}{with})", kind.count, kind.seed);
-            row(if at == 0 { "kinds" } else { "" }, &told);
+        for (index, (fingerprint, kind)) in kinds.iter().take(MAX_PRINTED_KINDS).enumerate() {
+            let settings = self.settings_suffix(kind.point);
+            let line = format!("{} x {fingerprint} (first: seed {}{settings})", kind.count, kind.seed);
+            row(if index == 0 { "kinds" } else { "" }, &line);
         }
-        if kinds.len() > MOST_KINDS {
-            let more = counted((kinds.len() - MOST_KINDS) as u64, "more kind");
+        if kinds.len() > MAX_PRINTED_KINDS {
+            let more = counted((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
             row("", &format!("and {more} (--json lists them)"));
         }
     }
 
     /// Returns the command that repeats one run, or `None` if the command is unknown.
     pub fn replay(&self, point: usize, seed: u64) -> Option<String> {
-        let set: String =
-            self.points[point].assignments().iter().map(|it| format!(" --set {}", shell_word(it))).collect();
+        let set: String = self.points[point]
+            .assignments()
+            .iter()
+            .map(|arg| format!(" --set {}", shell_word(arg)))
+            .collect();
         (!self.command.is_empty()).then(|| format!("{} --seed {seed}{set}", self.command))
     }
 
-    fn with(&self, point: usize) -> String {
+    fn settings_suffix(&self, point: usize) -> String {
         if self.manifest.vary.is_empty() { String::new() } else { format!(" with {}", self.points[point]) }
     }
 
     /// Returns the column headings of the varied keys: the last part of each key, or the whole key if two keys end alike.
-    fn keys(&self) -> Vec<String> {
+    fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
-        let last = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
-        let head = |key: &str| match keys().filter(|other| last(other) == last(key)).count() {
-            1 => last(key),
+        let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
+        let head = |key: &str| match keys().filter(|other| last_segment(other) == last_segment(key)).count() {
+            1 => last_segment(key),
             _ => key.to_owned(),
         };
         keys().map(head).collect()
@@ -275,7 +279,7 @@ impl Findings<'_> {
 
     /// Builds the table for people, with one row per point and the median and the worst value of each figure.
     pub fn table(&self) -> Table {
-        let mut head = self.keys();
+        let mut head = self.key_headings();
         head.extend(["runs", "failed", "rate %", "95 % interval"].map(str::to_owned));
         let mut groups = vec![(String::new(), 1); head.len()];
         for column in &self.survey.columns {
@@ -292,8 +296,11 @@ impl Findings<'_> {
                 _ => [percent(rate.estimate), format!("{} to {}", percent(rate.low), percent(rate.high))],
             });
             for (column, quantiles) in self.survey.columns.iter().zip(row.quantiles(&self.survey.columns)) {
-                let told = |value: Option<f64>| value.map_or("-".to_owned(), |value| column.told(value));
-                cells.extend([told(quantiles.map(|it| it.p50)), told(quantiles.map(|it| it.worst))]);
+                let format = |value: Option<f64>| value.map_or("-".to_owned(), |value| column.told(value));
+                cells.extend([
+                    format(quantiles.map(|stats| stats.p50)),
+                    format(quantiles.map(|stats| stats.worst)),
+                ]);
             }
             cells.into_iter().map(Cell::number).collect()
         };
@@ -313,17 +320,17 @@ impl Findings<'_> {
         for column in &self.survey.columns {
             head.extend(
                 ["runs_with", "p50_of", "p95_of", "p99_of", "worst_of", "mean_of", "sd_of"]
-                    .map(|it| format!("{it}_{}", column.key())),
+                    .map(|prefix| format!("{prefix}_{}", column.key())),
             );
         }
         let row = |(point, row): (&Point, &Row)| {
             let rate = row.rate();
-            let mut cells: Vec<String> = point.0.iter().map(|(_, value)| shown(value)).collect();
+            let mut cells: Vec<String> = point.0.iter().map(|(_, value)| format_unquoted(value)).collect();
             cells.extend([row.runs, row.failures].map(|count| count.to_string()));
             cells.extend([rate.estimate, rate.low, rate.high].map(|share| share.to_string()));
             for quantiles in row.quantiles(&self.survey.columns) {
                 cells.push(quantiles.map_or(0, |quantiles| quantiles.runs).to_string());
-                let values = quantiles.map(|it| it.for_programs().map(|(_, value)| in_file(value)));
+                let values = quantiles.map(|stats| stats.for_programs().map(|(_, value)| csv_value(value)));
                 cells.extend(values.unwrap_or_default());
             }
             cells.into_iter().map(Cell::number).collect()
@@ -335,16 +342,16 @@ impl Findings<'_> {
     /// Returns the summary as a JSON object.
     pub fn json(&self) -> String {
         let Findings { scenario, manifest, points, survey, kept, .. } = self;
-        let kind = |(fingerprint, kind): (&str, &super::survey::Kind)| json!({ "fingerprint": fingerprint, "count": kind.count, "seed": kind.seed, "set": set(&points[kind.point]) });
+        let kind = |(fingerprint, kind): (&str, &super::survey::Kind)| json!({ "fingerprint": fingerprint, "count": kind.count, "seed": kind.seed, "set": settings_json(&points[kind.point]) });
         let row = |(point, row): (&Point, &Row)| {
             let figures =
                 survey.columns.iter().map(Column::key).zip(row.quantiles(&survey.columns).map(in_json));
             let figures: Map<String, Value> = figures.collect();
             json!({
-                "set": set(point),
+                "set": settings_json(point),
                 "runs": row.runs,
                 "failures": row.failures,
-                "failure_rate": rate(row.rate()),
+                "failure_rate": rate_json(row.rate()),
                 "figures": figures,
             })
         };
@@ -354,7 +361,7 @@ impl Findings<'_> {
         };
         let first = survey.first.as_ref().map(|first| {
             json!({
-                "seed": first.seed, "set": set(&points[first.point]), "fingerprint": first.fingerprint,
+                "seed": first.seed, "set": settings_json(&points[first.point]), "fingerprint": first.fingerprint,
                 "reason": first.reason, "digest": first.digest, "saved": path, "replay": replay,
             })
         });
@@ -366,12 +373,12 @@ impl Findings<'_> {
             "id": manifest.id,
             "protocol": scenario.nodes_are(),
             "workload": scenario.workload.name,
-            "seeds": told(&manifest.seeds),
+            "seeds": format_seeds(&manifest.seeds),
             "shard": manifest.shard,
             "complete": survey.runs() == self.all(),
             "runs": survey.runs(),
             "failures": survey.failures(),
-            "failure_rate": rate(survey.rate()),
+            "failure_rate": rate_json(survey.rate()),
             "kinds": survey.kinds().into_iter().map(kind).collect::<Vec<_>>(),
             "first_failure": first,
             "points": points.iter().zip(&survey.points).map(row).collect::<Vec<_>>(),
@@ -381,17 +388,17 @@ impl Findings<'_> {
 }
 
 /// Formats a value for CSV. An infinite value becomes [`NEVER`].
-fn in_file(value: f64) -> String {
+fn csv_value(value: f64) -> String {
     if value.is_infinite() { NEVER.to_owned() } else { value.to_string() }
 }
 
-fn set(point: &Point) -> Value {
+fn settings_json(point: &Point) -> Value {
     let field = |(key, value): &(String, crate::scenario::document::Raw)| {
         (key.clone(), serde_json::from_str(&value.0).unwrap_or(Value::Null))
     };
     Value::Object(point.0.iter().map(field).collect())
 }
 
-fn rate(rate: super::Rate) -> Value {
-    json!({ "estimate": rate.estimate, "low": rate.low, "high": rate.high })
+fn rate_json(rate_json: super::Rate) -> Value {
+    json!({ "estimate": rate_json.estimate, "low": rate_json.low, "high": rate_json.high })
 }

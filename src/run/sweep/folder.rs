@@ -10,9 +10,10 @@ use std::io::{ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
 use super::manifest::Manifest;
-use super::run_reader::Lines;
+use super::run_reader::RunReader;
 use super::vary::{Point, VaryError};
 use crate::base::text::decode::to_utf8;
+pub use crate::former_names::folder::*;
 use crate::run::atomic_file;
 use crate::scenario::document::ScenarioError;
 use crate::sim::ENGINE;
@@ -22,11 +23,11 @@ pub const MANIFEST: &str = "manifest.json";
 /// Name of the file with the runs of a complete sweep.
 pub const RUNS: &str = "runs.jsonl";
 /// Name of the file with the runs of an incomplete sweep.
-const PART: &str = "runs.jsonl.part";
+const PARTIAL_RUNS: &str = "runs.jsonl.part";
 /// Names of all files in a folder.
-pub const FILES: [&str; 3] = [MANIFEST, RUNS, PART];
+pub const FILES: [&str; 3] = [MANIFEST, RUNS, PARTIAL_RUNS];
 /// Number of bytes written between two syncs to disk. This much can be lost in a power failure.
-const SYNC: u64 = 1 << 20;
+const SYNC_BYTES: u64 = 1 << 20;
 
 /// Error for a folder that cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -67,7 +68,7 @@ pub enum FolderError {
     Grid(String, VaryError),
     /// A line of a complete sweep is not the expected run, or its checksum is wrong.
     #[error(
-        "{path}:{line}: this line is not the run of {run}, or it was changed or damaged; rename the file to {PART} and repeat the \
+        "{path}:{line}: this line is not the run of {run}, or it was changed or damaged; rename the file to {PARTIAL_RUNS} and repeat the \
          command that wrote it: this keeps the runs before this line, and repeats the others"
     )]
     Damaged {
@@ -80,8 +81,8 @@ pub enum FolderError {
     },
 }
 
-pub(super) fn io(what: impl Into<String>) -> impl FnOnce(std::io::Error) -> FolderError {
-    move |error| FolderError::Io { what: what.into(), error }
+pub(super) fn io_error(context: impl Into<String>) -> impl FnOnce(std::io::Error) -> FolderError {
+    move |error| FolderError::Io { what: context.into(), error }
 }
 
 /// A line of the file: the result of one run, or of a group of runs that belong together.
@@ -98,7 +99,7 @@ pub trait Line: Sized {
 
 /// State of a folder when it is opened.
 #[derive(Debug)]
-pub enum Found {
+pub enum FolderState {
     /// All runs are there.
     Complete,
     /// Some runs, or all, are missing.
@@ -109,7 +110,7 @@ pub enum Found {
 #[derive(Debug)]
 pub struct Folder {
     path: PathBuf,
-    part: File,
+    file: File,
     length: u64,
     unsynced: u64,
     /// Number of runs in the folder.
@@ -132,81 +133,86 @@ pub fn manifest(folder: &Path) -> Result<Option<Manifest>, FolderError> {
     match std::fs::read(&path) {
         Ok(bytes) => Ok(Some(Manifest::read(&name, &String::from_utf8_lossy(&to_utf8(bytes)))?)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(io(name)(error)),
+        Err(error) => Err(io_error(name)(error)),
     }
 }
 
 impl Folder {
-    /// Opens the folder of a sweep, and creates it if necessary. Passes the stored runs to `see`, each with the index of its point.
+    /// Opens the folder of a sweep, and creates it if necessary. Passes the stored runs to `visit`, each with the index of its point.
     ///
     /// # Errors
     /// Fails if the folder holds another sweep, if another process is writing to it, or if a file operation fails.
     pub fn open<L: Line>(
         path: &Path,
-        here: &Manifest,
+        expected: &Manifest,
         points: &[Point],
-        see: impl FnMut(usize, &L),
-    ) -> Result<Found, FolderError> {
+        visit: impl FnMut(usize, &L),
+    ) -> Result<FolderState, FolderError> {
         let name = path.display().to_string();
-        if is_complete(path, here)? {
-            read_all(path, &stored(path, here)?, points, see)?;
-            return Ok(Found::Complete);
+        if is_complete(path, expected)? {
+            read_all(path, &stored_manifest(path, expected)?, points, visit)?;
+            return Ok(FolderState::Complete);
         }
-        std::fs::create_dir_all(path).map_err(io(format!("{name}: cannot create this folder")))?;
-        let part_name = path.join(PART);
-        convert_to_utf8(&part_name).map_err(io(part_name.display().to_string()))?;
-        let part = OpenOptions::new().append(true).read(true).create(true).open(&part_name);
-        let told = part_name.display();
-        let part = part.map_err(io(format!("{told}: cannot write here; choose another --out DIR")))?;
-        let is_ours = match part.try_lock() {
+        std::fs::create_dir_all(path).map_err(io_error(format!("{name}: cannot create this folder")))?;
+        let part_path = path.join(PARTIAL_RUNS);
+        convert_to_utf8(&part_path).map_err(io_error(part_path.display().to_string()))?;
+        let file = OpenOptions::new().append(true).read(true).create(true).open(&part_path);
+        let part_name = part_path.display();
+        let file =
+            file.map_err(io_error(format!("{part_name}: cannot write here; choose another --out DIR")))?;
+        let has_lock = match file.try_lock() {
             Err(TryLockError::WouldBlock) => false,
             // Some file systems do not support locks. There, users must not start the same sweep twice.
             Ok(()) | Err(TryLockError::Error(_)) => true,
         };
         // Another process may have finished the sweep since the first check. Then the file opened here is the complete one, or a new
         // empty one, and must not be written to.
-        let complete = is_complete(path, here);
-        let is_new = || part_name.metadata().is_ok_and(|there| there.len() == 0);
-        if is_ours && path.join(RUNS).exists() && is_new() {
-            _ = std::fs::remove_file(&part_name);
+        let complete = is_complete(path, expected);
+        let is_empty = || part_path.metadata().is_ok_and(|metadata| metadata.len() == 0);
+        if has_lock && path.join(RUNS).exists() && is_empty() {
+            _ = std::fs::remove_file(&part_path);
         }
         if complete? {
-            read_all(path, &stored(path, here)?, points, see)?;
-            return Ok(Found::Complete);
+            read_all(path, &stored_manifest(path, expected)?, points, visit)?;
+            return Ok(FolderState::Complete);
         }
-        if is_ours { Folder::resume(path, part, here, points, see) } else { Err(FolderError::Busy(name)) }
+        if has_lock {
+            Folder::resume(path, file, expected, points, visit)
+        } else {
+            Err(FolderError::Busy(name))
+        }
     }
 
     /// Opens the file of an incomplete sweep for appending, and removes everything after the last valid run. The caller holds the lock.
     fn resume<L: Line>(
         path: &Path,
-        part: File,
-        here: &Manifest,
+        file: File,
+        expected: &Manifest,
         points: &[Point],
-        mut see: impl FnMut(usize, &L),
-    ) -> Result<Found, FolderError> {
-        let part_name = path.join(PART);
-        let told = part_name.display().to_string();
-        let manifest = Box::new(stored(path, here)?);
+        mut visit: impl FnMut(usize, &L),
+    ) -> Result<FolderState, FolderError> {
+        let part_path = path.join(PARTIAL_RUNS);
+        let part_name = part_path.display().to_string();
+        let manifest = Box::new(stored_manifest(path, expected)?);
         if self::manifest(path)?.is_none() {
-            if part.metadata().map_err(io(&*told))?.len() > 0 {
+            if file.metadata().map_err(io_error(&*part_name))?.len() > 0 {
                 return Err(FolderError::Unnamed(path.display().to_string()));
             }
             // If the disk is full, do not leave an empty file behind.
-            write_manifest(path, here).inspect_err(|_| _ = std::fs::remove_file(&part_name))?;
+            write_manifest(path, expected).inspect_err(|_| _ = std::fs::remove_file(&part_path))?;
         }
-        let mut lines = Lines::open(&part_name, manifest.format)?;
-        for (number, (point, seed)) in order(here, points).enumerate() {
-            let Some(record) = lines.next(seed, &points[point])? else { break };
-            debug_assert_eq!(lines.number, number as u64 + 1);
-            see(point, &record);
+        let mut reader = RunReader::open(&part_path, manifest.format)?;
+        for (index, (point, seed)) in order(expected, points).enumerate() {
+            let Some(record) = reader.next(seed, &points[point])? else { break };
+            debug_assert_eq!(reader.line_count, index as u64 + 1);
+            visit(point, &record);
         }
-        let (length, runs) = (lines.bytes, lines.number);
-        let behind = lines.count_intact_lines()?;
-        let cut_off = part.metadata().map_err(io(&*told))?.len() - length;
-        part.set_len(length).map_err(io(told))?;
+        let (length, runs) = (reader.bytes, reader.line_count);
+        let behind = reader.count_intact_lines()?;
+        let cut_off = file.metadata().map_err(io_error(&*part_name))?.len() - length;
+        file.set_len(length).map_err(io_error(part_name))?;
         let path = path.to_owned();
-        Ok(Found::Open(Folder { path, part, length, unsynced: 0, runs, cut_off, behind, manifest }))
+        Ok(FolderState::Open(Folder { path, file, length, unsynced: 0, runs, cut_off, behind, manifest }))
     }
 
     /// Removes all runs, so that the sweep can start again. The old runs, made by another engine, are first copied to a second file,
@@ -214,24 +220,24 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if a file operation fails. The old runs are then still in at least one of the two files.
-    pub fn begin_again(&mut self, here: &Manifest) -> Result<PathBuf, FolderError> {
-        let part = self.path.join(PART);
+    pub fn begin_again(&mut self, current: &Manifest) -> Result<PathBuf, FolderError> {
+        let part = self.path.join(PARTIAL_RUNS);
         let engine = self.manifest.engine_names("-");
         let name = |number: u32| match number {
             1 => self.path.join(format!("runs.engine-{engine}.jsonl")),
             _ => self.path.join(format!("runs.engine-{engine}-{number}.jsonl")),
         };
-        let aside = (1..).map(name).find(|path| !path.exists()).expect("an unused file name exists");
+        let backup = (1..).map(name).find(|path| !path.exists()).expect("an unused file name exists");
         // Copy first, and then empty the original, so that a crash never loses runs. The original file must stay, because it carries the
         // lock.
-        let copied = std::fs::copy(&part, &aside).and_then(|_| File::open(&aside)?.sync_all());
-        copied.map_err(io(format!("{}: cannot be written", aside.display())))?;
+        let result = std::fs::copy(&part, &backup).and_then(|_| File::open(&backup)?.sync_all());
+        result.map_err(io_error(format!("{}: cannot be written", backup.display())))?;
         sync_folder(&self.path);
-        self.part.set_len(0).map_err(io(part.display().to_string()))?;
-        let here = Manifest { engines: vec![ENGINE], ..here.clone() };
-        write_manifest(&self.path, &here)?;
-        (self.length, self.runs, self.unsynced, self.manifest) = (0, 0, 0, Box::new(here));
-        Ok(aside)
+        self.file.set_len(0).map_err(io_error(part.display().to_string()))?;
+        let current = Manifest { engines: vec![ENGINE], ..current.clone() };
+        write_manifest(&self.path, &current)?;
+        (self.length, self.runs, self.unsynced, self.manifest) = (0, 0, 0, Box::new(current));
+        Ok(backup)
     }
 
     /// Adds the current engine to the manifest, before runs of this engine follow those of an earlier one.
@@ -250,21 +256,21 @@ impl Folder {
     /// Fails if the run cannot be written.
     pub fn append(&mut self, record: &impl Line) -> Result<(), FolderError> {
         let bytes = record.line().as_bytes();
-        let written = self.part.write_all(bytes).and_then(|()| {
+        let result = self.file.write_all(bytes).and_then(|()| {
             self.unsynced += bytes.len() as u64;
-            if self.unsynced >= SYNC { self.sync() } else { Ok(()) }
+            if self.unsynced >= SYNC_BYTES { self.sync() } else { Ok(()) }
         });
-        if let Err(error) = written {
+        if let Err(error) = result {
             // If truncating the file fails, too, the next process removes the partial line.
-            _ = self.part.set_len(self.length);
-            let what = format!(
+            _ = self.file.set_len(self.length);
+            let context = format!(
                 "{}: cannot write the run of seed {} ({} runs are saved; free some disk space, and repeat the command \
                  to continue)",
-                self.path.join(PART).display(),
+                self.path.join(PARTIAL_RUNS).display(),
                 record.seed(),
                 self.runs
             );
-            return Err(io(what)(error));
+            return Err(io_error(context)(error));
         }
         self.length += bytes.len() as u64;
         self.runs += 1;
@@ -277,7 +283,7 @@ impl Folder {
     /// Fails if the file cannot be synced.
     pub fn sync(&mut self) -> std::io::Result<()> {
         self.unsynced = 0;
-        self.part.sync_data()
+        self.file.sync_data()
     }
 
     /// Marks the sweep as complete by renaming its file.
@@ -285,9 +291,12 @@ impl Folder {
     /// # Errors
     /// Fails if the file cannot be synced or renamed.
     pub fn finish(self) -> Result<(), FolderError> {
-        let (part, runs) = (self.path.join(PART), self.path.join(RUNS));
-        let renamed = self.part.sync_all().and_then(|()| std::fs::rename(&part, &runs));
-        renamed.map_err(io(format!("{}: cannot sync this file and rename it to {RUNS}", part.display())))?;
+        let (part, runs) = (self.path.join(PARTIAL_RUNS), self.path.join(RUNS));
+        let result = self.file.sync_all().and_then(|()| std::fs::rename(&part, &runs));
+        result.map_err(io_error(format!(
+            "{}: cannot sync this file and rename it to {RUNS}",
+            part.display()
+        )))?;
         sync_folder(&self.path);
         Ok(())
     }
@@ -309,23 +318,23 @@ fn convert_to_utf8(path: &Path) -> std::io::Result<()> {
 }
 
 /// Returns the stored manifest, or the given one if there is none yet.
-fn stored(path: &Path, here: &Manifest) -> Result<Manifest, FolderError> {
-    Ok(manifest(path)?.unwrap_or_else(|| here.clone()))
+fn stored_manifest(path: &Path, expected: &Manifest) -> Result<Manifest, FolderError> {
+    Ok(manifest(path)?.unwrap_or_else(|| expected.clone()))
 }
 
-fn write_manifest(path: &Path, here: &Manifest) -> Result<(), FolderError> {
-    let manifest = path.join(MANIFEST);
-    atomic_file::write(&manifest, here.text().as_bytes())
-        .map_err(io(format!("{}: cannot be written", manifest.display())))?;
+fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
+    let file = path.join(MANIFEST);
+    atomic_file::write(&file, manifest.text().as_bytes())
+        .map_err(io_error(format!("{}: cannot be written", file.display())))?;
     sync_folder(path);
     Ok(())
 }
 
 /// Returns whether the folder holds all runs of this sweep.
-fn is_complete(path: &Path, here: &Manifest) -> Result<bool, FolderError> {
-    let (there, has_runs) = (manifest(path)?, path.join(RUNS).exists());
+fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
+    let (stored, has_runs) = (manifest(path)?, path.join(RUNS).exists());
     let name = || path.display().to_string();
-    match there.map(|there| there.differences(here)) {
+    match stored.map(|stored| stored.differences(expected)) {
         Some(differences) if differences.is_empty() => Ok(has_runs),
         Some(differences) => Err(FolderError::Differs { path: name(), differences }),
         None if has_runs => Err(FolderError::Unnamed(name())),
@@ -339,7 +348,7 @@ pub fn order(manifest: &Manifest, points: &[Point]) -> impl Iterator<Item = (usi
     (0..points.len()).flat_map(move |point| seeds.clone().map(move |seed| (point, seed)))
 }
 
-/// Passes all runs of a complete folder to `see`.
+/// Passes all runs of a complete folder to `visit`.
 ///
 /// # Errors
 /// Fails if a run is missing, damaged or out of order.
@@ -347,32 +356,32 @@ pub fn read_all<L: Line>(
     folder: &Path,
     manifest: &Manifest,
     points: &[Point],
-    mut see: impl FnMut(usize, &L),
+    mut visit: impl FnMut(usize, &L),
 ) -> Result<(), FolderError> {
-    let mut lines = Lines::open(&folder.join(RUNS), manifest.format)?;
+    let mut reader = RunReader::open(&folder.join(RUNS), manifest.format)?;
     for (point, seed) in order(manifest, points) {
-        see(point, &lines.expect(seed, &points[point])?);
+        visit(point, &reader.expect(seed, &points[point])?);
     }
-    lines.end()
+    reader.expect_end()
 }
 
-/// Passes the runs of a folder to `see`, even if some are missing. Does not change the folder.
+/// Passes the runs of a folder to `visit`, even if some are missing. Does not change the folder.
 ///
 /// # Errors
 /// Fails if the folder cannot be read, or if a run of a complete folder is missing or damaged.
-pub fn look<L: Line>(
+pub fn read_available<L: Line>(
     folder: &Path,
     manifest: &Manifest,
     points: &[Point],
-    mut see: impl FnMut(usize, &L),
+    mut visit: impl FnMut(usize, &L),
 ) -> Result<(), FolderError> {
     if folder.join(RUNS).exists() {
-        return read_all(folder, manifest, points, see);
+        return read_all(folder, manifest, points, visit);
     }
-    let mut lines = Lines::open(&folder.join(PART), manifest.format)?;
+    let mut reader = RunReader::open(&folder.join(PARTIAL_RUNS), manifest.format)?;
     for (point, seed) in order(manifest, points) {
-        let Some(record) = lines.next(seed, &points[point])? else { break };
-        see(point, &record);
+        let Some(record) = reader.next(seed, &points[point])? else { break };
+        visit(point, &record);
     }
     Ok(())
 }
@@ -380,7 +389,7 @@ pub fn look<L: Line>(
 /// Returns the keys of the figures stored for each run. Returns `None` if the folder is not complete or does not hold single runs.
 pub fn kept_figures(folder: &Path) -> Option<BTreeSet<String>> {
     let format = manifest(folder).ok()??.format;
-    Lines::open(&folder.join(RUNS), format).ok()?.figures()
+    RunReader::open(&folder.join(RUNS), format).ok()?.figure_keys()
 }
 
 /// Syncs the directory entries of a folder to disk, where the operating system supports it.
@@ -423,18 +432,18 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         for round in 0..100 {
             let path = folder.path().join(round.to_string());
-            let begin = || match Folder::open(&path, &manifest, &points, |_, _: &RunLine| ()) {
-                Ok(Found::Open(mut folder)) => {
+            let write = || match Folder::open(&path, &manifest, &points, |_, _: &RunLine| ()) {
+                Ok(FolderState::Open(mut folder)) => {
                     folder.append(&record).unwrap();
                     folder.finish().unwrap();
                     1
                 }
-                Ok(Found::Complete) | Err(FolderError::Busy(_)) => 0,
+                Ok(FolderState::Complete) | Err(FolderError::Busy(_)) => 0,
                 Err(error) => panic!("{error}"),
             };
             let writers: u32 = std::thread::scope(|scope| {
-                let all = [(); 4].map(|()| scope.spawn(begin));
-                all.into_iter().map(|one| one.join().unwrap()).sum()
+                let threads = [(); 4].map(|()| scope.spawn(write));
+                threads.into_iter().map(|thread| thread.join().unwrap()).sum()
             });
             assert_eq!((writers, std::fs::read_dir(&path).unwrap().count()), (1, 2), "round {round}");
             assert_eq!(std::fs::read_to_string(path.join(RUNS)).unwrap(), record.line);

@@ -8,19 +8,19 @@ use std::borrow::Cow;
 use indexmap::IndexMap;
 use serde_json::value::{RawValue, to_raw_value};
 
-use super::checksum::sealed;
+use super::checksum::with_checksum;
 use crate::base::hash::BuildWordHasher;
 
-type Fields<'a> = IndexMap<Cow<'a, str>, &'a RawValue, BuildWordHasher>;
+type StoredFields<'a> = IndexMap<Cow<'a, str>, &'a RawValue, BuildWordHasher>;
 
 /// Prefixes of the figures that are durations.
-const SPANS: [&str; 2] = ["stable_latency_", "spread_to_"];
+const DURATION_PREFIXES: [&str; 2] = ["stable_latency_", "spread_to_"];
 
 /// Converts the line of a run to the current format. Returns `None` if the line is damaged or incomplete.
-pub(super) fn run(line: &str) -> Option<String> {
-    let mut fields: Fields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
-    let figures: Fields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;
-    let key = |name: Cow<'_, str>| match SPANS.iter().any(|span| name.starts_with(span)) {
+pub(super) fn upgrade_line(line: &str) -> Option<String> {
+    let mut fields: StoredFields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
+    let figures: StoredFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;
+    let key = |name: Cow<'_, str>| match DURATION_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
         true => format!("{name}_ns"),
         false => name.into_owned(),
     };
@@ -28,21 +28,21 @@ pub(super) fn run(line: &str) -> Option<String> {
         figures.into_iter().map(|(name, value)| (key(name), value)).collect();
     let figures = to_raw_value(&figures).ok()?;
     fields.insert("figures".into(), &figures);
-    serde_json::to_string(&fields).ok().map(|object| sealed(&object))
+    serde_json::to_string(&fields).ok().map(|object| with_checksum(&object))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::sweep::checksum::opened;
+    use crate::run::sweep::checksum::verify_checksum;
 
     #[test]
     fn a_run_gets_units_and_a_checksum() {
         let old = r#"{"seed":0,"set":{"a.b":1.50},"verdict":"pass","digest":"00","figures":{"lost":5,"spread_to_95":null,"rmr":0.0}}"#;
-        let new = run(&format!("{old}\n")).unwrap();
+        let new = upgrade_line(&format!("{old}\n")).unwrap();
         let expected = r#"{"seed":0,"set":{"a.b":1.50},"verdict":"pass","digest":"00","figures":{"lost":5,"spread_to_95_ns":null,"rmr":0.0},"sum":"#;
-        assert!(opened(&new).unwrap().starts_with(expected), "{new}");
-        assert_eq!(run(old), None, "the end of the line is missing");
-        assert_eq!(run(&format!("{}\n", &old[..90])), None);
+        assert!(verify_checksum(&new).unwrap().starts_with(expected), "{new}");
+        assert_eq!(upgrade_line(old), None, "the end of the line is missing");
+        assert_eq!(upgrade_line(&format!("{}\n", &old[..90])), None);
     }
 }

@@ -8,8 +8,9 @@ use std::ops::Range;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::shard::Shard;
-use super::vary::{Point, Vary, VaryError, grid, shown};
+use super::vary::{Point, Vary, VaryError, format_unquoted, grid};
 use crate::base::hash::hash_of;
+pub use crate::former_names::manifest::*;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, Raw, ScenarioError};
 use crate::scenario::expect::Expect;
@@ -65,23 +66,23 @@ fn read_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Range<u64>, 
 
 /// Returns a hash of everything in a scenario that can change its runs or their verdicts. Default values must be written out, so that
 /// equal scenarios have equal ids.
-pub fn id(in_full: &Scenario) -> String {
-    let rest = Scenario {
+pub fn id(scenario: &Scenario) -> String {
+    let relevant = Scenario {
         schema: None,
         name: String::new(),
         about: String::new(),
         seed: 0,
-        expect: Expect { bounds: in_full.expect.bounds.clone(), ..Expect::default() },
-        ..in_full.clone()
+        expect: Expect { bounds: scenario.expect.bounds.clone(), ..Expect::default() },
+        ..scenario.clone()
     };
-    let mut text = serde_json::to_string(&rest).expect("a scenario can be written as JSON");
+    let mut text = serde_json::to_string(&relevant).expect("a scenario can be written as JSON");
     // The program of the nodes is given on the command line, so it is not part of the serialized scenario.
-    in_full.program.iter().for_each(|program| text += program);
+    scenario.program.iter().for_each(|program| text += program);
     format!("{:016x}", hash_of(text.as_str()))
 }
 
 /// Computes the checksum of a manifest. It depends on the JSON values only, not on the formatting.
-fn sum_of(json: &str) -> String {
+fn checksum(json: &str) -> String {
     let value: serde_json::Value = serde_json::from_str(json).unwrap_or_default();
     format!("{:016x}", hash_of(value.to_string().as_str()))
 }
@@ -97,7 +98,7 @@ impl Manifest {
             Some(Ok(1..=FORMAT)) => {
                 if let Some(sum) = document.get::<String>("sum") {
                     document.leave_out("sum");
-                    if sum? != sum_of(&document.root().json()) {
+                    if sum? != checksum(&document.root().json()) {
                         let text = "this manifest was changed or damaged; restore it, or start again with another --out DIR";
                         return Err(document.find_place(ScenarioError::at("", text)));
                     }
@@ -126,7 +127,7 @@ impl Manifest {
         let json = serde_json::to_string(self).expect("a manifest can be written as JSON");
         let mut document =
             Document::parse("the manifest", &json).expect("what was written as JSON can be read");
-        let sum = sum_of(&document.root().json());
+        let sum = checksum(&document.root().json());
         document.set(&format!("sum=\"{sum}\"")).expect("a manifest is an object");
         document.root().pretty()
     }
@@ -136,9 +137,9 @@ impl Manifest {
         self.engines == [ENGINE]
     }
 
-    /// Returns the numbers of the engines, joined by `between`.
-    pub fn engine_names(&self, between: &str) -> String {
-        self.engines.iter().map(u32::to_string).collect::<Vec<_>>().join(between)
+    /// Returns the numbers of the engines, joined by `separator`.
+    pub fn engine_names(&self, separator: &str) -> String {
+        self.engines.iter().map(u32::to_string).collect::<Vec<_>>().join(separator)
     }
 
     /// Returns the seeds of this shard, or all seeds if the sweep is not split.
@@ -155,56 +156,59 @@ impl Manifest {
     }
 
     /// Returns the differences to another manifest, one per line, ignoring the shards.
-    pub fn differences_of_the_whole(&self, here: &Manifest) -> Vec<String> {
+    pub fn differences_of_the_whole(&self, current: &Manifest) -> Vec<String> {
         let mut lines = Vec::new();
-        let mut differ = |what: &str, there: String, here: String| {
-            if there != here {
-                lines.push(format!("{what}: {there} there, {here} here"));
+        let mut check = |label: &str, stored: String, current: String| {
+            if stored != current {
+                lines.push(format!("{label}: {stored} there, {current} here"));
             }
         };
-        differ("seeds", told(&self.seeds), told(&here.seeds));
-        let is_same_vary = self.vary.len() == here.vary.len()
-            && self.vary.iter().zip(&here.vary).all(|(there, here)| there.is_same(here));
+        check("seeds", format_seeds(&self.seeds), format_seeds(&current.seeds));
+        let is_same_vary = self.vary.len() == current.vary.len()
+            && self.vary.iter().zip(&current.vary).all(|(stored, current)| stored.is_same(current));
         if !is_same_vary {
-            differ("vary", told_vary(&self.vary), told_vary(&here.vary));
+            check("vary", format_vary(&self.vary), format_vary(&current.vary));
         }
-        let bounds = |it: &Manifest| it.explore.as_ref().map_or(serde_json::Value::Null, parsed).to_string();
-        differ("bounds of the exploration", bounds(self), bounds(here));
+        let bounds = |manifest: &Manifest| {
+            manifest.explore.as_ref().map_or(serde_json::Value::Null, parse).to_string()
+        };
+        check("bounds of the exploration", bounds(self), bounds(current));
         // Another version of the program may write out the same scenario differently. So different ids alone are not a difference.
-        if self.id != here.id {
-            add_scenario_differences(&self.scenario, &here.scenario, &mut lines);
-            if let (Some(there), Some(here)) = (&self.protocol, &here.protocol)
-                && there != here
+        if self.id != current.id {
+            add_scenario_differences(&self.scenario, &current.scenario, &mut lines);
+            if let (Some(stored), Some(current)) = (&self.protocol, &current.protocol)
+                && stored != current
             {
-                lines.push(format!("protocol: {there} there, {here} here"));
+                lines.push(format!("protocol: {stored} there, {current} here"));
             }
         }
         lines
     }
 
     /// Returns the differences to another manifest, one per line.
-    pub fn differences(&self, here: &Manifest) -> Vec<String> {
-        let mut lines = self.differences_of_the_whole(here);
-        if self.shard != here.shard {
-            let told = |shard: Option<Shard>| shard.map_or("the whole sweep".to_owned(), |it| it.to_string());
-            lines.push(format!("shard: {} there, {} here", told(self.shard), told(here.shard)));
+    pub fn differences(&self, current: &Manifest) -> Vec<String> {
+        let mut lines = self.differences_of_the_whole(current);
+        if self.shard != current.shard {
+            let format =
+                |shard: Option<Shard>| shard.map_or("the whole sweep".to_owned(), |shard| shard.to_string());
+            lines.push(format!("shard: {} there, {} here", format(self.shard), format(current.shard)));
         }
         lines
     }
 }
 
 /// Formats seeds as on the command line.
-pub fn told(seeds: &Range<u64>) -> String {
+pub fn format_seeds(seeds: &Range<u64>) -> String {
     format!("{}..{}", seeds.start, seeds.end)
 }
 
-fn told_vary(vary: &[Vary]) -> String {
-    let one = |vary: &Vary| {
-        let values: Vec<String> = vary.values.iter().map(shown).collect();
+fn format_vary(vary: &[Vary]) -> String {
+    let format = |vary: &Vary| {
+        let values: Vec<String> = vary.values.iter().map(format_unquoted).collect();
         format!("{}={}", vary.key, values.join(","))
     };
-    let told: Vec<String> = vary.iter().map(one).collect();
-    if told.is_empty() { "nothing".to_owned() } else { told.join(" ") }
+    let options: Vec<String> = vary.iter().map(format).collect();
+    if options.is_empty() { "nothing".to_owned() } else { options.join(" ") }
 }
 
 /// Keys of a scenario that cannot change the outcome of a run.
@@ -212,34 +216,35 @@ const IGNORED_KEYS: [&str; 8] =
     ["$schema", "format", "name", "about", "seed", "expect.verdict", "expect.digest", "expect.engine"];
 
 /// Adds a line for each key whose value differs between two scenarios.
-fn add_scenario_differences(there: &Raw, here: &Raw, lines: &mut Vec<String>) {
-    compare("", Some(&parsed(there)), Some(&parsed(here)), lines);
+fn add_scenario_differences(stored: &Raw, current: &Raw, lines: &mut Vec<String>) {
+    compare("", Some(&parse(stored)), Some(&parse(current)), lines);
 }
 
-fn parsed(raw: &Raw) -> serde_json::Value {
+fn parse(raw: &Raw) -> serde_json::Value {
     serde_json::from_str(&raw.0).unwrap_or(serde_json::Value::Null)
 }
 
 fn compare(
     path: &str,
-    there: Option<&serde_json::Value>,
-    here: Option<&serde_json::Value>,
+    stored: Option<&serde_json::Value>,
+    current: Option<&serde_json::Value>,
     lines: &mut Vec<String>,
 ) {
-    if there == here || IGNORED_KEYS.contains(&path) {
+    if stored == current || IGNORED_KEYS.contains(&path) {
         return;
     }
-    let objects = there.and_then(|it| it.as_object()).zip(here.and_then(|it| it.as_object()));
-    let Some((ours, theirs)) = objects else {
-        let told =
-            |value: Option<&serde_json::Value>| value.map_or("not given".to_owned(), |it| it.to_string());
-        lines.push(format!("{path}: {} there, {} here", told(there), told(here)));
+    let objects = stored.and_then(|value| value.as_object()).zip(current.and_then(|value| value.as_object()));
+    let Some((stored, current)) = objects else {
+        let format = |value: Option<&serde_json::Value>| {
+            value.map_or("not given".to_owned(), |value| value.to_string())
+        };
+        lines.push(format!("{path}: {} there, {} here", format(stored), format(current)));
         return;
     };
-    let more = theirs.keys().filter(|key| !ours.contains_key(*key));
-    for key in ours.keys().chain(more) {
+    let added = current.keys().filter(|key| !stored.contains_key(*key));
+    for key in stored.keys().chain(added) {
         let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-        compare(&path, ours.get(key), theirs.get(key), lines);
+        compare(&path, stored.get(key), current.get(key), lines);
     }
 }
 
@@ -263,18 +268,18 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_what_it_writes() {
-        let written = manifest(r#"{ "nodes": 5 }"#);
-        let text = written.text();
-        assert_eq!(Manifest::read("manifest.json", &text).unwrap(), written, "{text}");
-        assert_eq!(written.share(), 25..50);
+    fn a_manifest_round_trips_and_invalid_ones_are_rejected() {
+        let original = manifest(r#"{ "nodes": 5 }"#);
+        let text = original.text();
+        assert_eq!(Manifest::read("manifest.json", &text).unwrap(), original, "{text}");
+        assert_eq!(original.share(), 25..50);
         let changed = text.replace("0..100", "0..101");
         let error = Manifest::read("manifest.json", &changed).unwrap_err().to_string();
         assert!(changed != text && error.contains("changed or damaged"), "{error}");
-        let laid_out = text.replace('\n', "\n\n").replace(": ", ":");
-        assert_eq!(Manifest::read("manifest.json", &laid_out).unwrap(), written, "{laid_out}");
-        let later = text.replace("\"format\": 2", "\"format\": 3");
-        let error = Manifest::read("x/manifest.json", &later).unwrap_err().to_string();
+        let reformatted = text.replace('\n', "\n\n").replace(": ", ":");
+        assert_eq!(Manifest::read("manifest.json", &reformatted).unwrap(), original, "{reformatted}");
+        let newer = text.replace("\"format\": 2", "\"format\": 3");
+        let error = Manifest::read("x/manifest.json", &newer).unwrap_err().to_string();
         assert!(
             error.starts_with("x/manifest.json:2:") && error.contains("reads the formats 1 to 2, not 3"),
             "{error}"
@@ -284,13 +289,13 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_is_named_by_its_keys() {
-        let there = manifest(r#"{ "name": "a", "nodes": 5, "network": { "loss": 0.1 }, "seed": 3 }"#);
-        let mut here =
+    fn differences_are_listed_by_key() {
+        let stored = manifest(r#"{ "name": "a", "nodes": 5, "network": { "loss": 0.1 }, "seed": 3 }"#);
+        let mut current =
             manifest(r#"{ "name": "b", "nodes": 7, "network": { "loss": 0.1, "x": {} }, "seed": 4 }"#);
-        (here.seeds, here.vary, here.shard) = (0..200, Vec::new(), None);
+        (current.seeds, current.vary, current.shard) = (0..200, Vec::new(), None);
         assert_eq!(
-            there.differences(&here),
+            stored.differences(&current),
             [
                 "seeds: 0..100 there, 0..200 here",
                 "vary: a.b=1,2,3 there, nothing here",
@@ -299,6 +304,6 @@ mod tests {
                 "shard: 2/4 there, the whole sweep here",
             ]
         );
-        assert_eq!(there.differences(&there.clone()), [""; 0]);
+        assert_eq!(stored.differences(&stored.clone()), [""; 0]);
     }
 }

@@ -7,11 +7,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::folder::{self, Folder, FolderError, Found, Line};
-use super::manifest::{FORMAT, Manifest, told};
-use super::run_reader::Lines;
+use super::folder::{self, Folder, FolderError, FolderState, Line};
+use super::manifest::{FORMAT, Manifest, format_seeds};
+use super::run_reader::RunReader;
 use super::shard::Shard;
 use super::vary::Point;
+pub use crate::former_names::merge::*;
 
 /// Error for shards that cannot be merged.
 #[derive(Debug, thiserror::Error)]
@@ -64,14 +65,14 @@ pub enum MergeError {
 pub struct Part {
     path: PathBuf,
     manifest: Manifest,
-    state: State,
+    state: ShardState,
 }
 
 /// Whether a folder has all of its runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
+enum ShardState {
     Complete,
-    Begun,
+    Incomplete,
 }
 
 impl Part {
@@ -84,8 +85,8 @@ impl Part {
 ///
 /// # Errors
 /// Fails if the folders do not form one complete sweep.
-pub fn whole(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeError> {
-    let mut parts = folders.iter().map(|path| part(path)).collect::<Result<Vec<Part>, MergeError>>()?;
+pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeError> {
+    let mut parts = folders.iter().map(|path| read_part(path)).collect::<Result<Vec<Part>, MergeError>>()?;
     parts.sort_by_key(|part| (part.manifest.share().start, part.manifest.share().end));
     let first = parts.first().expect("at least one folder is given");
     for other in &parts[1..] {
@@ -95,15 +96,15 @@ pub fn whole(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeError> {
         }
     }
     for pair in parts.windows(2) {
-        let (one, other) = (pair[0].manifest.share(), pair[1].manifest.share());
-        if other.start < one.end {
-            let seeds = told(&(other.start..one.end.min(other.end)));
+        let (a, b) = (pair[0].manifest.share(), pair[1].manifest.share());
+        if b.start < a.end {
+            let seeds = format_seeds(&(b.start..a.end.min(b.end)));
             return Err(MergeError::Overlap { one: pair[0].name(), other: pair[1].name(), seeds });
         }
     }
-    let unfinished = unfinished(&first.manifest.seeds, &parts);
-    if !unfinished.is_empty() {
-        return Err(MergeError::Missing { missing: unfinished, todo: todo(&parts) });
+    let missing = describe_missing(&first.manifest.seeds, &parts);
+    if !missing.is_empty() {
+        return Err(MergeError::Missing { missing, todo: advice(&parts) });
     }
     let engines: BTreeSet<u32> = parts.iter().flat_map(|part| part.manifest.engines.clone()).collect();
     let engines = engines.into_iter().collect();
@@ -111,36 +112,36 @@ pub fn whole(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeError> {
 }
 
 /// Returns the seeds that are in none of the ranges. The ranges must be sorted and must not overlap.
-fn gaps(seeds: &Range<u64>, shares: impl Iterator<Item = Range<u64>>) -> Vec<Range<u64>> {
+fn gaps(seeds: &Range<u64>, ranges: impl Iterator<Item = Range<u64>>) -> Vec<Range<u64>> {
     let (mut gaps, mut expected) = (Vec::new(), seeds.start);
-    for share in shares {
-        gaps.push(expected..share.start);
-        expected = share.end;
+    for range in ranges {
+        gaps.push(expected..range.start);
+        expected = range.end;
     }
     gaps.push(expected..seeds.end);
     gaps.retain(|gap| !gap.is_empty());
     gaps
 }
 
-fn part(path: &Path) -> Result<Part, MergeError> {
+fn read_part(path: &Path) -> Result<Part, MergeError> {
     let name = || path.display().to_string();
     let manifest = folder::manifest(path)?.ok_or_else(|| MergeError::NoSweep(name()))?;
-    let state = if path.join(folder::RUNS).exists() { State::Complete } else { State::Begun };
+    let state = if path.join(folder::RUNS).exists() { ShardState::Complete } else { ShardState::Incomplete };
     Ok(Part { path: path.to_owned(), manifest, state })
 }
 
 /// Describes the missing runs, one entry per line.
-fn unfinished(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
-    let begun = parts.iter().filter(|part| part.state == State::Begun);
-    let begun = begun.map(|part| format!("{} is not complete", part.name()));
+fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
+    let incomplete = parts.iter().filter(|part| part.state == ShardState::Incomplete);
+    let incomplete = incomplete.map(|part| format!("{} is not complete", part.name()));
     let gaps = gaps(seeds, parts.iter().map(|part| part.manifest.share()));
-    begun
-        .chain(gaps.iter().map(|gap| format!("the seeds {} are in none of the folders", told(gap))))
+    incomplete
+        .chain(gaps.iter().map(|gap| format!("the seeds {} are in none of the folders", format_seeds(gap))))
         .collect()
 }
 
 /// Returns advice on how to get the missing runs. It names the missing shards if all folders belong to the same number of shards.
-fn todo(parts: &[Part]) -> String {
+fn advice(parts: &[Part]) -> String {
     let shard = |part: &Part| part.manifest.shard;
     let Some(count) = parts.iter().find_map(shard).map(Shard::count) else {
         return "repeat the command that started this sweep: the sweep continues where it stopped".to_owned();
@@ -148,8 +149,10 @@ fn todo(parts: &[Part]) -> String {
     if parts.iter().any(|part| shard(part).is_none_or(|shard| shard.count() != count)) {
         return "also give the folders that hold these seeds, or run these seeds first".to_owned();
     }
-    let done = |it: Shard| parts.iter().any(|part| part.state == State::Complete && shard(part) == Some(it));
-    let missing = Shard::all(count).filter(|shard| !done(*shard)).map(|shard| shard.number().to_string());
+    let is_done = |wanted: Shard| {
+        parts.iter().any(|part| part.state == ShardState::Complete && shard(part) == Some(wanted))
+    };
+    let missing = Shard::all(count).filter(|shard| !is_done(*shard)).map(|shard| shard.number().to_string());
     let missing: Vec<String> = missing.collect();
     format!(
         "run the commands of these shards again: {0} of {count} (in Slurm: --array={0}); interrupted shards continue where they stopped",
@@ -166,43 +169,43 @@ pub enum Merged {
     Stopped(u64),
 }
 
-/// Copies the runs of all folders to the folder `to`, and passes them to `see`, each with the index of its point. Ends early once `stop`
+/// Copies the runs of all folders to the folder `target`, and passes them to `visit`, each with the index of its point. Ends early once `stop`
 /// is set.
 ///
 /// # Errors
 /// Fails if a run is missing or damaged, or if a folder cannot be used.
 pub fn merge<L: Line>(
-    whole: &Manifest,
+    manifest: &Manifest,
     parts: &[Part],
     points: &[Point],
-    to: &Path,
+    target: &Path,
     stop: &AtomicBool,
-    mut see: impl FnMut(usize, &L),
+    mut visit: impl FnMut(usize, &L),
 ) -> Result<Merged, FolderError> {
-    let Found::Open(mut folder) = Folder::open(to, whole, points, &mut see)? else {
+    let FolderState::Open(mut folder) = Folder::open(target, manifest, points, &mut visit)? else {
         return Ok(Merged::Whole);
     };
-    let there = folder.runs;
+    let already_merged = folder.runs;
     let open = |part: &Part| {
-        Ok((part.manifest.share(), Lines::open(&part.path.join(folder::RUNS), part.manifest.format)?))
+        Ok((part.manifest.share(), RunReader::open(&part.path.join(folder::RUNS), part.manifest.format)?))
     };
     let mut sources = parts.iter().map(open).collect::<Result<Vec<_>, FolderError>>()?;
-    let mut number = 0;
-    for (at, point) in points.iter().enumerate() {
-        for (seeds, lines) in &mut sources {
+    let mut count = 0;
+    for (index, point) in points.iter().enumerate() {
+        for (seeds, reader) in &mut sources {
             for seed in seeds.clone() {
                 if stop.load(Ordering::Relaxed) {
                     return Ok(Merged::Stopped(folder.runs));
                 }
-                let record: L = lines.expect(seed, point)?;
-                number += 1;
-                if number > there {
+                let record: L = reader.expect(seed, point)?;
+                count += 1;
+                if count > already_merged {
                     folder.append(&record)?;
-                    see(at, &record);
+                    visit(index, &record);
                 }
             }
         }
     }
-    sources.into_iter().try_for_each(|(_, lines)| lines.end())?;
+    sources.into_iter().try_for_each(|(_, reader)| reader.expect_end())?;
     folder.finish().map(|()| Merged::Whole)
 }

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::checksum::{opened, sealed};
+use super::checksum::{verify_checksum, with_checksum};
 use super::columns::Column;
 use super::folder::Line;
 use super::vary::Point;
@@ -38,7 +38,7 @@ pub struct RunLine {
 
 /// JSON fields of a line, for writing.
 #[derive(Serialize)]
-struct Written<'a> {
+struct LineToWrite<'a> {
     seed: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     set: &'a Option<Raw>,
@@ -52,7 +52,7 @@ struct Written<'a> {
 
 /// JSON fields of a line, for reading.
 #[derive(Deserialize)]
-struct Read<'a> {
+struct ParsedRunLine<'a> {
     seed: u64,
     #[serde(borrow)]
     set: Option<&'a RawValue>,
@@ -64,18 +64,18 @@ struct Read<'a> {
 }
 
 impl RunLine {
-    /// Creates the line for a run at a point of the grid. Figures with a limit in their names are only stored if they are bounded by the
-    /// scenario or listed in `asked`.
-    pub fn new(scenario: &Scenario, point: &Point, summary: &Summary, asked: &[Column]) -> RunLine {
+    /// Creates the line for a run at a point of the grid. Figures such as `time_to_all_within_400ms` are only stored if the scenario bounds them or
+    /// `requested` lists them.
+    pub fn new(scenario: &Scenario, point: &Point, summary: &Summary, requested: &[Column]) -> RunLine {
         let fingerprint = summary.fingerprint(scenario);
         let reason = fingerprint.as_ref().map(|kind| {
             let problem = summary.problems.first().filter(|_| summary.verdict != Verdict::Pass);
-            problem.map_or_else(|| missed(kind, summary), |problem| problem.text.clone())
+            problem.map_or_else(|| describe_failure(kind, summary), |problem| problem.text.clone())
         });
         let digest = summary.digest.to_string();
-        let asked = asked.iter().map(|column| column.name.as_str());
-        let figures = summary.by_key(scenario, asked);
-        let line = serde_json::to_string(&Written {
+        let requested = requested.iter().map(|column| column.name.as_str());
+        let figures = summary.by_key(scenario, requested);
+        let line = serde_json::to_string(&LineToWrite {
             seed: scenario.seed,
             set: &point.json(),
             verdict: summary.verdict,
@@ -84,7 +84,7 @@ impl RunLine {
             digest: &digest,
             figures: figures.iter().map(|(key, metric)| (key.as_str(), *metric)).collect(),
         });
-        let line = sealed(&line.expect("a run can be written as JSON"));
+        let line = with_checksum(&line.expect("a run can be written as JSON"));
         let figures = figures.into_iter().map(|(key, metric)| (key, metric.as_f64())).collect();
         RunLine { seed: scenario.seed, line, fingerprint, reason, digest, figures }
     }
@@ -92,22 +92,22 @@ impl RunLine {
 
 impl Line for RunLine {
     fn read(line: &str, seed: u64, point: &Point) -> Option<RunLine> {
-        let read: Read<'_> = serde_json::from_str(opened(line)?).ok()?;
-        if read.seed != seed || !point.is_stored_as(read.set) {
+        let parsed: ParsedRunLine<'_> = serde_json::from_str(verify_checksum(line)?).ok()?;
+        if parsed.seed != seed || !point.is_stored_as(parsed.set) {
             return None;
         }
         let figure = |(key, value): (Cow<'_, str>, &RawValue)| {
-            let never = value.get().trim_matches('"') == NEVER;
-            let value = if never { Some(f64::INFINITY) } else { value.get().parse().ok() };
+            let is_never = value.get().trim_matches('"') == NEVER;
+            let value = if is_never { Some(f64::INFINITY) } else { value.get().parse().ok() };
             (key.into_owned(), value)
         };
         Some(RunLine {
             seed,
             line: line.to_owned(),
-            figures: read.figures.into_iter().map(figure).collect(),
-            fingerprint: read.fingerprint,
-            reason: read.reason,
-            digest: read.digest,
+            figures: parsed.figures.into_iter().map(figure).collect(),
+            fingerprint: parsed.fingerprint,
+            reason: parsed.reason,
+            digest: parsed.digest,
         })
     }
 
@@ -121,7 +121,7 @@ impl Line for RunLine {
 }
 
 /// Describes a failure without a reported problem: a missed bound, or an unknown verdict.
-fn missed(kind: &str, summary: &Summary) -> String {
+fn describe_failure(kind: &str, summary: &Summary) -> String {
     match kind.strip_prefix("bound: ") {
         Some(name) => {
             let metric = summary.metric(name).unwrap_or(Metric::None);

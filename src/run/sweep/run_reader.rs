@@ -9,50 +9,51 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::folder::{FolderError, Line, RUNS, io};
+use super::folder::{FolderError, Line, RUNS, io_error};
 use super::vary::Point;
 use super::{checksum, format_1};
 use crate::base::text::decode;
 
 /// Reads the lines of a file in order, and checks that each belongs to the expected run.
-pub(super) struct Lines {
+pub(super) struct RunReader {
     path: PathBuf,
     /// Format of the folder.
     format: u32,
     reader: Box<dyn BufRead>,
     buffer: Vec<u8>,
     /// Number of valid lines read so far.
-    pub(super) number: u64,
+    pub(super) line_count: u64,
     /// Length in bytes of the valid lines read so far.
     pub(super) bytes: u64,
 }
 
-impl Lines {
-    pub(super) fn open(path: &Path, format: u32) -> Result<Lines, FolderError> {
-        let reader = File::open(path).and_then(decode::utf8).map_err(io(path.display().to_string()))?;
-        Ok(Lines { path: path.to_owned(), format, reader, buffer: Vec::new(), number: 0, bytes: 0 })
+impl RunReader {
+    pub(super) fn open(path: &Path, format: u32) -> Result<RunReader, FolderError> {
+        let reader =
+            File::open(path).and_then(decode::utf8_reader).map_err(io_error(path.display().to_string()))?;
+        Ok(RunReader { path: path.to_owned(), format, reader, buffer: Vec::new(), line_count: 0, bytes: 0 })
     }
 
     /// Reads the next run. Returns `None` at the end of the file, or if the line is damaged or belongs to another run.
     pub(super) fn next<L: Line>(&mut self, seed: u64, point: &Point) -> Result<Option<L>, FolderError> {
-        let length = self.read()?;
+        let length = self.read_line()?;
         let record = self.line().and_then(|line| L::read(&line, seed, point));
         if record.is_some() {
-            self.number += 1;
+            self.line_count += 1;
             self.bytes += length;
         }
         Ok(record)
     }
 
     /// Reads the next line that is not blank. Returns the number of bytes read, which is 0 at the end of the file.
-    fn read(&mut self) -> Result<u64, FolderError> {
+    fn read_line(&mut self) -> Result<u64, FolderError> {
         let mut length = 0;
         loop {
             self.buffer.clear();
-            let read = self.reader.read_until(b'\n', &mut self.buffer);
-            let read = read.map_err(io(self.path.display().to_string()))?;
-            length += read as u64;
-            if read == 0 || !self.buffer.trim_ascii().is_empty() {
+            let result = self.reader.read_until(b'\n', &mut self.buffer);
+            let count = result.map_err(io_error(self.path.display().to_string()))?;
+            length += count as u64;
+            if count == 0 || !self.buffer.trim_ascii().is_empty() {
                 return Ok(length);
             }
         }
@@ -68,46 +69,46 @@ impl Lines {
             None if is_finished && !line.is_empty() => Cow::Owned(format!("{line}\n")),
             Some(_) | None => Cow::Borrowed(line),
         };
-        if self.format == 1 { format_1::run(&line).map(Cow::Owned) } else { Some(line) }
+        if self.format == 1 { format_1::upgrade_line(&line).map(Cow::Owned) } else { Some(line) }
     }
 
     /// Returns the number of intact lines in the rest of the file, whichever runs they belong to.
     pub(super) fn count_intact_lines(mut self) -> Result<u64, FolderError> {
         let mut count = 0;
         loop {
-            if self.read()? == 0 {
+            if self.read_line()? == 0 {
                 return Ok(count);
             }
-            count += u64::from(self.line().is_some_and(|line| checksum::opened(&line).is_some()));
+            count += u64::from(self.line().is_some_and(|line| checksum::verify_checksum(&line).is_some()));
         }
     }
 
     /// Returns the keys of the figures in the next line.
-    pub(super) fn figures(mut self) -> Option<BTreeSet<String>> {
+    pub(super) fn figure_keys(mut self) -> Option<BTreeSet<String>> {
         #[derive(Deserialize)]
-        struct Run {
+        struct FigureKeys {
             figures: BTreeMap<String, IgnoredAny>,
         }
-        self.read().ok()?;
-        let run: Run = serde_json::from_str(&self.line()?).ok()?;
+        self.read_line().ok()?;
+        let run: FigureKeys = serde_json::from_str(&self.line()?).ok()?;
         Some(run.figures.into_keys().collect())
     }
 
     /// Reads the next run, and fails if it is missing or damaged.
     pub(super) fn expect<L: Line>(&mut self, seed: u64, point: &Point) -> Result<L, FolderError> {
-        let set = point.to_string();
-        let with = if set.is_empty() { set } else { format!(" with {set}") };
-        self.next(seed, point)?.ok_or_else(|| self.damaged(format!("seed {seed}{with}")))
+        let settings = point.to_string();
+        let suffix = if settings.is_empty() { settings } else { format!(" with {settings}") };
+        self.next(seed, point)?.ok_or_else(|| self.damaged(format!("seed {seed}{suffix}")))
     }
 
     /// Checks that the file has no further lines.
-    pub(super) fn end(mut self) -> Result<(), FolderError> {
-        self.read()?;
-        let is_over = self.buffer.is_empty();
-        if is_over { Ok(()) } else { Err(self.damaged("any seed of this sweep".to_owned())) }
+    pub(super) fn expect_end(mut self) -> Result<(), FolderError> {
+        self.read_line()?;
+        let is_at_end = self.buffer.is_empty();
+        if is_at_end { Ok(()) } else { Err(self.damaged("any seed of this sweep".to_owned())) }
     }
 
     fn damaged(&self, run: String) -> FolderError {
-        FolderError::Damaged { path: self.path.display().to_string(), line: self.number + 1, run }
+        FolderError::Damaged { path: self.path.display().to_string(), line: self.line_count + 1, run }
     }
 }

@@ -37,13 +37,13 @@ impl Shard {
     /// Returns the seeds of this shard. The lengths of the shards of a sweep differ by at most one seed.
     pub fn of(self, seeds: &Range<u64>) -> Range<u64> {
         let length = u128::from(seeds.end - seeds.start);
-        let edge = |number: u64| {
-            let place = length * u128::from(number) / u128::from(self.count);
+        let boundary = |number: u64| {
+            let offset = length * u128::from(number) / u128::from(self.count);
             seeds.start
-                + u64::try_from(place)
+                + u64::try_from(offset)
                     .expect("the place is at most the number of seeds, which fits into 64 bits")
         };
-        edge(self.number - 1)..edge(self.number)
+        boundary(self.number - 1)..boundary(self.number)
     }
 
     /// Returns the number of this shard, counted from 1.
@@ -66,11 +66,12 @@ impl FromStr for Shard {
     type Err = ShardError;
 
     fn from_str(text: &str) -> Result<Shard, ShardError> {
-        let shape = || ShardError::Shape(text.to_owned());
-        let (number, count) = text.split_once('/').ok_or_else(shape)?;
-        let (number, count) = (number.parse().map_err(|_| shape())?, count.parse().map_err(|_| shape())?);
+        let malformed = || ShardError::Shape(text.to_owned());
+        let (number, count) = text.split_once('/').ok_or_else(malformed)?;
+        let (number, count) =
+            (number.parse().map_err(|_| malformed())?, count.parse().map_err(|_| malformed())?);
         match count {
-            0 => Err(shape()),
+            0 => Err(malformed()),
             _ if !(1..=count).contains(&number) => Err(ShardError::Range { number, count }),
             _ => Ok(Shard { number, count }),
         }
@@ -100,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shards_are_neighbours_and_miss_no_seed() {
+    fn shards_are_contiguous_and_cover_all_seeds() {
         for (seeds, count) in [(0..10, 4), (5..1_000_003, 64), (0..u64::MAX, 7), (3..6, 3)] {
             let parts: Vec<Range<u64>> = Shard::all(count).map(|shard| shard.of(&seeds)).collect();
             assert_eq!((parts[0].start, parts.last().unwrap().end), (seeds.start, seeds.end));
@@ -111,9 +112,9 @@ mod tests {
     }
 
     #[test]
-    fn they_are_counted_from_1() {
+    fn shards_are_numbered_from_1() {
         assert_eq!("3/64".parse::<Shard>().unwrap().to_string(), "3/64");
-        for (text, says) in [
+        for (text, expected) in [
             ("0/4", "from 1 to 4"),
             ("5/4", "from 1 to 4"),
             ("4", "write I/N"),
@@ -121,7 +122,7 @@ mod tests {
             ("a/b", "write I/N"),
         ] {
             let error = text.parse::<Shard>().unwrap_err().to_string();
-            assert!(error.contains(says), "{text}: {error}");
+            assert!(error.contains(expected), "{text}: {error}");
         }
     }
 }

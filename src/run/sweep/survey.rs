@@ -7,10 +7,7 @@ use std::collections::BTreeMap;
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
 use super::tally::Rate;
-
-/// Names in earlier versions.
-#[doc(hidden)]
-pub use self::SweepSummary as Survey;
+pub use crate::former_names::survey::*;
 
 /// Statistics over all runs.
 #[derive(Clone, Debug, PartialEq)]
@@ -85,8 +82,8 @@ impl SweepSummary {
 
     /// Adds figures that are shown in charts only.
     #[must_use]
-    pub fn with(mut self, more: Vec<Column>) -> SweepSummary {
-        let new: Vec<Column> = more.into_iter().filter(|column| !self.columns.contains(column)).collect();
+    pub fn with(mut self, extra: Vec<Column>) -> SweepSummary {
+        let new: Vec<Column> = extra.into_iter().filter(|column| !self.columns.contains(column)).collect();
         self.points.iter_mut().for_each(|row| row.values.resize(self.columns.len() + new.len(), Vec::new()));
         self.more = new;
         self
@@ -104,12 +101,12 @@ impl SweepSummary {
         // Runs of earlier versions only have `warnings`.
         let warnings = record.figures.get("all_warnings").or_else(|| record.figures.get("warnings"));
         self.warned += u64::from(warnings.is_some_and(|count| *count > Some(0.0)));
-        for (place, (values, column)) in
+        for (index, (values, column)) in
             row.values.iter_mut().zip(self.columns.iter().chain(&self.more)).enumerate()
         {
             match record.figures.get(&column.key()) {
                 Some(figure) => values.extend(figure),
-                None if place < self.columns.len() => self.lacking = Some(column.name.clone()),
+                None if index < self.columns.len() => self.lacking = Some(column.name.clone()),
                 None => {}
             }
         }
@@ -182,7 +179,7 @@ mod tests {
             digest: format!("{seed:016x}"),
             figures: [("a", Some(seed as f64)), ("b", None), ("c", Some(1.0))]
                 .into_iter()
-                .map(|(key, it)| (key.to_owned(), it))
+                .map(|(key, value)| (key.to_owned(), value))
                 .collect(),
         }
     }
@@ -215,7 +212,7 @@ mod tests {
         assert_eq!((none, ones.map(|ones| ones.p50)), (None, Some(1.0)));
         assert_eq!(survey.lacking, None);
         assert_eq!(
-            survey.points[1].quantiles(&survey.columns).next().unwrap().map(|it| (it.p50, it.worst)),
+            survey.points[1].quantiles(&survey.columns).next().unwrap().map(|stats| (stats.p50, stats.worst)),
             Some((5.0, 5.0))
         );
     }

@@ -19,11 +19,11 @@ pub struct Table {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cell {
     text: String,
-    side: Side,
+    alignment: CellAlignment,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Side {
+enum CellAlignment {
     Left,
     Right,
 }
@@ -31,12 +31,12 @@ enum Side {
 impl Cell {
     /// Creates a left-aligned cell.
     pub fn word(text: String) -> Cell {
-        Cell { text, side: Side::Left }
+        Cell { text, alignment: CellAlignment::Left }
     }
 
     /// Creates a right-aligned cell.
     pub fn number(text: String) -> Cell {
-        Cell { text, side: Side::Right }
+        Cell { text, alignment: CellAlignment::Right }
     }
 }
 
@@ -47,11 +47,11 @@ impl Table {
         for row in &self.rows {
             widths.iter_mut().zip(row).for_each(|(widest, cell)| *widest = width(&cell.text).max(*widest));
         }
-        let mut at = 0;
+        let mut start = 0;
         for (group, count) in &self.groups {
-            let has = widths[at..at + count].iter().sum::<usize>() + GAP * (count - 1);
-            widths[at] += width(group).saturating_sub(has);
-            at += count;
+            let available = widths[start..start + count].iter().sum::<usize>() + GAP * (count - 1);
+            widths[start] += width(group).saturating_sub(available);
+            start += count;
         }
         widths
     }
@@ -60,40 +60,45 @@ impl Table {
     /// key columns.
     pub fn aligned(&self) -> String {
         let fits = |text: &str| text.lines().all(|line| line.chars().count() <= WIDTH);
-        let whole = self.in_one();
-        if self.keys == 0 || fits(&whole) {
-            return whole;
+        let unsplit = self.format_unsplit();
+        if self.keys == 0 || fits(&unsplit) {
+            return unsplit;
         }
-        let plain = self.groups.iter().take_while(|(group, _)| group.is_empty()).count();
-        let (first, mut parts) = (self.part(&(0..plain).collect::<Vec<_>>()).in_one(), Vec::new());
-        for group in plain..self.groups.len() {
+        let ungrouped = self.groups.iter().take_while(|(group, _)| group.is_empty()).count();
+        let (first, mut parts) =
+            (self.select_groups(&(0..ungrouped).collect::<Vec<_>>()).format_unsplit(), Vec::new());
+        for group in ungrouped..self.groups.len() {
             let last: &[usize] = parts.last().map_or(&[], Vec::as_slice);
             let longer = [last, &[group]].concat();
-            if !last.is_empty() && fits(&self.part(&longer).in_one()) {
+            if !last.is_empty() && fits(&self.select_groups(&longer).format_unsplit()) {
                 parts.pop();
                 parts.push(longer);
             } else {
                 parts.push((0..self.keys).chain([group]).collect());
             }
         }
-        let parts = parts.iter().map(|groups| self.part(groups).in_one());
+        let parts = parts.iter().map(|groups| self.select_groups(groups).format_unsplit());
         std::iter::once(first).chain(parts).collect::<Vec<_>>().join("\n")
     }
 
     /// Returns a table with the columns of these groups only.
-    fn part(&self, groups: &[usize]) -> Table {
+    fn select_groups(&self, groups: &[usize]) -> Table {
         let begin = |group: usize| self.groups[..group].iter().map(|(_, count)| count).sum::<usize>();
         let columns = |group: &usize| begin(*group)..begin(*group + 1);
         let columns: Vec<usize> = groups.iter().flat_map(columns).collect();
         Table {
-            groups: groups.iter().map(|at| self.groups[*at].clone()).collect(),
+            groups: groups.iter().map(|index| self.groups[*index].clone()).collect(),
             keys: self.keys,
-            head: columns.iter().map(|at| self.head[*at].clone()).collect(),
-            rows: self.rows.iter().map(|row| columns.iter().map(|at| row[*at].clone()).collect()).collect(),
+            head: columns.iter().map(|index| self.head[*index].clone()).collect(),
+            rows: self
+                .rows
+                .iter()
+                .map(|row| columns.iter().map(|index| row[*index].clone()).collect())
+                .collect(),
         }
     }
 
-    fn in_one(&self) -> String {
+    fn format_unsplit(&self) -> String {
         let widths = self.widths();
         let mut text = String::new();
         let mut line = |cells: Vec<String>| {
@@ -101,23 +106,40 @@ impl Table {
             text.push('\n');
         };
         if self.groups.iter().any(|(group, _)| !group.is_empty()) {
-            let mut at = 0;
+            let mut start = 0;
             let group = |(group, count): &(String, usize)| {
-                let width = widths[at..at + count].iter().sum::<usize>() + GAP * (count - 1);
-                at += count;
+                let width = widths[start..start + count].iter().sum::<usize>() + GAP * (count - 1);
+                start += count;
                 format!("{group:>width$}")
             };
             line(self.groups.iter().map(group).collect());
         }
-        let is_word = |at: usize| self.rows.first().is_some_and(|row| row[at].side == Side::Left);
-        let aligned = |at: usize, cell: &str, side: Side| {
-            let width = widths[at];
-            if side == Side::Left { format!("{cell:<width$}") } else { format!("{cell:>width$}") }
+        let is_left_aligned =
+            |index: usize| self.rows.first().is_some_and(|row| row[index].alignment == CellAlignment::Left);
+        let aligned = |index: usize, cell: &str, alignment: CellAlignment| {
+            let width = widths[index];
+            if alignment == CellAlignment::Left {
+                format!("{cell:<width$}")
+            } else {
+                format!("{cell:>width$}")
+            }
         };
-        let side = |at| if is_word(at) { Side::Left } else { Side::Right };
-        line(self.head.iter().enumerate().map(|(at, head)| aligned(at, head, side(at))).collect());
+        let alignment =
+            |index| if is_left_aligned(index) { CellAlignment::Left } else { CellAlignment::Right };
+        line(
+            self.head
+                .iter()
+                .enumerate()
+                .map(|(index, head)| aligned(index, head, alignment(index)))
+                .collect(),
+        );
         for row in &self.rows {
-            line(row.iter().enumerate().map(|(at, cell)| aligned(at, &cell.text, cell.side)).collect());
+            line(
+                row.iter()
+                    .enumerate()
+                    .map(|(index, cell)| aligned(index, &cell.text, cell.alignment))
+                    .collect(),
+            );
         }
         text
     }
@@ -133,9 +155,11 @@ impl Table {
             let cells: Vec<String> = row.iter().map(|cell| cell.replace('|', "\\|")).collect();
             format!("| {} |\n", cells.join(" | "))
         };
-        let over = self.groups.iter().flat_map(|(group, count)| std::iter::repeat_n(group.as_str(), *count));
-        let over = over.chain(std::iter::repeat(""));
-        let head = over.zip(&self.head).map(|(group, head)| format!("{group} {head}").trim().to_owned());
+        let group_names =
+            self.groups.iter().flat_map(|(group, count)| std::iter::repeat_n(group.as_str(), *count));
+        let group_names = group_names.chain(std::iter::repeat(""));
+        let head =
+            group_names.zip(&self.head).map(|(group, head)| format!("{group} {head}").trim().to_owned());
         let head: Vec<String> = head.collect();
         let rule = format!("|{}\n", "---:|".repeat(self.head.len()));
         let rows = self.rows.iter().map(|row| line(row.iter().map(|cell| cell.text.as_str()).collect()));
@@ -145,7 +169,7 @@ impl Table {
     /// Formats the table as CSV (RFC 4180, but with `\n` as line end).
     pub fn csv(&self) -> String {
         let line = |row: Vec<String>| row.join(",") + "\n";
-        let rows = self.rows.iter().map(|row| line(row.iter().map(|it| csv_field(&it.text)).collect()));
+        let rows = self.rows.iter().map(|row| line(row.iter().map(|cell| csv_field(&cell.text)).collect()));
         line(self.head.iter().map(|head| csv_field(head)).collect()) + &rows.collect::<String>()
     }
 }
@@ -158,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_rows_in_three_ways() {
+    fn a_table_is_formatted_as_text_markdown_and_csv() {
         let head = ["fanout", "rate"].map(str::to_owned).to_vec();
         let row = |cells: [&str; 2]| cells.map(|cell| Cell::number(cell.to_owned())).to_vec();
         let table =
@@ -169,10 +193,10 @@ mod tests {
     }
 
     #[test]
-    fn a_group_stands_over_its_columns() {
+    fn a_group_heading_spans_its_columns() {
         let head = ["fanout", "50 %", "max"].map(str::to_owned).to_vec();
         let groups = vec![(String::new(), 1), ("time_to_all (ms)".to_owned(), 2)];
-        let rows = vec![["1", "5", "7"].map(|it| Cell::number(it.into())).to_vec()];
+        let rows = vec![["1", "5", "7"].map(|cell| Cell::number(cell.into())).to_vec()];
         let table = Table { groups, keys: 1, head, rows };
         assert_eq!(
             table.aligned(),
@@ -186,11 +210,11 @@ mod tests {
         let figures = ["one", "two", "three"].map(|name| (format!("{name}_{}", "x".repeat(30)), 1));
         let groups = [(String::new(), 1), (String::new(), 1)].into_iter().chain(figures).collect();
         let head = ["fanout", "runs", "a", "b", "c"].map(str::to_owned).to_vec();
-        let rows = vec![["4", "10", "1", "2", "3"].map(|it| Cell::number(it.into())).to_vec()];
-        let told = Table { groups, keys: 1, head, rows }.aligned();
+        let rows = vec![["4", "10", "1", "2", "3"].map(|cell| Cell::number(cell.into())).to_vec()];
+        let text = Table { groups, keys: 1, head, rows }.aligned();
         let x = "x".repeat(30);
         assert_eq!(
-            told,
+            text,
             format!(
                 "fanout  runs\n     4    10\n\n\
                  {0:8}one_{x}  two_{x}\nfanout{0:35}a{0:35}b\n     4{0:35}1{0:35}2\n\n\

@@ -47,7 +47,7 @@ impl SeedOutcome {
             Verdict::Pass => unmet.first().cloned(),
             verdict => Some(problem.unwrap_or_else(|| format!("the verdict is {verdict}"))),
         };
-        let acted =
+        let has_occurred =
             |name: &str| summary.metric(name).and_then(Metric::as_f64).is_some_and(|figure| figure > 0.0);
         SeedOutcome {
             warning: summary.warnings.first().cloned(),
@@ -55,7 +55,7 @@ impl SeedOutcome {
             seed,
             reason,
             is_unknown: summary.verdict == Verdict::Unknown,
-            acted: FAULT_EVENTS.map(|(_, name)| acted(name)),
+            acted: FAULT_EVENTS.map(|(_, name)| has_occurred(name)),
             figures: columns.iter().map(|column| column.of(summary)).collect(),
         }
     }
@@ -100,8 +100,8 @@ impl Tally {
             self.warned.0 += 1;
             self.warned.1.get_or_insert_with(|| warning.clone());
         }
-        for (count, acted) in self.acted.iter_mut().zip(outcome.acted) {
-            *count += u64::from(acted);
+        for (count, has_occurred) in self.acted.iter_mut().zip(outcome.acted) {
+            *count += u64::from(has_occurred);
         }
         if self.reached.is_empty() {
             self.reached = outcome.reached.iter().map(|(name, _)| (*name, 0)).collect();
@@ -147,10 +147,10 @@ impl Rate {
         const Z: f64 = 1.959_963_984_540_054;
         let n = runs.max(1) as f64;
         let p = failures as f64 / n;
-        let middle = (p + Z * Z / (2.0 * n)) / (1.0 + Z * Z / n);
-        let half = Z / (1.0 + Z * Z / n) * libm::sqrt(p * (1.0 - p) / n + Z * Z / (4.0 * n * n));
-        let low = if failures == 0 { 0.0 } else { (middle - half).max(0.0) };
-        let high = if failures == runs { 1.0 } else { (middle + half).min(1.0) };
+        let centre = (p + Z * Z / (2.0 * n)) / (1.0 + Z * Z / n);
+        let half_width = Z / (1.0 + Z * Z / n) * libm::sqrt(p * (1.0 - p) / n + Z * Z / (4.0 * n * n));
+        let low = if failures == 0 { 0.0 } else { (centre - half_width).max(0.0) };
+        let high = if failures == runs { 1.0 } else { (centre + half_width).min(1.0) };
         Rate { estimate: p, low, high }
     }
 }

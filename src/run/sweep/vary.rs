@@ -10,10 +10,11 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+pub use crate::former_names::vary::*;
 use crate::scenario::document::Raw;
 
 /// Maximum number of points in a grid.
-pub const MOST_POINTS: usize = 10_000;
+pub const MAX_GRID_POINTS: usize = 10_000;
 
 /// A key of the scenario and the values to try.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,8 +46,8 @@ pub enum VaryError {
     /// A value is repeated, so its runs would count twice.
     #[error("the value {0} is given twice")]
     Twice(String),
-    /// The grid has more than [`MOST_POINTS`] points.
-    #[error("the values make a grid of more than {MOST_POINTS} points")]
+    /// The grid has more than [`MAX_GRID_POINTS`] points.
+    #[error("the values make a grid of more than {MAX_GRID_POINTS} points")]
     Many,
     /// The same key is given in two options.
     #[error("the key {0} is varied twice; give all its values in one --vary option")]
@@ -64,7 +65,7 @@ impl FromStr for Vary {
         if key == "seed" {
             return Err(VaryError::Seed);
         }
-        let values = range(text)?.unwrap_or_else(|| list(text));
+        let values = parse_range(text)?.unwrap_or_else(|| parse_list(text));
         let vary = Vary { key: key.to_owned(), values };
         match vary.repeated() {
             Some(value) => Err(VaryError::Twice(value.0.clone())),
@@ -94,8 +95,8 @@ fn normal_form(json: &str) -> String {
         match value {
             serde_json::Value::Number(number) => match number.as_f64() {
                 // Up to this limit, each whole number is exact as a floating-point number.
-                Some(whole) if whole.fract() == 0.0 && whole.abs() < 9e15 => {
-                    text.push_str(&(whole as i64).to_string());
+                Some(float) if float.fract() == 0.0 && float.abs() < 9e15 => {
+                    text.push_str(&(float as i64).to_string());
                 }
                 Some(_) | None => text.push_str(&number.to_string()),
             },
@@ -131,20 +132,20 @@ fn normal_form(json: &str) -> String {
 }
 
 /// Parses a range A..B or A..=B. Returns `None` if the text is not a range of numbers.
-fn range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
+fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     let Some((first, last)) = text.split_once("..") else { return Ok(None) };
-    let (last, with_last) = last.strip_prefix('=').map_or((last, false), |last| (last, true));
+    let (last, is_inclusive) = last.strip_prefix('=').map_or((last, false), |last| (last, true));
     if first.parse::<f64>().is_err() || last.parse::<f64>().is_err() {
         return Ok(None);
     }
     let (Ok(first), Ok(last)) = (first.parse::<i64>(), last.parse::<i64>()) else {
         return Err(VaryError::Range(text.to_owned()));
     };
-    let end = i128::from(last) + i128::from(with_last);
+    let end = i128::from(last) + i128::from(is_inclusive);
     if end <= first.into() {
         return Err(VaryError::Empty(text.to_owned()));
     }
-    if end - i128::from(first) > MOST_POINTS as i128 {
+    if end - i128::from(first) > MAX_GRID_POINTS as i128 {
         return Err(VaryError::Many);
     }
     Ok(Some((i128::from(first)..end).map(|value| Raw(value.to_string())).collect()))
@@ -152,7 +153,7 @@ fn range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
 
 /// Parses values separated by commas: either all as JSON, whose objects and lists may contain commas, or each value by itself as JSON or
 /// a string.
-fn list(text: &str) -> Vec<Raw> {
+fn parse_list(text: &str) -> Vec<Raw> {
     // Replace line ends inside JSON, because each run is stored on one line.
     let json = |raw: &RawValue| Raw(raw.get().replace(['\n', '\r'], " "));
     if let Ok(values) = serde_json::from_str::<Vec<&RawValue>>(&format!("[{text}]")) {
@@ -178,18 +179,19 @@ impl Point {
 
     /// Returns the values with the last parts of their keys, such as "fanout 3, loss 0.1".
     pub fn short(&self) -> String {
-        let last = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
+        let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
         let values = self.0.iter().map(|(key, value)| match key.as_str() {
             "protocol" => label(value),
-            key => format!("{} {}", last(key), label(value)),
+            key => format!("{} {}", last_segment(key), label(value)),
         });
         values.collect::<Vec<_>>().join(", ")
     }
 
     /// Returns only the environment settings: all keys except those of the protocol and the topology, which a user can choose.
     pub fn given(&self) -> Point {
-        let is_given = |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
-        Point(self.0.iter().filter(|(key, _)| is_given(key)).cloned().collect())
+        let is_environment =
+            |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
+        Point(self.0.iter().filter(|(key, _)| is_environment(key)).cloned().collect())
     }
 
     /// Returns the point with each value in normal form, so that equal points of two sweeps have the same text.
@@ -216,21 +218,23 @@ impl Point {
 
 impl fmt::Display for Point {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let told: Vec<String> = self.0.iter().map(|(key, value)| format!("{key}={}", label(value))).collect();
-        f.write_str(&told.join(", "))
+        let labels: Vec<String> =
+            self.0.iter().map(|(key, value)| format!("{key}={}", label(value))).collect();
+        f.write_str(&labels.join(", "))
     }
 }
 
 /// Formats a value for people: strings without quotes.
-pub fn shown(value: &Raw) -> String {
+pub fn format_unquoted(value: &Raw) -> String {
     serde_json::from_str::<String>(&value.0).unwrap_or_else(|_| value.0.clone())
 }
 
 /// Formats a value for people. A protocol is written as `compare` reads it, such as gossip:fanout=3.
 pub fn label(value: &Raw) -> String {
     let choice = serde_json::from_str::<serde_json::Map<String, serde_json::Value>>(&value.0);
-    let one = choice.ok().filter(|choice| choice.len() == 1).and_then(|choice| choice.into_iter().next());
-    let Some((name, serde_json::Value::Object(settings))) = one else { return shown(value) };
+    let only_entry =
+        choice.ok().filter(|choice| choice.len() == 1).and_then(|choice| choice.into_iter().next());
+    let Some((name, serde_json::Value::Object(settings))) = only_entry else { return format_unquoted(value) };
     let setting = |(key, value): (&String, &serde_json::Value)| {
         format!("{key}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned))
     };
@@ -244,19 +248,20 @@ pub fn label(value: &Raw) -> String {
 /// Fails if a key is varied twice or the grid has too many points.
 pub fn grid(vary: &[Vary]) -> Result<Vec<Point>, VaryError> {
     let mut points = vec![Point::default()];
-    for (at, Vary { key, values }) in vary.iter().enumerate() {
-        if vary[..at].iter().any(|other| other.key == *key) {
+    for (index, Vary { key, values }) in vary.iter().enumerate() {
+        if vary[..index].iter().any(|other| other.key == *key) {
             return Err(VaryError::KeyTwice(key.clone()));
         }
-        if points.len().saturating_mul(values.len()) > MOST_POINTS {
+        if points.len().saturating_mul(values.len()) > MAX_GRID_POINTS {
             return Err(VaryError::Many);
         }
-        let with = |point: &Point, value: &Raw| {
+        let extend = |point: &Point, value: &Raw| {
             let mut settings = point.0.clone();
             settings.push((key.clone(), value.clone()));
             Point(settings)
         };
-        points = points.iter().flat_map(|point| values.iter().map(move |value| with(point, value))).collect();
+        points =
+            points.iter().flat_map(|point| values.iter().map(move |value| extend(point, value))).collect();
     }
     Ok(points)
 }
@@ -283,8 +288,8 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_varied_says_what_to_write() {
-        for (text, says) in [
+    fn invalid_options_are_rejected_with_advice() {
+        for (text, expected) in [
             ("a", "write KEY=VALUES"),
             ("a..b=1", "write KEY=VALUES"),
             ("a=", "write KEY=VALUES"),
@@ -296,7 +301,7 @@ mod tests {
             ("a=0..1000000000", "more than 10000 points"),
         ] {
             let error = text.parse::<Vary>().unwrap_err().to_string();
-            assert!(error.contains(says), "{text}: {error}");
+            assert!(error.contains(expected), "{text}: {error}");
         }
     }
 
@@ -304,8 +309,8 @@ mod tests {
     fn several_keys_make_a_grid() {
         let vary = |text: &str| text.parse::<Vary>().unwrap();
         let points = grid(&[vary("a=1,2"), vary("b=x,y")]).unwrap();
-        let told: Vec<String> = points.iter().map(ToString::to_string).collect();
-        assert_eq!(told, ["a=1, b=x", "a=1, b=y", "a=2, b=x", "a=2, b=y"]);
+        let labels: Vec<String> = points.iter().map(ToString::to_string).collect();
+        assert_eq!(labels, ["a=1, b=x", "a=1, b=y", "a=2, b=x", "a=2, b=y"]);
         assert_eq!(points[1].assignments(), ["a=1", "b=\"y\""]);
         assert_eq!(points[1].json(), Some(Raw(r#"{"a":1,"b":"y"}"#.into())));
         assert_eq!(grid(&[]).unwrap(), [Point::default()]);

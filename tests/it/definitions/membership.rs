@@ -31,7 +31,7 @@ impl Reader {
     }
 
     /// A live node fails or leaves.
-    fn ends(&mut self, now: u64, node: &str, figures: &[&'static str]) {
+    fn on_node_down(&mut self, now: u64, node: &str, figures: &[&'static str]) {
         if !self.live.remove(node) {
             return;
         }
@@ -43,7 +43,7 @@ impl Reader {
         }
     }
 
-    fn starts(&mut self, now: u64, node: &str) {
+    fn on_node_up(&mut self, now: u64, node: &str) {
         if self.left.contains(node) {
             return;
         }
@@ -60,7 +60,7 @@ impl Reader {
     }
 
     /// Something is known: the figure ends now.
-    fn close(&mut self, now: u64, is_known: impl Fn(&Reader, &'static str, &str) -> bool) {
+    fn close_intervals(&mut self, now: u64, is_known: impl Fn(&Reader, &'static str, &str) -> bool) {
         let open = std::mem::take(&mut self.open);
         let (known, open) = open.into_iter().partition(|(figure, node, _)| is_known(self, figure, node));
         self.open = open;
@@ -101,26 +101,26 @@ impl Reader {
                 self.count("false_alarms_of_healthy");
             }
         }
-        self.close(now, |_, figure, other| figure == first && other == node);
+        self.close_intervals(now, |_, figure, other| figure == first && other == node);
     }
 
     fn line(&mut self, now: u64, line: &Value, all: &BTreeSet<String>, received: &BTreeSet<u64>) {
         const FAILURE: &[&str] = &["first_suspicion", "first_detection", "all_know"];
         match text(line, "kind") {
-            "start" => self.starts(now, text(line, "node")),
-            "crash" | "wipe" => self.ends(now, text(line, "node"), FAILURE),
+            "start" => self.on_node_up(now, text(line, "node")),
+            "crash" | "wipe" => self.on_node_down(now, text(line, "node"), FAILURE),
             "pause" => _ = self.paused.insert(text(line, "node").to_owned()),
             "fault_begins" if line["what"]["for"] == "ever" => {
                 let fault = &line["what"]["fault"];
                 let hangs = names(&fault["pause"]).into_iter().chain(names(&fault["suspend"]));
-                hangs.for_each(|node| self.ends(now, &node, FAILURE));
+                hangs.for_each(|node| self.on_node_down(now, &node, FAILURE));
             }
             "invoke"
                 if line["body"]["type"] == "leave"
                     && received.contains(&line["operation"].as_u64().unwrap()) =>
             {
                 let node = text(line, "dst");
-                self.ends(now, node, &["leave_known"]);
+                self.on_node_down(now, node, &["leave_known"]);
                 self.left.insert(node.to_owned());
             }
             "event" => self.event(now, text(line, "node"), &line["body"], all),
@@ -130,7 +130,7 @@ impl Reader {
 
     /// Ends the figures whose condition holds now.
     fn end_of_instant(&mut self, now: u64) {
-        self.close(now, |reader, figure, node| {
+        self.close_intervals(now, |reader, figure, node| {
             let mut observers = reader.live.iter().filter(|other| *other != node).peekable();
             let lists = |observer: &String| reader.lists[observer].contains(node);
             observers.peek().is_some()
@@ -202,20 +202,20 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
 fn scenario(seed: u64) -> Value {
     let mut choices = Choices(seed);
     let nodes = 2 + choices.below(8);
-    let time_limit = choices.one(&[30, 60, 90]);
+    let time_limit = choices.choose(&[30, 60, 90]);
     let protocol = match choices.below(4) {
         0 => json!({ "swim": { "suspicion": 1 } }),
         1 => json!({ "swim": { "seeds": 2, "slowdown": 4, "confirmations": 2 } }),
-        2 => json!({ "heartbeat": { "timeout": choices.one(&["2s", "5s", "10s"]) } }),
+        2 => json!({ "heartbeat": { "timeout": choices.choose(&["2s", "5s", "10s"]) } }),
         _ => json!({ "heartbeat": { "phi": 4.0 } }),
     };
     let mut faults = Vec::new();
     for _ in 0..choices.below(9) {
         let node = json!([format!("n{}", choices.below(nodes))]);
         let fault = match choices.below(10) {
-            0..4 => json!({ choices.one(&["crash", "wipe", "kill"]): node }),
-            4..6 => json!({ choices.one(&["pause", "suspend"]): node }),
-            6 => json!({ "busy": { "nodes": node, "every": choices.one(&["100ms", "700ms"]) } }),
+            0..4 => json!({ choices.choose(&["crash", "wipe", "kill"]): node }),
+            4..6 => json!({ choices.choose(&["pause", "suspend"]): node }),
+            6 => json!({ "busy": { "nodes": node, "every": choices.choose(&["100ms", "700ms"]) } }),
             7 => json!({ "partition": [node, ["rest"]] }),
             8 => json!({ "cut": { "from": node, "to": "rest" } }),
             _ => json!({ "join": node }),
@@ -224,7 +224,7 @@ fn scenario(seed: u64) -> Value {
         let mut fault = json!({ "at": at, "fault": fault });
         if fault["fault"]["join"].is_null() {
             let lengths = ["100ms", "150ms", "1s", "4s", "15s", "30s", "ever"];
-            let length = choices.one(&lengths);
+            let length = choices.choose(&lengths);
             // The lists of nodes that are cut off for ever need not agree.
             let can_last =
                 ["crash", "wipe", "pause", "suspend"].iter().any(|kind| !fault["fault"][kind].is_null());
@@ -234,11 +234,11 @@ fn scenario(seed: u64) -> Value {
     }
     let mut scenario = json!({
         "name": "drawn", "seed": seed, "nodes": nodes, "protocol": protocol, "settle": "30s", "faults": faults,
-        "network": { "latency": { "exponential": { "mean": "8ms" } }, "loss": choices.one(&[0.0, 0.05, 0.3]) },
+        "network": { "latency": { "exponential": { "mean": "8ms" } }, "loss": choices.choose(&[0.0, 0.05, 0.3]) },
         "workload": { "membership": { "time_limit": format!("{time_limit}s"), "leaves": choices.below(nodes.min(3)) } }
     });
     if choices.below(3) == 0 {
-        let absence = choices.one(&["200ms", "5s", "20s"]);
+        let absence = choices.choose(&["200ms", "5s", "20s"]);
         scenario["nemesis"] =
             json!({ "kinds": ["churn"], "churn": { "session": "20s", "absence": absence } });
     }
@@ -246,9 +246,9 @@ fn scenario(seed: u64) -> Value {
 }
 
 #[test]
-fn each_figure_of_drawn_runs_follows_from_the_trace() {
+fn figures_of_random_runs_match_their_traces() {
     for seed in 0..few_or_many(8, 300) {
-        let run = Run::of(scenario(seed));
+        let run = Run::new(scenario(seed));
         let differences = run.differences(&figures(&run));
         assert!(differences.is_empty(), "{}\n{}", run.scenario, differences.join("\n"));
     }
@@ -256,9 +256,9 @@ fn each_figure_of_drawn_runs_follows_from_the_trace() {
 
 /// The cases that were wrong before: what a node does after it has left, and what others do long after a node has returned or joined.
 #[test]
-fn only_live_nodes_raise_alarms_and_only_live_nodes_are_their_victims() {
+fn false_alarms_count_only_between_live_nodes() {
     let run = |protocol: Value, leaves: u32, faults: Value| {
-        Run::of(json!({
+        Run::new(json!({
             "name": "small", "seed": 1, "nodes": 6, "protocol": protocol, "settle": "20s", "faults": faults,
             "network": { "latency": { "constant": "5ms" } },
             "workload": { "membership": { "time_limit": "60s", "leaves": leaves } }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::{Choices, Run, names, quantile, text};
-use crate::program::{TRACING, Workspace, lacks};
+use crate::program::{TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root};
 
 /// What an outsider knows about one value.
@@ -20,7 +20,7 @@ struct Spread {
 impl Spread {
     /// Returns the time from `from` until the last node had the value. For a node that went down or was paused after the first node had the value,
     /// the time begins when it runs again.
-    fn to_all(&self, from: u64, nodes: &BTreeSet<String>) -> Option<u64> {
+    fn time_to_all(&self, from: u64, nodes: &BTreeSet<String>) -> Option<u64> {
         let first = self.arrivals.values().map(|(time, _)| *time).min()?;
         let time = |node: &String| {
             let (time, up) = *self.arrivals.get(node)?;
@@ -36,7 +36,7 @@ impl Spread {
 }
 
 /// Returns the nodes that go down or hang, and never return.
-fn gone(run: &Run) -> BTreeSet<String> {
+fn removed_nodes(run: &Run) -> BTreeSet<String> {
     let faults =
         run.lines.iter().filter(|line| line["kind"] == "fault_begins" && line["what"]["for"] == "ever");
     let kinds = ["crash", "wipe", "kill", "pause", "suspend"];
@@ -71,7 +71,7 @@ fn bytes(run: &Run, values: usize) -> BTreeMap<String, Value> {
 
 /// Computes the figures from the trace.
 fn figures(run: &Run) -> BTreeMap<String, Value> {
-    let gone = gone(run);
+    let gone = removed_nodes(run);
     let nodes: BTreeSet<String> =
         (0..run.nodes()).map(|node| format!("n{node}")).filter(|node| !gone.contains(node)).collect();
     let mut values: BTreeMap<String, Spread> = BTreeMap::new();
@@ -117,8 +117,8 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
     let acknowledged =
         || values.values().filter_map(|value| Some((value, value.acknowledged?, value.asked?)));
     let times: [(&str, Vec<Option<u64>>); 3] = [
-        ("time_to_all", acknowledged().map(|(value, at, _)| value.to_all(at, &nodes)).collect()),
-        ("asked_to_all", acknowledged().map(|(value, _, asked)| value.to_all(asked, &nodes)).collect()),
+        ("time_to_all", acknowledged().map(|(value, at, _)| value.time_to_all(at, &nodes)).collect()),
+        ("asked_to_all", acknowledged().map(|(value, _, asked)| value.time_to_all(asked, &nodes)).collect()),
         ("elapsed_to_all", acknowledged().map(|(value, at, _)| value.elapsed_to_all(at, &nodes)).collect()),
     ];
     for (figure, times) in times {
@@ -146,7 +146,7 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
 fn scenario(seed: u64) -> Value {
     let mut choices = Choices(seed);
     let nodes = 3 + choices.below(12);
-    let anti_entropy = choices.one(&[json!("1s"), json!(null)]);
+    let anti_entropy = choices.choose(&[json!("1s"), json!(null)]);
     let protocol = match choices.below(4) {
         0 => json!({ "gossip": { "fanout": 1 + choices.below(3), "anti_entropy": anti_entropy } }),
         1 => json!({ "flood": {} }),
@@ -156,22 +156,22 @@ fn scenario(seed: u64) -> Value {
     let mut faults = Vec::new();
     for _ in 0..choices.below(5) {
         let node = json!([format!("n{}", choices.below(nodes))]);
-        let kind = choices.one(&["crash", "pause", "kill", "suspend", "wipe"]);
-        let length = choices.one(&["100ms", "2s", "6s", "ever"]);
+        let kind = choices.choose(&["crash", "pause", "kill", "suspend", "wipe"]);
+        let length = choices.choose(&["100ms", "2s", "6s", "ever"]);
         let at = format!("{}ms", 1 + choices.below(9_999));
         faults.push(json!({ "at": at, "for": length, "fault": { kind: node } }));
     }
     json!({
         "name": "drawn", "seed": seed, "nodes": nodes, "protocol": protocol, "settle": "10s", "faults": faults, "bytes": true,
-        "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": choices.one(&[0.0, 0.1]), "duplicate": choices.one(&[0.0, 0.1]) },
+        "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": choices.choose(&[0.0, 0.1]), "duplicate": choices.choose(&[0.0, 0.1]) },
         "workload": { "broadcast": { "time_limit": "10s", "rate": 10.0 } }
     })
 }
 
 #[test]
-fn each_figure_of_drawn_runs_follows_from_the_trace() {
+fn figures_of_random_runs_match_their_traces() {
     for seed in 0..few_or_many(8, 300) {
-        let run = Run::of(scenario(seed));
+        let run = Run::new(scenario(seed));
         let mut expected = figures(&run);
         // Forgiven values have no such times, and the trace does not say which values are forgiven.
         if run.figures["forgiven"] != 0 {
@@ -186,7 +186,7 @@ fn each_figure_of_drawn_runs_follows_from_the_trace() {
 #[cfg(unix)]
 #[test]
 fn values_that_only_reads_show_have_no_time_to_all() {
-    if lacks(&["python3", TRACING]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     const PROGRAM: &str = "

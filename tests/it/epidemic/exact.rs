@@ -98,7 +98,7 @@ fn assert_enumerated(setting: &Setting, until: u32) {
     }
 }
 
-fn all_small_settings(mode: Mode, most_nodes: u64, check: impl Fn(Setting)) {
+fn for_each_small_setting(mode: Mode, most_nodes: u64, check: impl Fn(Setting)) {
     for loss in [0.0, 0.3, 1.0] {
         for nodes in 2..=most_nodes {
             (0..=nodes).for_each(|fanout| check(setting(mode, nodes, fanout, None, loss)));
@@ -107,7 +107,7 @@ fn all_small_settings(mode: Mode, most_nodes: u64, check: impl Fn(Setting)) {
 }
 
 fn assert_every_round_enumerated(mode: Mode, most_nodes: u64, most_rounds: u32) {
-    all_small_settings(mode, most_nodes, |setting| {
+    for_each_small_setting(mode, most_nodes, |setting| {
         for rounds in 0..=most_rounds {
             assert_enumerated(&Setting { rounds: Some(rounds), ..setting }, rounds);
         }
@@ -136,7 +136,7 @@ fn push_once_matches_the_enumeration() {
     for mode in [ONCE, LEFT_OUT] {
         assert_every_round_enumerated(mode, few_or_many(4, 5), 4);
         // A rumour that informs one node per round stops one round after the last of them.
-        all_small_settings(mode, few_or_many(4, 5), |setting| {
+        for_each_small_setting(mode, few_or_many(4, 5), |setting| {
             assert_enumerated(&setting, setting.nodes as u32)
         });
     }
@@ -146,7 +146,7 @@ fn push_once_matches_the_enumeration() {
 fn limited_matches_the_enumeration() {
     for copies in [0, 1, 2, 3, 5, 7] {
         assert_every_round_enumerated(Mode::Limited { copies }, few_or_many(3, 4), 4);
-        all_small_settings(Mode::Limited { copies }, few_or_many(3, 4), |setting| {
+        for_each_small_setting(Mode::Limited { copies }, few_or_many(3, 4), |setting| {
             assert_enumerated(&setting, 4 * copies.max(1));
         });
     }

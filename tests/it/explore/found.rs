@@ -14,7 +14,7 @@ use crate::liars::counter_retries::{COUNTS_RETRIES, FaultyRetries};
 use crate::liars::g_set::{ACKNOWLEDGES_EARLY, FaultySet};
 
 /// Returns the fewest deviations that break a liar among three nodes, and the kind of the first such failure.
-fn fewest<N: Node<Workload: Workload>>(lie: u8, request: &str, most: u32) -> Option<(u32, String)> {
+fn min_deviations<N: Node<Workload: Workload>>(lie: u8, request: &str, most: u32) -> Option<(u32, String)> {
     let workload = <N::Workload as Workload>::NAME;
     let text = format!(
         r#"{{ "name": "liar", "nodes": 3, "protocol": {{ "liar": {{ "lie": {lie} }} }},
@@ -70,9 +70,15 @@ fn liars_fail_with_few_deviations_and_the_correct_node_with_none() {
     let broadcast = r#"{ "type": "broadcast", "message": 1 }"#;
     let (add, number) = (r#"{ "type": "add", "element": 1 }"#, r#"{ "type": "add", "delta": 1 }"#);
     let found = |fewest, why: &str| Some((fewest, why.to_owned()));
-    assert_eq!(fewest::<FaultyBroadcast>(NEVER_ANSWERS, broadcast, 1), found(0, "broadcast: silent"));
-    assert_eq!(fewest::<FaultyBroadcast>(LOSES_ITS_DISK, broadcast, 1), found(1, "broadcast: vanished"));
-    assert_eq!(fewest::<FaultySet>(ACKNOWLEDGES_EARLY, add, 2), found(1, "g-set: never arrived"));
-    assert_eq!(fewest::<FaultySet>(NO_LIE, add, 2), None);
-    assert_eq!(fewest::<FaultyRetries>(COUNTS_RETRIES, number, 1), found(1, "pn-counter: unacceptable"));
+    assert_eq!(min_deviations::<FaultyBroadcast>(NEVER_ANSWERS, broadcast, 1), found(0, "broadcast: silent"));
+    assert_eq!(
+        min_deviations::<FaultyBroadcast>(LOSES_ITS_DISK, broadcast, 1),
+        found(1, "broadcast: vanished")
+    );
+    assert_eq!(min_deviations::<FaultySet>(ACKNOWLEDGES_EARLY, add, 2), found(1, "g-set: never arrived"));
+    assert_eq!(min_deviations::<FaultySet>(NO_LIE, add, 2), None);
+    assert_eq!(
+        min_deviations::<FaultyRetries>(COUNTS_RETRIES, number, 1),
+        found(1, "pn-counter: unacceptable")
+    );
 }

@@ -4,11 +4,11 @@ use super::*;
 
 #[test]
 fn a_skewed_clock_has_an_offset_and_a_rate_from_the_start_of_the_fault() {
-    Case::of(2)
+    Case::new(2)
         .fault("10s..20s", json!({ "skew": { "nodes": ["n0"], "offset": "-2s", "rate": 1.5 } }))
-        .asks("9s n0 clock; 10s n0 clock; 14s n0 clock; 14s n1 clock; 20s n0 clock")
+        .requests("9s n0 clock; 10s n0 clock; 14s n0 clock; 14s n1 clock; 20s n0 clock")
         .run()
-        .shows(
+        .assert_log(
             "answer begin end",
             "9.000s answer c0<n0 9000
              10.000s begin 0
@@ -22,21 +22,24 @@ fn a_skewed_clock_has_an_offset_and_a_rate_from_the_start_of_the_fault() {
 
 #[test]
 fn a_timer_runs_at_the_clock_rate_at_which_it_was_set() {
-    Case::of(1)
+    Case::new(1)
         .fault("10s..12s", json!({ "skew": { "nodes": ["n0"], "rate": 2 } }))
-        .asks("9s n0 set t1 4s; 10s n0 set t2 6s; 11s n0 set t3 1s; 12s n0 set t4 3s")
+        .requests("9s n0 set t1 4s; 10s n0 set t2 6s; 11s n0 set t3 1s; 12s n0 set t4 3s")
         .run()
-        .shows("timer", "11.500s timer n0 t3\n13.000s timer n0 t1\n13.000s timer n0 t2\n15.000s timer n0 t4");
+        .assert_log(
+            "timer",
+            "11.500s timer n0 t3\n13.000s timer n0 t1\n13.000s timer n0 t2\n15.000s timer n0 t4",
+        );
 }
 
 #[test]
 fn the_later_of_two_skews_in_the_file_applies() {
-    Case::of(1)
+    Case::new(1)
         .fault("1s..9s", json!({ "skew": { "nodes": ["n0"], "offset": "100s" } }))
         .fault("2s..3s", json!({ "skew": { "nodes": ["n0"], "offset": "500s" } }))
-        .asks("2500ms n0 clock; 4s n0 clock")
+        .requests("2500ms n0 clock; 4s n0 clock")
         .run()
-        .shows("answer", "2.500s answer c0<n0 502500\n4.000s answer c1<n0 104000");
+        .assert_log("answer", "2.500s answer c0<n0 502500\n4.000s answer c1<n0 104000");
 }
 
 #[test]
@@ -76,8 +79,8 @@ fn clocks_never_show_a_time_before_the_start() {
     };
     let setup = Setup {
         faults: vec![fault("0s..", json!({ "skew": { "nodes": ["n0"], "offset": "-1h" } }))],
-        operations: vec![ask(Time::ZERO), ask(read("3s"))],
-        storm_end: read("9s"),
+        operations: vec![ask(Time::ZERO), ask(parse("3s"))],
+        storm_end: parse("9s"),
         ..Setup::<ClockReader>::new(1, 1, ())
     };
     let mut sim = Sim::new(setup, ());
@@ -89,11 +92,11 @@ fn clocks_never_show_a_time_before_the_start() {
 #[test]
 fn a_skew_does_not_change_random_decisions() {
     let lossy = json!({ "latency": { "uniform": { "min": "1ms", "max": "90ms" } }, "loss": 0.2 });
-    let case = || Case::of(4).network(lossy.clone()).traffic();
+    let case = || Case::new(4).network(lossy.clone()).traffic();
     let skew = json!({ "skew": { "nodes": ["n0..n3"], "offset": "3s", "rate": 0.5 } });
     assert_eq!(
-        case().run().of("deliver drop"),
-        case().fault("2s..5s", skew).run().of("deliver drop"),
+        case().run().lines_of("deliver drop"),
+        case().fault("2s..5s", skew).run().lines_of("deliver drop"),
         "a clock decides nothing of the network"
     );
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::program::{CommandOutput, Workspace, lacks};
+use crate::program::{CommandOutput, Workspace, skip_without};
 
 /// Sends each value to all peers, and answers whether it has a topology.
 const NODE: &str = r#"
@@ -30,8 +30,8 @@ for line in sys.stdin:
 "#;
 
 /// Runs two nodes, and n0 has this fault from 1 s to 2 s. Returns the lines of the trace.
-fn traced(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
-    if lacks(&["python3"]) {
+fn run_with_trace(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
+    if skip_without(&["python3"]) {
         return None;
     }
     let workspace = Workspace::with("node.py", NODE);
@@ -76,16 +76,16 @@ fn count_inputs(trace: &[Value], from: &str, to: &str) -> (usize, usize) {
 }
 
 /// In real time the last few messages may arrive after the end of the fault.
-fn is_ten(delivered: usize, more: &[&str]) -> bool {
+fn is_about_ten(delivered: usize, more: &[&str]) -> bool {
     if more.is_empty() { (10..20).contains(&delivered) } else { delivered == 10 }
 }
 
 #[test]
 fn a_killed_program_gets_ten_messages_or_requests_and_no_topology() {
     for more in [&[][..], &["--virtual"]] {
-        let Some(trace) = traced("kill", more) else { continue };
+        let Some(trace) = run_with_trace("kill", more) else { continue };
         let (delivered, dropped) = count_inputs(&trace, "crash", "start");
-        assert!(is_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
+        assert!(is_about_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
         let told = |line: &&Value| {
             line["kind"] == "deliver" && line["body"]["type"] == "told" && line["src"] == "n0"
         };
@@ -99,8 +99,8 @@ fn a_killed_program_gets_ten_messages_or_requests_and_no_topology() {
 #[test]
 fn a_suspended_program_continues_with_ten_messages_or_requests() {
     for more in [&[][..], &["--virtual"]] {
-        let Some(trace) = traced("suspend", more) else { continue };
+        let Some(trace) = run_with_trace("suspend", more) else { continue };
         let (delivered, dropped) = count_inputs(&trace, "pause", "resume");
-        assert!(is_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
+        assert!(is_about_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
     }
 }

@@ -1,7 +1,7 @@
 //! External programs get the same messages as from Maelstrom, and mistakes that Maelstrom ignores are warnings.
 
 use super::{RUMORMILL, run_faulty};
-use crate::program::{CommandOutput, Workspace, lacks};
+use crate::program::{CommandOutput, Workspace, skip_without};
 use crate::support::root;
 
 /// A node that copies all messages to stderr, and only answers `init`.
@@ -171,7 +171,7 @@ for line in sys.stdin:
 #[test]
 #[cfg(target_os = "linux")]
 fn failures_on_an_overloaded_machine_are_unknown() {
-    if lacks(&["python3"]) {
+    if skip_without(&["python3"]) {
         return;
     }
     let workspace = Workspace::with("node.py", CROWDED);
@@ -186,8 +186,8 @@ fn failures_on_an_overloaded_machine_are_unknown() {
 }
 
 /// Runs that node in real time and in virtual time.
-fn unusual(way: &str, workload: &str) -> Vec<CommandOutput> {
-    if lacks(&["python3"]) {
+fn run_unusual_node(way: &str, workload: &str) -> Vec<CommandOutput> {
+    if skip_without(&["python3"]) {
         return Vec::new();
     }
     let workspace = Workspace::with("node.py", UNUSUAL);
@@ -203,7 +203,7 @@ fn unusual(way: &str, workload: &str) -> Vec<CommandOutput> {
 
 #[test]
 fn an_incomplete_last_line_is_accepted() {
-    for output in unusual("halves", "echo") {
+    for output in run_unusual_node("halves", "echo") {
         assert_eq!(output.code, 0, "{output:?}");
     }
 }
@@ -211,21 +211,21 @@ fn an_incomplete_last_line_is_accepted() {
 /// n1 forwards requests to n0, and n0 to the service, which answers the client.
 #[test]
 fn a_node_may_forward_a_request_unchanged() {
-    for output in unusual("hands-on", "lin-kv") {
+    for output in run_unusual_node("hands-on", "lin-kv") {
         assert!(output.code == 0 && !output.contains("WARN n"), "{output:?}");
     }
 }
 
 #[test]
 fn an_invalid_line_before_init_ok_ends_the_test() {
-    for output in unusual("greets", "echo") {
+    for output in run_unusual_node("greets", "echo") {
         assert!(output.code == 1 && output.contains("Maelstrom would have aborted"), "{output:?}");
     }
 }
 
 #[test]
 fn topology_ok_has_no_other_fields() {
-    for output in unusual("tells", "broadcast") {
+    for output in run_unusual_node("tells", "broadcast") {
         assert!(output.contains("sends topology_ok with the unknown key \"near\""), "{output:?}");
         assert!(output.code == 1 && output.contains("Maelstrom would have aborted"), "{output:?}");
     }

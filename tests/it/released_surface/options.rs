@@ -22,7 +22,7 @@ const VALUES: [&str; 8] = ["word", "1", "1s", "0..2", "1/2", "n1", "a=1", "0s..1
 pub(super) struct Options(Command);
 
 impl Options {
-    pub(super) fn now() -> Options {
+    pub(super) fn current() -> Options {
         let mut command = rumormill::cli::command();
         command.build();
         Options(command)
@@ -47,19 +47,19 @@ impl Options {
     pub(super) fn refusal(&mut self, line: &str) -> Option<String> {
         let words: Vec<&str> = line.split_whitespace().collect();
         match self.0.try_get_matches_from_mut(std::iter::once(&"rumormill").chain(&words)) {
-            Ok(_) => self.takes_more(&words),
+            Ok(_) => self.check_value_count(&words),
             Err(error) => match error.kind() {
                 ErrorKind::DisplayHelp
                 | ErrorKind::DisplayVersion
                 | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
-                | ErrorKind::MissingRequiredArgument => self.takes_more(&words),
+                | ErrorKind::MissingRequiredArgument => self.check_value_count(&words),
                 _ => error.to_string().lines().next().map(str::to_owned),
             },
         }
     }
 
     /// Finds options that have begun to take another value: `run --json storm.json` would have no scenario then.
-    fn takes_more(&self, words: &[&str]) -> Option<String> {
+    fn check_value_count(&self, words: &[&str]) -> Option<String> {
         let at = words.iter().position(|word| word.starts_with('-') && *word != "--")?;
         let command = words[..at].first().map_or(Some(&self.0), |name| self.0.find_subcommand(name))?;
         let option =

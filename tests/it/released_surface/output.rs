@@ -26,7 +26,7 @@ const WORDS: [&str; 12] = [
 ];
 
 /// Runs the scripts of these releases with today's program, and lists the exit codes and the output.
-pub(super) fn of_scripts(releases: &[PathBuf]) -> BTreeSet<String> {
+pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for folder in releases.iter().map(|release| release.join("surface")).filter(|folder| folder.is_dir()) {
         let workspace = Workspace::new();
@@ -109,16 +109,16 @@ fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
 /// Leaves out entries that others imply: types of objects and arrays with content, and null beside another type.
 pub(super) fn concise(found: &BTreeSet<String>) -> Vec<String> {
     let is_implied = |entry: &&String| match entry.rsplit_once(' ') {
-        Some((path, "object")) => !beginning(found, &format!("{path}.")).is_empty(),
-        Some((path, "array")) => !beginning(found, &format!("{path}[]")).is_empty(),
-        Some((path, "null")) => beginning(found, &format!("{path} ")).len() > 1,
+        Some((path, "object")) => !entries_with_prefix(found, &format!("{path}.")).is_empty(),
+        Some((path, "array")) => !entries_with_prefix(found, &format!("{path}[]")).is_empty(),
+        Some((path, "null")) => entries_with_prefix(found, &format!("{path} ")).len() > 1,
         _ => false,
     };
     found.iter().filter(|entry| !is_implied(entry)).cloned().collect()
 }
 
 /// The entries that begin with a text.
-fn beginning<'a>(found: &'a BTreeSet<String>, text: &str) -> Vec<&'a str> {
+fn entries_with_prefix<'a>(found: &'a BTreeSet<String>, text: &str) -> Vec<&'a str> {
     let after = found.range(text.to_owned()..).map(String::as_str);
     after.take_while(|entry| entry.starts_with(text)).collect()
 }
@@ -132,9 +132,9 @@ pub(super) fn refusal(entry: &str, found: &BTreeSet<String>) -> Option<String> {
     let now = match entry.strip_prefix("exit ").and_then(|rest| rest.split_once(' ')) {
         Some((_, line)) => {
             let line = format!(" {line}");
-            beginning(found, "exit ").into_iter().filter(|it| it.ends_with(&line)).collect()
+            entries_with_prefix(found, "exit ").into_iter().filter(|it| it.ends_with(&line)).collect()
         }
-        None => beginning(found, &format!("{begin} ")),
+        None => entries_with_prefix(found, &format!("{begin} ")),
     };
     match now.is_empty() {
         true => Some("there is nothing of this name".to_owned()),

@@ -16,7 +16,7 @@ const BOUND: &str = "^(<|<=|=|>=|>)?";
 pub(super) struct Scenarios(Protocols);
 
 impl Scenarios {
-    pub(super) fn now() -> Scenarios {
+    pub(super) fn current() -> Scenarios {
         Scenarios(protocol::all())
     }
 
@@ -43,7 +43,7 @@ impl Scenarios {
         let schema = schema(&self.0);
         let keys = schema["properties"].as_object().unwrap().iter();
         let given = keys.flat_map(|(key, part)| {
-            samples(key, part, &schema).into_iter().map(|value| self.given(key, value))
+            samples(key, part, &schema).into_iter().map(|value| self.fragment(key, value))
         });
         given.map(|given| given.to_string()).filter(|given| self.refusal(given).is_none()).collect()
     }
@@ -60,7 +60,7 @@ impl Scenarios {
     }
 
     /// Returns a key with its value. A workload comes with a protocol, and a protocol with its workload.
-    fn given(&self, key: &str, value: Value) -> Value {
+    fn fragment(&self, key: &str, value: Value) -> Value {
         let name = || value.as_object().and_then(|choice| choice.keys().next()).unwrap();
         let named = match key {
             "protocol" => self.0.find(name()),
@@ -109,10 +109,10 @@ fn samples(key: &str, part: &Value, schema: &Value) -> Vec<Value> {
         return ways.iter().flat_map(|way| samples(key, way, schema)).collect();
     }
     let types = part["type"].as_array().cloned().unwrap_or_else(|| vec![part["type"].clone()]);
-    types.iter().flat_map(|kind| of_type(kind.as_str().unwrap(), key, part, schema)).collect()
+    types.iter().flat_map(|kind| samples_of_type(kind.as_str().unwrap(), key, part, schema)).collect()
 }
 
-fn of_type(kind: &str, key: &str, part: &Value, schema: &Value) -> Vec<Value> {
+fn samples_of_type(kind: &str, key: &str, part: &Value, schema: &Value) -> Vec<Value> {
     match kind {
         "null" => vec![Value::Null],
         "boolean" => vec![false.into(), true.into()],

@@ -28,12 +28,12 @@ fn check(contents: impl AsRef<[u8]>) -> CommandOutput {
 }
 
 /// Replaces a part of the valid file. Returns a description if the message does not have this beginning and these parts.
-fn case((part, other, begins, parts): &(&str, &str, &str, &[&str])) -> Option<String> {
+fn check_edit((part, other, begins, parts): &(&str, &str, &str, &[&str])) -> Option<String> {
     assert_eq!(GOOD.matches(part).count(), 1, "{part} is in the good file once");
-    misfit(GOOD.replace(part, other), &format!("{part} -> {other}"), begins, parts)
+    check_error(GOOD.replace(part, other), &format!("{part} -> {other}"), begins, parts)
 }
 
-fn misfit(contents: impl AsRef<[u8]>, what: &str, begins: &str, parts: &[&str]) -> Option<String> {
+fn check_error(contents: impl AsRef<[u8]>, what: &str, begins: &str, parts: &[&str]) -> Option<String> {
     let output = check(contents);
     let fine = output.code == 65
         && output.stdout.is_empty()
@@ -103,7 +103,7 @@ fn values_of_the_wrong_shape_are_reported_with_their_position() {
             &["network.latency: ", "only", "constant", "exponential"],
         ),
     ];
-    assert_none(cases.iter().filter_map(case));
+    assert_none(cases.iter().filter_map(check_edit));
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn values_out_of_bounds_are_reported_with_their_position() {
         (r#""message": 1"#, r#""message": 1, "mesage": 2"#, "12:", &["operations.0.request", "`mesage`"]),
         (r#""message": 1"#, r#""mesage": 1"#, "12:", &["operations.0.request", "`message`"]),
     ];
-    assert_none(cases.iter().filter_map(case));
+    assert_none(cases.iter().filter_map(check_edit));
 }
 
 #[test]
@@ -291,7 +291,7 @@ fn unknown_names_are_reported_with_their_position() {
         ),
         (r#""lost": 0"#, r#""digest": 5"#, "15:34: expect.digest: ", &["5"]),
     ];
-    assert_none(cases.iter().filter_map(case));
+    assert_none(cases.iter().filter_map(check_edit));
 }
 
 #[test]
@@ -320,13 +320,13 @@ fn invalid_json_is_reported_with_its_position() {
     ];
     let deep = [deep(63), deep(65), deep(100_000)];
     let deep = [
-        misfit(&deep[0], "63 levels", "1:2: about: ", &["a string"]),
-        misfit(&deep[1], "65 levels", "1:", &["nested deeper than 64 levels"]),
-        misfit(&deep[2], "100000 levels", "1:", &["nested deeper than 64 levels"]),
+        check_error(&deep[0], "63 levels", "1:2: about: ", &["a string"]),
+        check_error(&deep[1], "65 levels", "1:", &["nested deeper than 64 levels"]),
+        check_error(&deep[2], "100000 levels", "1:", &["nested deeper than 64 levels"]),
     ];
     let files = cases
         .iter()
-        .map(|(bytes, begins, parts)| misfit(bytes, &String::from_utf8_lossy(bytes), begins, parts));
+        .map(|(bytes, begins, parts)| check_error(bytes, &String::from_utf8_lossy(bytes), begins, parts));
     assert_none(files.chain(deep).flatten());
 }
 

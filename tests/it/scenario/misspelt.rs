@@ -188,7 +188,7 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
     let allowed: BTreeSet<&str> = allowed.unwrap_or_default().split(", ").collect();
     let there_are = siblings(schema, pointer);
     // Only the workload that the protocol serves is allowed, and only the figures of that workload.
-    let is_workload = holder_of(pointer) == "/properties/workload";
+    let is_workload = enclosing_schema(pointer) == "/properties/workload";
     let all_allowed = match pointer.contains("/Expect/") || is_workload {
         true => {
             allowed.contains(right)
@@ -217,7 +217,7 @@ fn sites(schema: &Value) -> BTreeMap<String, Site> {
         EVERYTHING.replace(word, other)
     });
     let mut sites = BTreeMap::new();
-    for text in std::iter::once(EVERYTHING.to_owned()).chain(turns).chain(OTHERS.map(in_place)) {
+    for text in std::iter::once(EVERYTHING.to_owned()).chain(turns).chain(OTHERS.map(with_overrides)) {
         let value: Value = serde_json::from_str(&text).expect("the text is JSON");
         let mut spots = Locator { text: &text, at: 0, offsets: BTreeMap::new() };
         spots.value("");
@@ -232,7 +232,7 @@ fn sites(schema: &Value) -> BTreeMap<String, Site> {
 }
 
 /// Returns `everything.json` with some of its keys replaced.
-fn in_place(other: &str) -> String {
+fn with_overrides(other: &str) -> String {
     let mut text: Value = serde_json::from_str(EVERYTHING).expect("the text is JSON");
     let other: Value = serde_json::from_str(other).expect("what stands in its place is JSON");
     for (key, part) in other.as_object().expect("an object stands in its place") {
@@ -409,8 +409,8 @@ fn siblings<'a>(root: &'a Value, pointer: &str) -> BTreeSet<&'a str> {
         let words = schema["enum"].as_array().into_iter().flatten().chain(schema.get("const"));
         keys.chain(words.filter_map(Value::as_str)).collect::<Vec<&str>>()
     };
-    let holder = holder_of(pointer);
-    let above = up(holder);
+    let holder = enclosing_schema(pointer);
+    let above = parent(holder);
     match root.pointer(above).and_then(Value::as_array) {
         Some(choices) if above.ends_with("/oneOf") => choices.iter().flat_map(words).collect(),
         Some(_) | None => root.pointer(holder).map(words).into_iter().flatten().collect(),
@@ -418,10 +418,10 @@ fn siblings<'a>(root: &'a Value, pointer: &str) -> BTreeSet<&'a str> {
 }
 
 /// Returns the part of the schema that a key or word belongs to.
-fn holder_of(pointer: &str) -> &str {
-    if pointer.ends_with("/const") { up(pointer) } else { up(up(pointer)) }
+fn enclosing_schema(pointer: &str) -> &str {
+    if pointer.ends_with("/const") { parent(pointer) } else { parent(parent(pointer)) }
 }
 
-fn up(pointer: &str) -> &str {
+fn parent(pointer: &str) -> &str {
     pointer.rsplit_once('/').map_or("", |(above, _)| above)
 }

@@ -94,7 +94,7 @@ fn value(raw: &RawValue) -> Option<Value> {
 }
 
 /// Returns the value of a key. A line that repeats one of these keys is no message.
-fn once<'a>(pairs: &[(String, &'a RawValue)], key: &str) -> Result<Option<&'a RawValue>, ()> {
+fn unique_field<'a>(pairs: &[(String, &'a RawValue)], key: &str) -> Result<Option<&'a RawValue>, ()> {
     let mut found = pairs.iter().filter(|(name, _)| name == key).map(|(_, raw)| *raw);
     let first = found.next();
     if found.next().is_some() { Err(()) } else { Ok(first) }
@@ -103,11 +103,11 @@ fn once<'a>(pairs: &[(String, &'a RawValue)], key: &str) -> Result<Option<&'a Ra
 impl<'a> Incoming<'a> {
     fn read(line: &'a str) -> Option<Incoming<'a>> {
         let Object(outer) = serde_json::from_str(line).ok()?;
-        let Object(body) = serde_json::from_str(once(&outer, "body").ok()??.get()).ok()?;
-        let head = |key| Some(once(&body, key).ok()?.filter(|raw| raw.get() != "null"));
+        let Object(body) = serde_json::from_str(unique_field(&outer, "body").ok()??.get()).ok()?;
+        let head = |key| Some(unique_field(&body, key).ok()?.filter(|raw| raw.get() != "null"));
         Some(Incoming {
-            src: text(once(&outer, "src").ok()??)?,
-            dest: text(once(&outer, "dest").ok()??)?,
+            src: text(unique_field(&outer, "src").ok()??)?,
+            dest: text(unique_field(&outer, "dest").ok()??)?,
             tag: head("type")?.and_then(text),
             msg_id: head("msg_id")?.and_then(number).filter(|number| *number < 1 << 63),
             is_reply: head("in_reply_to")?.is_some(),
@@ -116,7 +116,7 @@ impl<'a> Incoming<'a> {
     }
 
     fn field(&self, key: &str) -> Option<&'a RawValue> {
-        once(&self.body, key).ok()?
+        unique_field(&self.body, key).ok()?
     }
 }
 

@@ -54,7 +54,7 @@ fn values() -> impl Strategy<Value = Value> {
     ]
 }
 
-fn several<T: std::fmt::Debug>(some: impl Strategy<Value = T>) -> impl Strategy<Value = Vec<T>> {
+fn vec_of<T: std::fmt::Debug>(some: impl Strategy<Value = T>) -> impl Strategy<Value = Vec<T>> {
     prop::collection::vec(some, 0..4)
 }
 
@@ -63,10 +63,10 @@ fn messages() -> impl Strategy<Value = Message> {
     let _ = |message| match message {
         Message::Rumor { .. } | Message::Digest { .. } | Message::Differ(_) | Message::Repair(_) => {}
     };
-    let numbers = || several(any::<u64>());
+    let numbers = || vec_of(any::<u64>());
     let differ =
         (any::<u64>(), numbers(), numbers()).prop_map(|(of, buckets, have)| Differ { of, buckets, have });
-    let repair = (several(values()), numbers()).prop_map(|(messages, want)| Repair { messages, want });
+    let repair = (vec_of(values()), numbers()).prop_map(|(messages, want)| Repair { messages, want });
     prop_oneof![
         (values(), any::<u32>()).prop_map(|(message, hops)| Message::Rumor { message, hops }),
         numbers().prop_map(|sums| Message::Digest { sums: sums.into() }),
@@ -82,12 +82,12 @@ fn flood_messages() -> impl Strategy<Value = flood::Message> {
         Message::Tell { .. } | Message::Ack { .. } | Message::Hello { .. } | Message::Welcome { .. } => {}
     };
     let told = (values(), any::<Option<u32>>()).prop_map(|(message, hops)| Told { message, hops });
-    let receipt = (any::<u64>(), several(any::<u64>()))
+    let receipt = (any::<u64>(), vec_of(any::<u64>()))
         .prop_map(|(disk, numbers)| Receipt { disk, numbers: numbers.into() });
     prop_oneof![
-        (several(told), prop::option::of(receipt))
+        (vec_of(told), prop::option::of(receipt))
             .prop_map(|(messages, receipt)| Message::Tell { messages: messages.into(), receipt }),
-        several(any::<u64>()).prop_map(|numbers| Message::Ack { numbers: numbers.into() }),
+        vec_of(any::<u64>()).prop_map(|numbers| Message::Ack { numbers: numbers.into() }),
         any::<u64>().prop_map(|disk| Message::Hello { disk }),
         any::<u64>().prop_map(|disk| Message::Welcome { disk }),
     ]
@@ -116,7 +116,7 @@ fn responses() -> impl Strategy<Value = Response> {
     };
     prop_oneof![
         Just(Response::BroadcastOk),
-        several(values()).prop_map(|messages| Response::ReadOk { messages: messages.into_iter().collect() }),
+        vec_of(values()).prop_map(|messages| Response::ReadOk { messages: messages.into_iter().collect() }),
         (any::<u64>(), any::<u64>(), any::<u64>()).prop_map(stats),
         (0..1_000_u64, 0..1_000_u64, 0..9_u64).prop_map(stats),
     ]

@@ -2,10 +2,10 @@
 
 use expect_test::expect;
 use rumormill::protocol::gossip::{Config, Gossip};
-use rumormill::stdio::{MOST_WAITING_BYTES, MOST_WAITING_LINES, Stdio};
+use rumormill::stdio::{MAX_QUEUED_BYTES, MAX_QUEUED_LINES, Stdio};
 use rumormill::time::{Span, Time};
 
-use super::{INIT, from_c1, gossip_without_repair, line, send_line, started, take, transcript};
+use super::{INIT, from_c1, gossip_without_repair, line, send_line, started_host, take, transcript};
 
 #[test]
 fn before_init_requests_are_refused_and_messages_wait() {
@@ -100,7 +100,7 @@ fn after_an_invalid_init_the_node_accepts_a_valid_one() {
 
 #[test]
 fn invalid_messages_are_skipped_and_counted() {
-    let mut host = started();
+    let mut host = started_host();
     let deep = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
     let garbage: Vec<Vec<u8>> = vec![
         b"garbage".to_vec(),
@@ -217,7 +217,7 @@ fn invalid_requests_are_refused_with_a_reason() {
 
 #[test]
 fn values_above_the_maximum_depth_are_refused() {
-    let mut host = started();
+    let mut host = started_host();
     for (depth, code) in [(100, None), (101, Some(12)), (5_000, Some(12))] {
         for (open, close) in [("[", "]"), ("{\"a\":", "}")] {
             let value = format!("{}1{}", open.repeat(depth), close.repeat(depth));
@@ -231,7 +231,7 @@ fn values_above_the_maximum_depth_are_refused() {
 
 #[test]
 fn a_msg_id_is_an_integer_below_two_to_the_63() {
-    let mut host = started();
+    let mut host = started_host();
     let mut read = |msg_id: &str| {
         let line = from_c1(&format!(r#"{{"type": "read", "msg_id": {msg_id}}}"#));
         send_line(&mut host, line, Time::ZERO).first().map(|sent| sent.in_reply_to)
@@ -247,7 +247,7 @@ fn a_msg_id_is_an_integer_below_two_to_the_63() {
 
 #[test]
 fn errors_and_answers_are_never_answered() {
-    let mut host = started();
+    let mut host = started_host();
     for src in ["c1", "n2", "n1", ""] {
         for body in [
             r#"{"type": "error", "msg_id": 1, "code": 10, "text": "?"}"#,
@@ -265,7 +265,7 @@ fn errors_and_answers_are_never_answered() {
             assert_eq!(host.skipped(), counted + 1, "{src}: {body}");
         }
     }
-    assert_eq!(host.node::<Gossip>(), started().node::<Gossip>());
+    assert_eq!(host.node::<Gossip>(), started_host().node::<Gossip>());
 }
 
 #[test]
@@ -307,7 +307,7 @@ fn a_topology_contains_this_node_and_only_known_nodes() {
 
 #[test]
 fn values_keep_their_notation_and_equal_ones_are_stored_once() {
-    let mut host = started();
+    let mut host = started_host();
     for value in [
         "null",
         "true",
@@ -378,18 +378,18 @@ fn the_number_of_lines_that_wait_for_init_is_limited() {
     };
     let mut host = gossip_without_repair();
     (0..5_000).for_each(|value| host.line(rumor(&value.to_string()).as_bytes(), Time::ZERO));
-    assert_eq!(host.skipped(), 5_000 - MOST_WAITING_LINES as u64);
-    assert_eq!(known(&mut host), MOST_WAITING_LINES);
+    assert_eq!(host.skipped(), 5_000 - MAX_QUEUED_LINES as u64);
+    assert_eq!(known(&mut host), MAX_QUEUED_LINES);
 
     let mut host = gossip_without_repair();
     let long = "x".repeat(50_000);
     (0..100).for_each(|value| host.line(rumor(&format!("\"{value} {long}\"")).as_bytes(), Time::ZERO));
-    assert_eq!(known(&mut host), MOST_WAITING_BYTES / rumor(&format!("\"99 {long}\"")).len());
+    assert_eq!(known(&mut host), MAX_QUEUED_BYTES / rumor(&format!("\"99 {long}\"")).len());
 
     // A line that can never fit is dropped alone.
     let mut host = gossip_without_repair();
     host.line(rumor("1").as_bytes(), Time::ZERO);
-    host.line(rumor(&format!("\"{}\"", "x".repeat(MOST_WAITING_BYTES))).as_bytes(), Time::ZERO);
+    host.line(rumor(&format!("\"{}\"", "x".repeat(MAX_QUEUED_BYTES))).as_bytes(), Time::ZERO);
     assert_eq!((host.skipped(), known(&mut host)), (1, 1));
 }
 
@@ -431,7 +431,7 @@ fn the_node_starts_when_its_peers_can_be_expected_to_run() {
 /// Names and types come from outside, and stderr may be a terminal.
 #[test]
 fn log_lines_have_no_control_characters() {
-    let mut host = started();
+    let mut host = started_host();
     let strange = "x\\u001b[31m\\u0000\\ny";
     for body in
         [r#"{"type": "STRANGE"}"#, r#"{"type": "STRANGE", "in_reply_to": 1}"#, r#"{"STRANGE": 1}"#, r#"{}"#]

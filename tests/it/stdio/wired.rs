@@ -67,10 +67,10 @@ impl Pair {
     }
 
     fn ask(&mut self, name: &str, body: &str) -> String {
-        self.ask_while(name, body, |_| false)
+        self.ask_with_loss(name, body, |_| false)
     }
 
-    fn ask_while(&mut self, name: &str, body: &str, lost: impl Fn(&Sent) -> bool) -> String {
+    fn ask_with_loss(&mut self, name: &str, body: &str, lost: impl Fn(&Sent) -> bool) -> String {
         let mut to_clients =
             self.deliver(format!(r#"{{"src": "c1", "dest": "{name}", "body": {body}}}"#), lost);
         assert_eq!(to_clients.len(), 1, "one answer to one question");
@@ -84,10 +84,10 @@ fn two_served_nodes_gossip_and_repair_losses() {
     pair.ask("n1", r#"{"type": "broadcast", "message": "told", "msg_id": 2}"#);
     assert_eq!(pair.ask("n2", READ), r#"{"type": "read_ok", "messages": ["told"], "in_reply_to": 9"#);
 
-    pair.ask_while("n1", r#"{"type": "broadcast", "message": {"a": 1e400}, "msg_id": 3}"#, |sent| {
+    pair.ask_with_loss("n1", r#"{"type": "broadcast", "message": {"a": 1e400}, "msg_id": 3}"#, |sent| {
         sent.tag == "rumor"
     });
-    pair.ask_while("n2", r#"{"type": "broadcast", "message": null, "msg_id": 3}"#, |sent| {
+    pair.ask_with_loss("n2", r#"{"type": "broadcast", "message": null, "msg_id": 3}"#, |sent| {
         sent.tag == "rumor"
     });
     assert_eq!(pair.ask("n2", READ), r#"{"type": "read_ok", "messages": ["told", null], "in_reply_to": 9"#);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use assert_cmd::cargo::cargo_bin;
 
-use rumormill::sweep::checksum::sealed;
+use rumormill::sweep::checksum::with_checksum;
 
 use super::{run, sweep, workspace};
 use crate::program::Workspace;
@@ -139,7 +139,7 @@ fn another_build_does_not_continue_a_sweep() {
     let digest = &last[last.find("\"digest\":\"").unwrap() + 10..][..16];
     // Another build would have written this line.
     let (fields, _) = last.rsplit_once(",\"sum\"").unwrap();
-    let other = sealed(&(fields.replace(digest, "0123456789abcdef") + "}"));
+    let other = with_checksum(&(fields.replace(digest, "0123456789abcdef") + "}"));
     let part = runs.lines().take(3).map(|line| line.to_owned() + "\n").collect::<String>() + &other;
     std::fs::remove_file(workspace.path("kept/runs.jsonl")).unwrap();
     workspace.write("kept/runs.jsonl.part", part);

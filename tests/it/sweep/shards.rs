@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill::sweep::merge::{Merged, merge, whole};
+use rumormill::sweep::merge::{Merged, merge, read_parts};
 use rumormill::sweep::run_line::RunLine;
 
 use super::{run, sweep, workspace};
@@ -62,7 +62,7 @@ fn a_truncated_merge_continues_and_a_complete_one_is_kept() {
 fn an_interrupted_merge_continues() {
     let workspace = sharded("");
     let folders: Vec<PathBuf> = (1..=4).map(|shard| workspace.path(&format!("part-{shard}"))).collect();
-    let (manifest, parts) = whole(&folders).unwrap();
+    let (manifest, parts) = read_parts(&folders).unwrap();
     let (stop, mut seen) = (AtomicBool::new(false), 0);
     let see = |_: usize, _: &RunLine| {
         seen += 1;

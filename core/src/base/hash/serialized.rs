@@ -37,7 +37,7 @@ const LEFT_OUT: u64 = 0x1EF7_0007;
 /// Feeds all parts of a value to a hasher.
 struct Feeder<'a, C>(&'a mut Words<C>);
 
-/// Feeds the elements of a list or a map, and then their number, because some lists do not know it before.
+/// Feeds the elements of a list or a map, and then their count, which some lists do not know in advance.
 struct Elements<'a, C> {
     hasher: &'a mut Words<C>,
     count: u64,
@@ -84,17 +84,17 @@ impl<'a, C: Chain> Serializer for Feeder<'a, C> {
         serialize_i128 write_i128 i128, serialize_u128 write_u128 u128
     }
 
-    /// `Value` and other types then choose a form that is quick to hash.
+    /// Returns `false`, so that `Value` and other types choose a form that is quick to hash.
     #[inline(always)]
     fn is_human_readable(&self) -> bool {
         false
     }
 
-    fn serialize_bool(self, truth: bool) -> Fed {
-        self.serialize_u8(truth.into())
+    fn serialize_bool(self, value: bool) -> Fed {
+        self.serialize_u8(value.into())
     }
-    fn serialize_char(self, letter: char) -> Fed {
-        self.serialize_u32(letter.into())
+    fn serialize_char(self, c: char) -> Fed {
+        self.serialize_u32(c.into())
     }
     fn serialize_f32(self, number: f32) -> Fed {
         self.serialize_u32(number.to_bits())
@@ -178,7 +178,6 @@ impl<'a, C: Chain> Serializer for Feeder<'a, C> {
         self.0.write_u32(variant);
         Ok(self)
     }
-    /// Text that is formatted on demand, without a copy in memory.
     fn collect_str<T: Display + ?Sized>(self, text: &T) -> Fed {
         self.serialize_str(&text.to_string())
     }
@@ -308,12 +307,12 @@ mod tests {
 
     #[test]
     fn a_value_that_cannot_be_serialized_has_a_hash() {
-        struct Broken;
-        impl Serialize for Broken {
+        struct FailsToSerialize;
+        impl Serialize for FailsToSerialize {
             fn serialize<S: Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
                 Err(ser::Error::custom("broken"))
             }
         }
-        assert_ne!(stable_hash(&Broken), stable_hash(&()));
+        assert_ne!(stable_hash(&FailsToSerialize), stable_hash(&()));
     }
 }

@@ -4,7 +4,7 @@ use super::*;
 use expect_test::expect;
 
 #[test]
-fn golden_vectors_fix_the_key_scheme_for_good() {
+fn golden_vectors_pin_the_key_scheme() {
     let key = Key::new(17, "net").with(1 << 32 | 2).with(5_000_000).with(0);
     let mut stream = key.stream();
     expect!["[e7418e4deb7a4239, 5496befb8ad93c0f, 20d9fbf79bec4e30]"]
@@ -69,22 +69,22 @@ fn distributions_have_their_means_and_medians() {
     let median = Span::from_millis(20);
     let above = (0..100_000).filter(|_| stream.lognormal(median, 0.5) > median).count();
     assert!((49_300..50_700).contains(&above), "{above}");
-    let least = Span::from_nanos(3);
-    let drawn: Vec<_> = (0..100).map(|_| stream.span(least, Span::from_nanos(4)).as_nanos()).collect();
-    assert!(drawn.contains(&3) && drawn.contains(&4) && drawn.iter().all(|n| (3..=4).contains(n)));
+    let min = Span::from_nanos(3);
+    let samples: Vec<_> = (0..100).map(|_| stream.span(min, Span::from_nanos(4)).as_nanos()).collect();
+    assert!(samples.contains(&3) && samples.contains(&4) && samples.iter().all(|n| (3..=4).contains(n)));
 }
 
 #[test]
-fn a_tally_counts_within_an_instant_only() {
-    let mut tally = OccurrenceCounter::default();
+fn occurrence_counts_reset_at_each_instant() {
+    let mut counter = OccurrenceCounter::default();
     let (now, later) = (Time::from_nanos(5), Time::from_nanos(6));
     for count in 0..1_000 {
-        assert_eq!(tally.next(now, (1, 2)), count);
-        assert_eq!(tally.next(now, (count, 7)), 0);
+        assert_eq!(counter.next(now, (1, 2)), count);
+        assert_eq!(counter.next(now, (count, 7)), 0);
     }
-    assert_eq!(tally.next(later, (1, 2)), 0);
-    tally.compare(later, MayRepeat::No);
-    assert_eq!((tally.next(later, (3, 4)), tally.next(later, (3, 4))), (0, 1));
-    tally.compare(later, MayRepeat::Possibly);
-    assert_eq!((tally.next(later, (1, 2)), tally.next(later, (3, 4))), (1, 2));
+    assert_eq!(counter.next(later, (1, 2)), 0);
+    counter.compare(later, MayRepeat::No);
+    assert_eq!((counter.next(later, (3, 4)), counter.next(later, (3, 4))), (0, 1));
+    counter.compare(later, MayRepeat::Possibly);
+    assert_eq!((counter.next(later, (1, 2)), counter.next(later, (3, 4))), (1, 2));
 }

@@ -19,7 +19,7 @@ enum ByteOrder {
 }
 
 /// Detects the encoding of a file from its first bytes. Returns the encoding and the length of the byte-order mark.
-fn encoding(start: &[u8]) -> (Encoding, usize) {
+fn detect_encoding(start: &[u8]) -> (Encoding, usize) {
     match start {
         [0xEF, 0xBB, 0xBF, ..] => (Encoding::Utf8, 3),
         [0xFF, 0xFE, ..] => (Encoding::Utf16(ByteOrder::Little), 2),
@@ -35,12 +35,12 @@ fn encoding(start: &[u8]) -> (Encoding, usize) {
 ///
 /// # Errors
 /// If the first bytes cannot be read.
-pub fn utf8(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
+pub fn utf8_reader(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     let mut reader = BufReader::with_capacity(1 << 16, file);
     let mut start = Vec::new();
     reader.by_ref().take(3).read_to_end(&mut start)?;
-    let (encoding, mark) = encoding(&start);
-    let rest = Cursor::new(start.split_off(mark)).chain(reader);
+    let (encoding, bom_len) = detect_encoding(&start);
+    let rest = Cursor::new(start.split_off(bom_len)).chain(reader);
     Ok(match encoding {
         Encoding::Utf8 => Box::new(rest),
         Encoding::Utf16(order) => Box::new(BufReader::new(Utf16 { rest, order, decoded: Vec::new() })),
@@ -49,13 +49,13 @@ pub fn utf8(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
 
 /// Converts text to UTF-8 without a byte-order mark. Unpaired surrogates in UTF-16 become replacement characters.
 pub fn to_utf8(bytes: Vec<u8>) -> Vec<u8> {
-    let (encoding, mark) = encoding(&bytes);
+    let (encoding, bom_len) = detect_encoding(&bytes);
     match encoding {
-        Encoding::Utf8 if mark == 0 => bytes,
-        Encoding::Utf8 => bytes[mark..].to_vec(),
+        Encoding::Utf8 if bom_len == 0 => bytes,
+        Encoding::Utf8 => bytes[bom_len..].to_vec(),
         Encoding::Utf16(order) => {
-            let units = bytes[mark..].chunks_exact(2).map(|unit| order.unit([unit[0], unit[1]]));
-            let characters = char::decode_utf16(units).map(|it| it.unwrap_or(char::REPLACEMENT_CHARACTER));
+            let units = bytes[bom_len..].chunks_exact(2).map(|unit| order.unit([unit[0], unit[1]]));
+            let characters = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER));
             characters.collect::<String>().into_bytes()
         }
     }
@@ -80,7 +80,7 @@ struct Utf16<R> {
 
 impl<R: Read> Utf16<R> {
     /// Reads the next UTF-16 code unit; `None` at the end. If a truncated file ends with a single byte, that byte is dropped.
-    fn unit(&mut self) -> io::Result<Option<u16>> {
+    fn read_unit(&mut self) -> io::Result<Option<u16>> {
         let mut bytes = [0; 2];
         match self.rest.read_exact(&mut bytes) {
             Ok(()) => Ok(Some(self.order.unit(bytes))),
@@ -89,10 +89,10 @@ impl<R: Read> Utf16<R> {
         }
     }
 
-    fn character(&mut self) -> io::Result<Option<char>> {
-        let Some(first) = self.unit()? else { return Ok(None) };
+    fn read_char(&mut self) -> io::Result<Option<char>> {
+        let Some(first) = self.read_unit()? else { return Ok(None) };
         let is_pair = (0xD800..0xDC00).contains(&first);
-        let second = if is_pair { self.unit()? } else { None };
+        let second = if is_pair { self.read_unit()? } else { None };
         let decoded = char::decode_utf16([first].into_iter().chain(second)).next();
         Ok(decoded.map(|decoded| decoded.unwrap_or(char::REPLACEMENT_CHARACTER)))
     }
@@ -103,7 +103,7 @@ impl<R: Read> Read for Utf16<R> {
         let mut count = 0;
         while count < buffer.len() {
             if self.decoded.is_empty() {
-                let Some(character) = self.character()? else { break };
+                let Some(character) = self.read_char()? else { break };
                 self.decoded.extend(character.encode_utf8(&mut [0; 4]).bytes().rev());
             }
             buffer[count] = self.decoded.pop().expect("a character has a byte");
@@ -122,7 +122,7 @@ mod tests {
         let text = "{\"name\": \"été 🙂\"}\r\n";
         let utf16 = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
         let (little, big) = (utf16(u16::to_le_bytes), utf16(u16::to_be_bytes));
-        let saved = [
+        let files = [
             text.as_bytes().to_vec(),
             [&[0xEF, 0xBB, 0xBF], text.as_bytes()].concat(),
             [&[0xFF, 0xFE], &little[..]].concat(),
@@ -130,20 +130,20 @@ mod tests {
             little,
             big,
         ];
-        for bytes in saved {
+        for bytes in files {
             assert_eq!(to_utf8(bytes.clone()), text.as_bytes(), "{bytes:?}");
-            let mut read = String::new();
-            utf8(Cursor::new(bytes)).unwrap().read_to_string(&mut read).unwrap();
-            assert_eq!(read, text);
+            let mut decoded = String::new();
+            utf8_reader(Cursor::new(bytes)).unwrap().read_to_string(&mut decoded).unwrap();
+            assert_eq!(decoded, text);
         }
     }
 
     #[test]
     fn short_and_broken_texts_are_read_as_far_as_they_go() {
         for (bytes, text) in [(&b""[..], ""), (b"a", "a"), (&[0xFF, 0xFE, b'a', 0, b'b'], "a")] {
-            let mut read = String::new();
-            utf8(Cursor::new(bytes)).unwrap().read_to_string(&mut read).unwrap();
-            assert_eq!(read, text);
+            let mut decoded = String::new();
+            utf8_reader(Cursor::new(bytes)).unwrap().read_to_string(&mut decoded).unwrap();
+            assert_eq!(decoded, text);
         }
     }
 }

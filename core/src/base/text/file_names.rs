@@ -6,15 +6,16 @@ use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
 /// The private character for a byte is this number plus the byte. These are the last 128 characters of Unicode.
-const FIRST: u32 = 0x10_FF00;
+const PRIVATE_CHAR_BASE: u32 = 0x10_FF00;
 
 /// Returns a file name as text.
 pub fn from_os(name: &OsStr) -> String {
-    let private = |byte: u8| char::from_u32(FIRST + u32::from(byte)).expect("it is no surrogate");
+    let to_private =
+        |byte: u8| char::from_u32(PRIVATE_CHAR_BASE + u32::from(byte)).expect("it is no surrogate");
     let mut text = String::new();
     for part in name.as_encoded_bytes().utf8_chunks() {
         text.push_str(part.valid());
-        text.extend(part.invalid().iter().copied().map(private));
+        text.extend(part.invalid().iter().copied().map(to_private));
     }
     text
 }
@@ -42,7 +43,10 @@ pub fn to_path(text: &str) -> PathBuf {
 
 /// Returns the byte that a private character stands for.
 pub(super) fn raw_byte(c: char) -> Option<u8> {
-    u32::from(c).checked_sub(FIRST).and_then(|byte| u8::try_from(byte).ok()).filter(|byte| *byte >= 0x80)
+    u32::from(c)
+        .checked_sub(PRIVATE_CHAR_BASE)
+        .and_then(|byte| u8::try_from(byte).ok())
+        .filter(|byte| *byte >= 0x80)
 }
 
 #[cfg(all(test, unix))]

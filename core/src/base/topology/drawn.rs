@@ -1,4 +1,4 @@
-//! Topologies with random links. They are drawn from the number of nodes, so every run has the same.
+//! Topologies with random links. The seed is the number of nodes, so all runs of one size have the same links.
 
 use std::collections::BTreeSet;
 
@@ -16,23 +16,23 @@ pub(super) fn links(topology: Topology, count: u32) -> Vec<Vec<NodeId>> {
     match topology {
         Topology::RandomRegular(degree) => add_regular_graph(&mut links, degree, &mut stream),
         Topology::Random { outbound, inbound } => {
-            let mut chosen_by = vec![0; count as usize];
+            let mut in_degree = vec![0; count as usize];
             for node in 0..count {
-                let mut chosen = 0;
+                let mut out_degree = 0;
                 // Most nodes have room until the end, because `inbound` is at least `outbound`.
                 for _ in 0..count.saturating_mul(4) {
                     let other = stream.below(count.into()) as u32;
-                    let has_room = chosen_by[other as usize] < inbound;
-                    if chosen < outbound
+                    let has_room = in_degree[other as usize] < inbound;
+                    if out_degree < outbound
                         && other != node
                         && has_room
                         && !links[node as usize].contains(&other)
                     {
-                        chosen_by[other as usize] += 1;
+                        in_degree[other as usize] += 1;
                         link(&mut links, node, other);
-                        chosen += 1;
+                        out_degree += 1;
                     }
-                    if chosen == outbound {
+                    if out_degree == outbound {
                         break;
                     }
                 }
@@ -43,26 +43,26 @@ pub(super) fn links(topology: Topology, count: u32) -> Vec<Vec<NodeId>> {
                 for step in 1..=k / 2 {
                     let near = (node + step) % count;
                     let far = stream.below(count.into()) as u32;
-                    let is_free = far != node && !links[node as usize].contains(&far);
-                    link(&mut links, node, if stream.chance(rewire) && is_free { far } else { near });
+                    let can_link = far != node && !links[node as usize].contains(&far);
+                    link(&mut links, node, if stream.chance(rewire) && can_link { far } else { near });
                 }
             }
         }
         _ => {}
     }
-    links.into_iter().map(|near| near.into_iter().map(NodeId).collect()).collect()
+    links.into_iter().map(|peers| peers.into_iter().map(NodeId).collect()).collect()
 }
 
-fn link(links: &mut Links, one: u32, other: u32) {
-    if one != other {
-        links[one as usize].insert(other);
-        links[other as usize].insert(one);
+fn link(links: &mut Links, a: u32, b: u32) {
+    if a != b {
+        links[a as usize].insert(b);
+        links[b as usize].insert(a);
     }
 }
 
-fn unlink(links: &mut Links, one: u32, other: u32) {
-    links[one as usize].remove(&other);
-    links[other as usize].remove(&one);
+fn unlink(links: &mut Links, a: u32, b: u32) {
+    links[a as usize].remove(&b);
+    links[b as usize].remove(&a);
 }
 
 /// Adds random links, so that each node has exactly `degree` neighbours. `degree` is smaller than the number of nodes, and one of the two is
@@ -72,27 +72,27 @@ fn unlink(links: &mut Links, one: u32, other: u32) {
 /// changes no degree. The links of the ring itself stay, so from degree 2 on there is a path between any two nodes.
 fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     /// Number of attempts to exchange ends, for each link. Each link takes part in twice as many.
-    const EXCHANGES: usize = 4;
+    const SWAPS_PER_LINK: usize = 4;
     let count = links.len();
     let mut ring: Vec<u32> = (0..count as u32).collect();
     stream.shuffle(&mut ring);
     let mut pairs = Vec::new();
     for step in 1..=degree as usize / 2 {
-        pairs.extend((0..count).map(|place| [ring[place], ring[(place + step) % count]]));
+        pairs.extend((0..count).map(|i| [ring[i], ring[(i + step) % count]]));
     }
     if !degree.is_multiple_of(2) {
-        pairs.extend((0..count / 2).map(|place| [ring[place], ring[place + count / 2]]));
+        pairs.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
     }
-    pairs.iter().for_each(|[one, other]| link(links, *one, *other));
+    pairs.iter().for_each(|[a, b]| link(links, *a, *b));
     let mut pairs = pairs.split_off(if degree >= 2 { count } else { 0 });
-    for _ in 0..EXCHANGES * pairs.len() {
+    for _ in 0..SWAPS_PER_LINK * pairs.len() {
         let [first, second] = [(); 2].map(|()| stream.below(pairs.len() as u64) as usize);
         let ([a, b], [mut c, mut d]) = (pairs[first], pairs[second]);
         if stream.below(2) == 1 {
             (c, d) = (d, c);
         }
-        let is_free = |one: u32, other: u32| one != other && !links[one as usize].contains(&other);
-        if is_free(a, d) && is_free(c, b) {
+        let can_link = |x: u32, y: u32| x != y && !links[x as usize].contains(&y);
+        if can_link(a, d) && can_link(c, b) {
             unlink(links, a, b);
             unlink(links, c, d);
             link(links, a, d);
@@ -109,9 +109,9 @@ mod tests {
 
     /// Returns whether there is a path between any two nodes.
     fn is_connected(links: &[Vec<NodeId>]) -> bool {
-        let (mut reached, mut open) = (BTreeSet::from([NodeId(0)]), vec![NodeId(0)]);
-        while let Some(node) = open.pop() {
-            open.extend(links[node.index()].iter().filter(|near| reached.insert(**near)));
+        let (mut reached, mut stack) = (BTreeSet::from([NodeId(0)]), vec![NodeId(0)]);
+        while let Some(node) = stack.pop() {
+            stack.extend(links[node.index()].iter().filter(|peer| reached.insert(**peer)));
         }
         reached.len() == links.len()
     }
@@ -127,11 +127,12 @@ mod tests {
                 continue;
             }
             let links = links(topology, count);
-            let has_degree = |near: &Vec<NodeId>| near.len() == degree as usize;
+            let has_degree = |peers: &Vec<NodeId>| peers.len() == degree as usize;
             assert!(links.iter().all(has_degree), "{count} nodes, {degree} neighbours");
             assert!(is_connected(&links) || degree == 1, "{count} nodes, {degree} neighbours");
-            let is_mutual = |(node, near): (usize, &Vec<NodeId>)| {
-                near.iter()
+            let is_mutual = |(node, peers): (usize, &Vec<NodeId>)| {
+                peers
+                    .iter()
                     .all(|other| other.index() != node && links[other.index()].contains(&NodeId(node as u32)))
             };
             assert!(links.iter().enumerate().all(is_mutual));
@@ -143,9 +144,9 @@ mod tests {
     #[test]
     fn neighbours_of_a_node_are_rarely_neighbours_of_each_other() {
         let links = links(Topology::RandomRegular(8), 1_000);
-        let near = |node: NodeId| links[node.index()].iter().copied();
+        let peers = |node: NodeId| links[node.index()].iter().copied();
         let paths =
-            (0..1_000).map(NodeId).flat_map(|node| near(node).flat_map(near).map(move |end| (node, end)));
+            (0..1_000).map(NodeId).flat_map(|node| peers(node).flat_map(peers).map(move |end| (node, end)));
         let triangles = paths.filter(|(node, end)| links[node.index()].contains(end)).count() / 6;
         assert!((20..120).contains(&triangles), "{triangles}");
     }
@@ -153,10 +154,10 @@ mod tests {
     #[test]
     fn other_random_links_have_the_wanted_number() {
         let random = links(Topology::Random { outbound: 8, inbound: 20 }, 1_000);
-        assert!(random.iter().all(|near| (8..=28).contains(&near.len())));
+        assert!(random.iter().all(|peers| (8..=28).contains(&peers.len())));
         let rewire = Chance::new(0.1).unwrap();
         let links = links(Topology::SmallWorld { k: 6, rewire }, 1_000);
-        let all: usize = links.iter().map(Vec::len).sum();
-        assert!((5_900..=6_000).contains(&all), "{all} ends of links");
+        let degree_sum: usize = links.iter().map(Vec::len).sum();
+        assert!((5_900..=6_000).contains(&degree_sum), "{degree_sum} ends of links");
     }
 }

@@ -12,36 +12,36 @@ pub(super) fn canonical(json: &str) -> Option<String> {
     if plain_string || matches!(json, "null" | "true" | "false") {
         return None;
     }
-    let mut spelling = Spelling { rest: json, text: String::with_capacity(json.len()) };
-    spelling.value();
-    (spelling.text != json).then_some(spelling.text)
+    let mut parser = Canonicalizer { rest: json, text: String::with_capacity(json.len()) };
+    parser.write_value();
+    (parser.text != json).then_some(parser.text)
 }
 
 /// A parser that writes the canonical spelling of the text it reads.
-struct Spelling<'a> {
+struct Canonicalizer<'a> {
     rest: &'a str,
     text: String,
 }
 
-impl<'a> Spelling<'a> {
-    fn value(&mut self) {
-        match self.next() {
-            Some('{') => self.object(),
-            Some('[') => self.list(),
+impl<'a> Canonicalizer<'a> {
+    fn write_value(&mut self) {
+        match self.peek() {
+            Some('{') => self.write_object(),
+            Some('[') => self.write_list(),
             Some('"') => {
-                let string = self.string();
+                let string = self.read_string();
                 self.text += &string;
             }
             _ => {
                 let end = self.rest.find([',', ']', '}', ' ', ':']).unwrap_or(self.rest.len());
-                let word = self.take(end);
-                self.text += &number(word);
+                let token = self.take(end);
+                self.text += &canonical_number(token);
             }
         }
     }
 
     /// Skips white space and returns the next character.
-    fn next(&mut self) -> Option<char> {
+    fn peek(&mut self) -> Option<char> {
         self.rest = self.rest.trim_start();
         self.rest.chars().next()
     }
@@ -52,48 +52,48 @@ impl<'a> Spelling<'a> {
         taken
     }
 
-    fn list(&mut self) {
+    fn write_list(&mut self) {
         self.take(1);
         self.text.push('[');
         let mut first = true;
-        while self.next() != Some(']') {
+        while self.peek() != Some(']') {
             if !std::mem::take(&mut first) {
                 self.take(1);
                 self.text += ", ";
             }
-            self.value();
+            self.write_value();
         }
         self.take(1);
         self.text.push(']');
     }
 
     /// Writes an object with sorted keys. If a key occurs twice, its last value counts, as in most libraries.
-    fn object(&mut self) {
+    fn write_object(&mut self) {
         self.take(1);
         let mut fields = std::collections::BTreeMap::new();
-        while self.next() != Some('}') {
-            if self.next() == Some(',') {
+        while self.peek() != Some('}') {
+            if self.peek() == Some(',') {
                 self.take(1);
-                self.next();
+                self.peek();
             }
-            let key = self.string();
-            self.next();
+            let key = self.read_string();
+            self.peek();
             self.take(1);
-            let before = std::mem::take(&mut self.text);
-            self.value();
-            fields.insert(key, std::mem::replace(&mut self.text, before));
+            let outer = std::mem::take(&mut self.text);
+            self.write_value();
+            fields.insert(key, std::mem::replace(&mut self.text, outer));
         }
         self.take(1);
         let fields: Vec<String> = fields.into_iter().map(|(key, value)| format!("{key}: {value}")).collect();
         _ = write!(self.text, "{{{}}}", fields.join(", "));
     }
 
-    fn string(&mut self) -> String {
+    fn read_string(&mut self) -> String {
         let mut escaped = false;
         let end = self.rest[1..].find(|c| {
-            let ends = c == '"' && !escaped;
+            let is_end = c == '"' && !escaped;
             escaped = c == '\\' && !escaped;
-            ends
+            is_end
         });
         let string = self.take(end.map_or(self.rest.len(), |end| end + 2));
         if string.contains('\\') { normalize_escapes(string) } else { string.to_owned() }
@@ -105,10 +105,10 @@ fn normalize_escapes(string: &str) -> String {
     let mut text = String::with_capacity(string.len());
     let mut rest = &string[1..string.len() - 1];
     text.push('"');
-    while let Some(at) = rest.find('\\') {
-        text += &rest[..at];
-        let escape = rest.as_bytes()[at + 1];
-        rest = &rest[at + 2..];
+    while let Some(offset) = rest.find('\\') {
+        text += &rest[..offset];
+        let escape = rest.as_bytes()[offset + 1];
+        rest = &rest[offset + 2..];
         if escape != b'u' {
             match escape {
                 b'/' => text.push('/'),
@@ -123,7 +123,7 @@ fn normalize_escapes(string: &str) -> String {
         let single = char::from_u32(high.into());
         match (single, pair) {
             (Some(c), _) => {
-                push(&mut text, c);
+                push_escaped(&mut text, c);
                 rest = &rest[4..];
             }
             (None, Some(Ok(c))) => {
@@ -140,7 +140,7 @@ fn normalize_escapes(string: &str) -> String {
     text + rest + "\""
 }
 
-fn push(text: &mut String, c: char) {
+fn push_escaped(text: &mut String, c: char) {
     match c {
         '"' | '\\' => text.extend(['\\', c]),
         '\n' => *text += "\\n",
@@ -154,31 +154,31 @@ fn push(text: &mut String, c: char) {
 }
 
 /// Returns the canonical spelling of a number. The words true, false and null are returned unchanged.
-fn number(word: &str) -> String {
+fn canonical_number(token: &str) -> String {
     let is_float =
-        word.starts_with(|c: char| c == '-' || c.is_ascii_digit()) && word.contains(['.', 'e', 'E']);
-    match word.parse::<f64>() {
-        _ if word == "-0" => "0".to_owned(),
+        token.starts_with(|c: char| c == '-' || c.is_ascii_digit()) && token.contains(['.', 'e', 'E']);
+    match token.parse::<f64>() {
+        _ if token == "-0" => "0".to_owned(),
         // The sign of a zero is dropped, because -0.0 and 0.0 are equal.
         Ok(float) if is_float && float == 0.0 => "0.0".to_owned(),
         Ok(float) if is_float && float.is_finite() => format!("{float:?}"),
-        _ if is_float => huge(word),
-        _ => word.to_owned(),
+        _ if is_float => canonical_huge_float(token),
+        _ => token.to_owned(),
     }
 }
 
 /// Normalises a float that is too large for 64 bits: its digits without zeros at either end, and an exponent that keeps the value equal.
-fn huge(word: &str) -> String {
-    let (digits, exponent) = word.split_once(['e', 'E']).unwrap_or((word, "0"));
-    let (whole, part) = digits.split_once('.').unwrap_or((digits, ""));
-    let all = format!("{}{part}", whole.trim_start_matches('-'));
-    let significant = all.trim_start_matches('0').trim_end_matches('0');
-    let zeros = all.len() - all.trim_end_matches('0').len();
-    let sign = if word.starts_with('-') { "-" } else { "" };
+fn canonical_huge_float(token: &str) -> String {
+    let (digits, exponent) = token.split_once(['e', 'E']).unwrap_or((token, "0"));
+    let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+    let mantissa = format!("{}{fraction}", integer.trim_start_matches('-'));
+    let significant = mantissa.trim_start_matches('0').trim_end_matches('0');
+    let zeros = mantissa.len() - mantissa.trim_end_matches('0').len();
+    let sign = if token.starts_with('-') { "-" } else { "" };
     // A number whose exponent does not fit into 64 bits is returned unchanged.
     match exponent.parse::<i64>() {
-        Ok(exponent) => format!("{sign}{significant}e{}", exponent - part.len() as i64 + zeros as i64),
-        Err(_) => word.to_owned(),
+        Ok(exponent) => format!("{sign}{significant}e{}", exponent - fraction.len() as i64 + zeros as i64),
+        Err(_) => token.to_owned(),
     }
 }
 
@@ -186,13 +186,13 @@ fn huge(word: &str) -> String {
 mod tests {
     use super::canonical;
 
-    fn same(a: &str, b: &str) -> bool {
-        let spelt = |text: &str| canonical(text).unwrap_or_else(|| text.to_owned());
-        spelt(a) == spelt(b)
+    fn are_equal(a: &str, b: &str) -> bool {
+        let normalize = |text: &str| canonical(text).unwrap_or_else(|| text.to_owned());
+        normalize(a) == normalize(b)
     }
 
     #[test]
-    fn what_every_library_reads_alike_is_the_same() {
+    fn equivalent_spellings_have_one_canonical_form() {
         for (a, b) in [
             (r#""é""#, r#""\u00e9""#),
             (r#""\u00E9""#, r#""\u00e9""#),
@@ -210,12 +210,12 @@ mod tests {
             (r#"{"a": 1, "a": 2}"#, r#"{"a": 2}"#),
             ("[]", "[]"),
         ] {
-            assert!(same(a, b), "{a} {b}: {:?} {:?}", canonical(a), canonical(b));
+            assert!(are_equal(a, b), "{a} {b}: {:?} {:?}", canonical(a), canonical(b));
         }
     }
 
     #[test]
-    fn what_differs_stays_different() {
+    fn different_values_stay_different() {
         for (a, b) in [
             ("0", "0.0"),
             ("1", "\"1\""),
@@ -228,12 +228,12 @@ mod tests {
             ("{}", "[]"),
             ("null", "\"null\""),
         ] {
-            assert!(!same(a, b), "{a} {b}");
+            assert!(!are_equal(a, b), "{a} {b}");
         }
     }
 
     #[test]
-    fn what_is_spelt_so_already_costs_no_copy() {
+    fn canonical_text_is_not_copied() {
         for text in ["\"n0-12\"", "null", "12345678901234567890", "0.5", r#"{"a": [1, 2]}"#, r#""a\nb""#] {
             assert_eq!(canonical(text), None, "{text}");
         }

@@ -1,7 +1,7 @@
 //! An index of a set's values by fingerprint, for comparing two sets (anti-entropy).
 //!
-//! A comparison needs the sum of the fingerprints in each bucket, then the values in the few buckets that differ. The index finds both
-//! without comparing all values. Callers choose the number of buckets, `of`; a value is in bucket `fingerprint % of`.
+//! A comparison needs the sum of the fingerprints in each bucket, then the values in the few buckets that differ. The index finds both without
+//! comparing all values. Callers choose the number of buckets, `modulus`; a value is in bucket `fingerprint % modulus`.
 
 use super::Value;
 use super::set::{FINGERPRINTS, fingerprint};
@@ -10,202 +10,207 @@ use super::set::{FINGERPRINTS, fingerprint};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Index {
     /// Fingerprint of each value, by the value's position in the set.
-    prints: Vec<u64>,
+    hashes: Vec<u64>,
     /// For each chain, the position of its last value.
     heads: Vec<u32>,
     /// For each position, the previous position in its chain.
-    before: Vec<u32>,
+    prev: Vec<u32>,
     /// For each group of chains, the sum of its fingerprints modulo 2^64, which is a multiple of [`FINGERPRINTS`]. The last bits of a
     /// fingerprint select the group.
     sums: Vec<u64>,
     /// Buffer for the result of [`sums`](Index::sums).
-    added: Vec<u64>,
+    bucket_sums: Vec<u64>,
     /// Buffer for the positions that a method finds.
-    found: Places,
+    matches: PositionSet,
 }
 
 /// Marks the end of a chain.
 const END: u32 = u32::MAX;
 
 /// Maximum number of chains. Up to this number there are more chains than values, so that most contain at most one value.
-const MOST_CHAINS: usize = 8_192;
+const MAX_CHAINS: usize = 8_192;
 
 /// Number of chains for which there is one sum. Peers use a bucket for each eight values, and at most 1,024 buckets, so a bucket consists of
 /// whole groups.
-const GROUP: usize = 8;
+const CHAINS_PER_GROUP: usize = 8;
 
 impl Index {
     /// Returns the number of indexed values.
     pub(super) fn len(&self) -> usize {
-        self.prints.len()
+        self.hashes.len()
     }
 
     /// Indexes the values that were added since the last call, and rebuilds with more chains if the chains have become long.
     pub(super) fn catch_up<'a>(&mut self, new: impl Iterator<Item = &'a [Value]>) {
-        new.for_each(|values| self.prints.extend(values.iter().map(fingerprint)));
-        if self.prints.len() >= self.heads.len() && self.heads.len() < MOST_CHAINS {
-            let chains = (2 * self.prints.len()).next_power_of_two().min(MOST_CHAINS);
-            (self.heads, self.sums) = (vec![END; chains], vec![0; chains.div_ceil(GROUP)]);
-            self.before.clear();
+        new.for_each(|values| self.hashes.extend(values.iter().map(fingerprint)));
+        if self.hashes.len() >= self.heads.len() && self.heads.len() < MAX_CHAINS {
+            let chains = (2 * self.hashes.len()).next_power_of_two().min(MAX_CHAINS);
+            (self.heads, self.sums) = (vec![END; chains], vec![0; chains.div_ceil(CHAINS_PER_GROUP)]);
+            self.prev.clear();
         }
-        let begin = self.before.len();
+        let start = self.prev.len();
         let Index { heads, sums, .. } = self;
-        self.before.extend((begin as u32..).zip(&self.prints[begin..]).map(|(place, print)| {
-            let (chain, group) = (*print as usize & (heads.len() - 1), *print as usize & (sums.len() - 1));
-            sums[group] = sums[group].wrapping_add(*print);
-            std::mem::replace(&mut heads[chain], place)
+        self.prev.extend((start as u32..).zip(&self.hashes[start..]).map(|(pos, hash)| {
+            let (chain, group) = (*hash as usize & (heads.len() - 1), *hash as usize & (sums.len() - 1));
+            sums[group] = sums[group].wrapping_add(*hash);
+            std::mem::replace(&mut heads[chain], pos)
         }));
     }
 
-    pub(super) fn print(&self, place: u32) -> u64 {
-        self.prints[place as usize]
+    pub(super) fn fingerprint_at(&self, pos: u32) -> u64 {
+        self.hashes[pos as usize]
     }
 
-    /// Whether each of `of` buckets consists of whole chains. If not, all values are scanned. That happens when a peer uses more buckets
+    /// Whether each of `modulus` buckets consists of whole chains. If not, all values are scanned. That happens when a peer uses more buckets
     /// than this index has chains, or, if the peer is another program, a number of buckets that is not a power of two.
-    fn has_buckets(&self, of: u64) -> bool {
-        of.is_power_of_two() && of <= self.heads.len() as u64
+    fn has_aligned_buckets(&self, modulus: u64) -> bool {
+        modulus.is_power_of_two() && modulus <= self.heads.len() as u64
     }
 
-    /// Returns the sum of the fingerprints in each of `of` buckets.
-    pub(super) fn sums(&mut self, of: u64) -> &[u64] {
-        let Index { prints, sums: of_groups, added, .. } = self;
-        if !of.is_power_of_two() || of > of_groups.len() as u64 {
-            *added = sums(prints, of);
-            return added;
+    /// Returns the sum of the fingerprints in each of `modulus` buckets.
+    pub(super) fn sums(&mut self, modulus: u64) -> &[u64] {
+        let Index { hashes, sums: group_sums, bucket_sums, .. } = self;
+        if !modulus.is_power_of_two() || modulus > group_sums.len() as u64 {
+            *bucket_sums = sum_by_bucket(hashes, modulus);
+            return bucket_sums;
         }
-        let (first, others) = of_groups.split_at(of as usize);
-        added.clear();
-        added.extend_from_slice(first);
-        for groups in others.chunks_exact(of as usize) {
-            added.iter_mut().zip(groups).for_each(|(sum, more)| *sum = sum.wrapping_add(*more));
+        let (first, rest) = group_sums.split_at(modulus as usize);
+        bucket_sums.clear();
+        bucket_sums.extend_from_slice(first);
+        for groups in rest.chunks_exact(modulus as usize) {
+            bucket_sums.iter_mut().zip(groups).for_each(|(sum, term)| *sum = sum.wrapping_add(*term));
         }
-        added.iter_mut().for_each(|sum| *sum %= FINGERPRINTS);
-        added
+        bucket_sums.iter_mut().for_each(|sum| *sum %= FINGERPRINTS);
+        bucket_sums
     }
 
     /// Returns the fingerprints of all values in the given buckets, in the order of their positions.
-    pub(super) fn prints_within(&mut self, of: u64, buckets: &[u64]) -> Vec<u64> {
-        self.find_buckets(of, buckets);
-        self.found.map(|place| self.prints[place as usize])
+    pub(super) fn fingerprints_in(&mut self, modulus: u64, buckets: &[u64]) -> Vec<u64> {
+        self.find_buckets(modulus, buckets);
+        self.matches.map(|pos| self.hashes[pos as usize])
     }
 
     /// Returns the positions of all values in the given buckets, in ascending order.
-    pub(super) fn within(&mut self, of: u64, buckets: &[u64]) -> Vec<u32> {
-        self.find_buckets(of, buckets);
-        self.found.map(|place| place)
+    pub(super) fn positions_in(&mut self, modulus: u64, buckets: &[u64]) -> Vec<u32> {
+        self.find_buckets(modulus, buckets);
+        self.matches.map(|pos| pos)
     }
 
-    /// Returns what `get` returns for the position of each value with one of these fingerprints, in ascending order and without duplicates.
-    pub(super) fn with_prints<T>(&mut self, prints: &[u64], get: impl Fn(u32) -> T) -> Vec<T> {
-        if prints.is_empty() {
+    /// Maps `get` over the positions of the values with these fingerprints, in ascending order and without duplicates.
+    pub(super) fn find_by_fingerprints<T>(&mut self, hashes: &[u64], get: impl Fn(u32) -> T) -> Vec<T> {
+        if hashes.is_empty() {
             return Vec::new();
         }
-        self.found.clear(self.prints.len());
-        for print in prints {
-            let mut place = self.heads[*print as usize & (self.heads.len() - 1)];
-            while let Some(previous) = self.before.get(place as usize) {
-                if self.prints[place as usize] == *print {
-                    self.found.insert(place);
+        self.matches.clear(self.hashes.len());
+        for hash in hashes {
+            let mut pos = self.heads[*hash as usize & (self.heads.len() - 1)];
+            while let Some(previous) = self.prev.get(pos as usize) {
+                if self.hashes[pos as usize] == *hash {
+                    self.matches.insert(pos);
                 }
-                place = *previous;
+                pos = *previous;
             }
         }
-        self.found.map(get)
+        self.matches.map(get)
     }
 
-    /// Compares the given buckets with `theirs`, the fingerprints that a peer has in these buckets. Returns what `get` returns for the position
-    /// of each value that the peer lacks, in ascending order, and the fingerprints that only the peer has. If two values have the same
-    /// fingerprint, the peer may get one of them again.
+    /// Compares the given buckets with `remote`, a peer's fingerprints in these buckets. Returns the positions of the values that the peer lacks, in
+    /// ascending order and mapped by `get`, and the fingerprints that only the peer has. If two values have the same fingerprint, the peer may get
+    /// one of them again.
     pub(super) fn differ<T>(
         &mut self,
-        of: u64,
+        modulus: u64,
         buckets: &[u64],
-        theirs: &[u64],
+        remote: &[u64],
         get: impl Fn(u32) -> T,
     ) -> (Vec<T>, Vec<u64>) {
-        self.find_buckets(of, buckets);
-        let mut lacking = Vec::new();
-        for print in theirs {
-            match find(&self.prints, &self.heads, &self.before, *print) {
-                Some(place) => self.found.remove(place),
-                None => lacking.push(*print),
+        self.find_buckets(modulus, buckets);
+        let mut missing = Vec::new();
+        for hash in remote {
+            match find(&self.hashes, &self.heads, &self.prev, *hash) {
+                Some(pos) => self.matches.remove(pos),
+                None => missing.push(*hash),
             }
         }
-        (self.found.map(get), lacking)
+        (self.matches.map(get), missing)
     }
 
-    /// Stores the positions of all values in the given buckets in `found`.
-    fn find_buckets(&mut self, of: u64, buckets: &[u64]) {
-        /// Number of fingerprints that a scan reads in the time that each chain costs, and in the time that each value in a chain costs. Chains
-        /// are slow, because the processor cannot predict where they end.
+    /// Stores the positions of all values in the given buckets in `matches`.
+    fn find_buckets(&mut self, modulus: u64, buckets: &[u64]) {
+        /// Cost of visiting a chain, and of each value in it, in units of one scanned fingerprint. Chains are slow, because the processor cannot
+        /// predict where they end.
         const COSTS: (usize, usize) = (16, 4);
         /// Maximum number of buckets for a scan.
-        const TABLE: usize = 1_024;
-        let (values, of_chains) = (self.prints.len(), self.heads.len() * buckets.len() / of as usize);
-        let expected = values * buckets.len() / of as usize;
-        self.found.clear(values);
-        if self.has_buckets(of) && of as usize <= TABLE && values <= COSTS.0 * of_chains + COSTS.1 * expected
+        const MAX_SCAN_BUCKETS: usize = 1_024;
+        let (len, chains) = (self.hashes.len(), self.heads.len() * buckets.len() / modulus as usize);
+        let expected = len * buckets.len() / modulus as usize;
+        self.matches.clear(len);
+        if self.has_aligned_buckets(modulus)
+            && modulus as usize <= MAX_SCAN_BUCKETS
+            && len <= COSTS.0 * chains + COSTS.1 * expected
         {
-            let mut wanted = [0_u8; TABLE];
-            buckets.iter().filter(|bucket| **bucket < of).for_each(|bucket| wanted[*bucket as usize] = 1);
-            let is_wanted = |print: u64| u64::from(wanted[(print & (of - 1)) as usize % TABLE]);
-            for (word, prints) in self.found.bits.iter_mut().zip(self.prints.chunks(64)) {
-                *word = bits(prints, is_wanted);
+            let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
+            buckets
+                .iter()
+                .filter(|bucket| **bucket < modulus)
+                .for_each(|bucket| wanted[*bucket as usize] = 1);
+            let is_wanted = |hash: u64| u64::from(wanted[(hash & (modulus - 1)) as usize % MAX_SCAN_BUCKETS]);
+            for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
+                *word = pack_bits(hashes, is_wanted);
             }
-            self.found.count = expected;
-        } else if self.has_buckets(of) {
-            let Index { heads, before, found, .. } = self;
-            for bucket in buckets.iter().filter(|bucket| **bucket < of) {
+            self.matches.count = expected;
+        } else if self.has_aligned_buckets(modulus) {
+            let Index { heads, prev, matches, .. } = self;
+            for bucket in buckets.iter().filter(|bucket| **bucket < modulus) {
                 let mut chain = *bucket as usize;
                 while let Some(last) = heads.get(chain) {
-                    let mut place = *last;
-                    while let Some(previous) = before.get(place as usize) {
-                        found.insert(place);
-                        place = *previous;
+                    let mut pos = *last;
+                    while let Some(previous) = prev.get(pos as usize) {
+                        matches.insert(pos);
+                        pos = *previous;
                     }
-                    chain += of as usize;
+                    chain += modulus as usize;
                 }
             }
         } else {
             let mut wanted = buckets.to_vec();
             wanted.sort_unstable();
-            let is_wanted = |print: &u64| wanted.binary_search(&(print % of)).is_ok();
-            let all = (0..).zip(&self.prints).filter(|(_, print)| is_wanted(print));
-            all.for_each(|(place, _)| self.found.insert(place));
+            let is_wanted = |hash: &u64| wanted.binary_search(&(hash % modulus)).is_ok();
+            let hits = (0..).zip(&self.hashes).filter(|(_, hash)| is_wanted(hash));
+            hits.for_each(|(pos, _)| self.matches.insert(pos));
         }
     }
 }
 
 /// Returns the position of the latest value with this fingerprint.
 #[inline]
-fn find(prints: &[u64], heads: &[u32], before: &[u32], print: u64) -> Option<u32> {
-    let mut place = heads[print as usize & (heads.len() - 1)];
-    while *prints.get(place as usize)? != print {
-        place = before[place as usize];
+fn find(hashes: &[u64], heads: &[u32], prev: &[u32], hash: u64) -> Option<u32> {
+    let mut pos = heads[hash as usize & (heads.len() - 1)];
+    while *hashes.get(pos as usize)? != hash {
+        pos = prev[pos as usize];
     }
-    Some(place)
+    Some(pos)
 }
 
 /// Returns the results of `bit` for at most 64 words as the bits of one word.
 #[inline]
-fn bits(words: &[u64], bit: impl Fn(u64) -> u64) -> u64 {
+fn pack_bits(words: &[u64], bit: impl Fn(u64) -> u64) -> u64 {
     // In a group of constant size all shifts are constant, and no result waits for the one before.
     let (groups, rest) = words.as_chunks::<8>();
-    let of_group = |group: &[u64; 8]| (0..8).fold(0, |bits, at| bits | bit(group[at]) << at);
-    let bits = (0..).step_by(8).zip(groups).fold(0, |bits, (at, group)| bits | of_group(group) << at);
-    (8 * groups.len()..).zip(rest).fold(bits, |bits, (at, word)| bits | bit(*word) << at)
+    let pack = |group: &[u64; 8]| (0..8).fold(0, |bits, i| bits | bit(group[i]) << i);
+    let bits = (0..).step_by(8).zip(groups).fold(0, |bits, (i, group)| bits | pack(group) << i);
+    (8 * groups.len()..).zip(rest).fold(bits, |bits, (i, word)| bits | bit(*word) << i)
 }
 
 /// A bit set of positions. It lists the positions in ascending order without sorting.
 #[derive(Clone, Debug, Default)]
-struct Places {
+struct PositionSet {
     bits: Vec<u64>,
     /// Estimate of the number of positions. Counting the bits would take longer.
     count: usize,
 }
 
-impl Places {
+impl PositionSet {
     /// Removes all positions, and makes room for positions below `count`.
     fn clear(&mut self, count: usize) {
         self.bits.clear();
@@ -214,24 +219,24 @@ impl Places {
     }
 
     #[inline]
-    fn insert(&mut self, place: u32) {
-        self.bits[place as usize / 64] |= 1 << (place % 64);
+    fn insert(&mut self, pos: u32) {
+        self.bits[pos as usize / 64] |= 1 << (pos % 64);
         self.count += 1;
     }
 
     #[inline]
-    fn remove(&mut self, place: u32) {
-        self.bits[place as usize / 64] &= !(1 << (place % 64));
+    fn remove(&mut self, pos: u32) {
+        self.bits[pos as usize / 64] &= !(1 << (pos % 64));
         self.count = self.count.saturating_sub(1);
     }
 
-    /// Returns what `get` returns for each position, in ascending order.
+    /// Maps `get` over the positions, in ascending order.
     fn map<T>(&self, get: impl Fn(u32) -> T) -> Vec<T> {
         let mut list = Vec::with_capacity(self.count.min(64 * self.bits.len()));
-        for (begin, word) in (0..).step_by(64).zip(&self.bits) {
+        for (start, word) in (0..).step_by(64).zip(&self.bits) {
             let mut rest = *word;
             while rest != 0 {
-                list.push(get(begin + rest.trailing_zeros()));
+                list.push(get(start + rest.trailing_zeros()));
                 rest &= rest - 1;
             }
         }
@@ -239,12 +244,12 @@ impl Places {
     }
 }
 
-/// Returns the sum of the fingerprints in each of `of` buckets, by scanning all fingerprints.
-pub(super) fn sums(prints: &[u64], of: u64) -> Vec<u64> {
-    let mut sums = vec![0; of as usize];
-    for print in prints {
-        let sum = &mut sums[(print % of) as usize];
-        *sum = (*sum + print) % FINGERPRINTS;
+/// Returns the sum of the fingerprints in each of `modulus` buckets, by scanning all fingerprints.
+pub(super) fn sum_by_bucket(hashes: &[u64], modulus: u64) -> Vec<u64> {
+    let mut sums = vec![0; modulus as usize];
+    for hash in hashes {
+        let sum = &mut sums[(hash % modulus) as usize];
+        *sum = (*sum + hash) % FINGERPRINTS;
     }
     sums
 }
@@ -259,36 +264,36 @@ mod tests {
 
         /// The index gives the same answers as a scan of all values, for any growth of the set and any request of a peer.
         #[test]
-        fn it_answers_as_a_look_at_all_values_would(
+        fn the_index_agrees_with_a_full_scan(
             steps in prop::collection::vec(0_i64..300, 1..6),
-            of in prop_oneof![Just(1_u64), Just(8), Just(64), Just(4_096), 1_u64..70],
+            modulus in prop_oneof![Just(1_u64), Just(8), Just(64), Just(4_096), 1_u64..70],
             mut buckets in prop::collection::vec(0_u64..70, 0..9),
         ) {
             let (mut index, mut values) = (Index::default(), Vec::<Value>::new());
             for step in steps {
-                let known = values.len() as i64;
-                values.extend((known..known + step).map(Value::from));
-                index.catch_up([&values[known as usize..]].into_iter());
+                let len = values.len() as i64;
+                values.extend((len..len + step).map(Value::from));
+                index.catch_up([&values[len as usize..]].into_iter());
             }
-            let prints: Vec<u64> = values.iter().map(fingerprint).collect();
-            prop_assert_eq!(index.sums(of), &*sums(&prints, of));
+            let hashes: Vec<u64> = values.iter().map(fingerprint).collect();
+            prop_assert_eq!(index.sums(modulus), &*sum_by_bucket(&hashes, modulus));
             buckets.extend([u64::MAX]);
-            let all = || (0_u32..).zip(&prints);
-            let within: Vec<u32> =
-                all().filter(|(_, print)| buckets.contains(&(*print % of))).map(|(place, _)| place).collect();
-            prop_assert_eq!(index.within(of, &buckets), within.clone());
+            let entries = || (0_u32..).zip(&hashes);
+            let in_buckets: Vec<u32> =
+                entries().filter(|(_, hash)| buckets.contains(&(*hash % modulus))).map(|(pos, _)| pos).collect();
+            prop_assert_eq!(index.positions_in(modulus, &buckets), in_buckets.clone());
             prop_assert_eq!(
-                index.prints_within(of, &buckets),
-                Vec::from_iter(within.iter().map(|place| prints[*place as usize]))
+                index.fingerprints_in(modulus, &buckets),
+                Vec::from_iter(in_buckets.iter().map(|pos| hashes[*pos as usize]))
             );
-            let mut some: Vec<u64> = prints.iter().copied().step_by(7).collect();
-            some.extend([some.first().copied().unwrap_or(3), 3]);
-            let with: Vec<u32> =
-                all().filter(|(_, print)| some.contains(print)).map(|(place, _)| place).collect();
-            prop_assert_eq!(index.with_prints(&some, |place| place), with.clone());
-            let (here, lacking) = index.differ(of, &buckets, &some, |place| place);
-            prop_assert_eq!(here, Vec::from_iter(within.into_iter().filter(|place| !with.contains(place))));
-            prop_assert!(lacking.iter().all(|print| !prints.contains(print)) && lacking.contains(&3));
+            let mut sample: Vec<u64> = hashes.iter().copied().step_by(7).collect();
+            sample.extend([sample.first().copied().unwrap_or(3), 3]);
+            let in_sample: Vec<u32> =
+                entries().filter(|(_, hash)| sample.contains(hash)).map(|(pos, _)| pos).collect();
+            prop_assert_eq!(index.find_by_fingerprints(&sample, |pos| pos), in_sample.clone());
+            let (local_only, missing) = index.differ(modulus, &buckets, &sample, |pos| pos);
+            prop_assert_eq!(local_only, Vec::from_iter(in_buckets.into_iter().filter(|pos| !in_sample.contains(pos))));
+            prop_assert!(missing.iter().all(|hash| !hashes.contains(hash)) && missing.contains(&3));
         }
     }
 }

@@ -26,33 +26,33 @@ pub struct ValueList(Arc<Blocks>);
 pub(super) struct Blocks {
     len: usize,
     /// `None` as long as no block is full.
-    full: Option<Arc<Full>>,
+    full: Option<Arc<FullBlocks>>,
     /// The values after the last full block, fewer than [`BLOCK`].
     rest: Vec<Value>,
 }
 
 /// The full blocks of a list.
 #[derive(Clone, Debug, Default)]
-struct Full {
+struct FullBlocks {
     blocks: Vec<Arc<[Value]>>,
     /// Hash state after all blocks, once it is asked for. A set is read many times while it grows, and every answer enters the digest. So
     /// each block is hashed only once.
-    hashed: OnceLock<WordHasher>,
+    hash_state: OnceLock<WordHasher>,
     /// A number of blocks, and the hash state after them. The hash of all blocks continues from here.
-    hashed_before: (usize, WordHasher),
+    checkpoint: (usize, WordHasher),
 }
 
-impl Full {
+impl FullBlocks {
     fn push(&mut self, block: Arc<[Value]>) {
-        if let Some(hashed) = self.hashed.take() {
-            self.hashed_before = (self.blocks.len(), hashed);
+        if let Some(hash_state) = self.hash_state.take() {
+            self.checkpoint = (self.blocks.len(), hash_state);
         }
         self.blocks.push(block);
     }
 
-    fn hashed(&self) -> &WordHasher {
-        self.hashed.get_or_init(|| {
-            let (count, mut hasher) = self.hashed_before.clone();
+    fn hash_state(&self) -> &WordHasher {
+        self.hash_state.get_or_init(|| {
+            let (count, mut hasher) = self.checkpoint.clone();
             self.blocks[count..]
                 .iter()
                 .flat_map(|block| &**block)
@@ -62,29 +62,29 @@ impl Full {
     }
 }
 
-/// Iterates over values that are stored in blocks. A type of its own, because nested standard iterators are much code to compile for each use.
-pub(super) struct Values<'a> {
-    now: slice::Iter<'a, Value>,
+/// An iterator over values in blocks. Written by hand, because nested standard iterators are slow to compile for each use.
+pub(super) struct BlockIter<'a> {
+    current: slice::Iter<'a, Value>,
     full: slice::Iter<'a, Arc<[Value]>>,
     rest: &'a [Value],
 }
 
-impl<'a> Values<'a> {
-    pub(super) fn of(values: &'a [Value]) -> Values<'a> {
-        Values { now: values.iter(), full: [].iter(), rest: &[] }
+impl<'a> BlockIter<'a> {
+    pub(super) fn from_slice(values: &'a [Value]) -> BlockIter<'a> {
+        BlockIter { current: values.iter(), full: [].iter(), rest: &[] }
     }
 }
 
-impl<'a> Iterator for Values<'a> {
+impl<'a> Iterator for BlockIter<'a> {
     type Item = &'a Value;
 
     #[inline]
     fn next(&mut self) -> Option<&'a Value> {
         loop {
-            if let Some(value) = self.now.next() {
+            if let Some(value) = self.current.next() {
                 return Some(value);
             }
-            self.now = match self.full.next() {
+            self.current = match self.full.next() {
                 Some(block) => block.iter(),
                 None if self.rest.is_empty() => return None,
                 None => std::mem::take(&mut self.rest).iter(),
@@ -105,7 +105,7 @@ impl Blocks {
 
     /// Returns the hash of the full blocks.
     fn hash_of_full(&self) -> u64 {
-        self.full.as_ref().map_or_else(|| WordHasher::default().finish(), |full| full.hashed().finish())
+        self.full.as_ref().map_or_else(|| WordHasher::default().finish(), |full| full.hash_state().finish())
     }
 
     #[inline]
@@ -124,31 +124,33 @@ impl Blocks {
 
     /// Returns the value at this index.
     #[inline]
-    pub(super) fn at(&self, place: usize) -> &Value {
+    pub(super) fn get(&self, index: usize) -> &Value {
         let full = self.full();
-        match full.get(place / BLOCK) {
-            Some(block) => &block[place % BLOCK],
-            None => &self.rest[place - full.len() * BLOCK],
+        match full.get(index / BLOCK) {
+            Some(block) => &block[index % BLOCK],
+            None => &self.rest[index - full.len() * BLOCK],
         }
     }
 
     /// Returns the values from index `start` on.
-    pub(super) fn beyond(&self, start: usize) -> Values<'_> {
+    pub(super) fn iter_from(&self, start: usize) -> BlockIter<'_> {
         let (full, rest) = (self.full().get(start / BLOCK..).unwrap_or_default(), self.rest.as_slice());
         match full.split_first() {
-            Some((block, others)) => Values { now: block[start % BLOCK..].iter(), full: others.iter(), rest },
+            Some((block, others)) => {
+                BlockIter { current: block[start % BLOCK..].iter(), full: others.iter(), rest }
+            }
             None => {
-                let begun = rest.get(start - self.full().len() * BLOCK..).unwrap_or_default();
-                Values { now: begun.iter(), full: full.iter(), rest: &[] }
+                let tail = rest.get(start - self.full().len() * BLOCK..).unwrap_or_default();
+                BlockIter { current: tail.iter(), full: full.iter(), rest: &[] }
             }
         }
     }
 
     /// Returns the values from index `start` on as consecutive slices.
-    pub(super) fn slices_beyond(&self, start: usize) -> impl Iterator<Item = &[Value]> {
-        let mut before = start % BLOCK;
+    pub(super) fn slices_from(&self, start: usize) -> impl Iterator<Item = &[Value]> {
+        let mut offset = start % BLOCK;
         let slices = self.slices().skip(start / BLOCK);
-        slices.map(move |slice| slice.get(std::mem::take(&mut before)..).unwrap_or_default())
+        slices.map(move |slice| slice.get(std::mem::take(&mut offset)..).unwrap_or_default())
     }
 
     /// Returns the values as consecutive slices; all but the last are full blocks.
@@ -156,7 +158,7 @@ impl Blocks {
         self.full().iter().map(|block| &**block).chain([&*self.rest])
     }
 
-    pub(super) fn list(&self) -> ValueList {
+    pub(super) fn to_list(&self) -> ValueList {
         ValueList(Arc::new(self.clone()))
     }
 }
@@ -261,12 +263,12 @@ mod tests {
     #[test]
     fn a_value_is_found_anywhere_in_a_list() {
         let list: ValueList = (0..200).map(Value::from).collect();
-        let found = |value: i64| super::super::mentions(&list, &Value::from(value));
-        assert!(found(0) && found(64) && found(199) && !found(200));
+        let contains = |value: i64| super::super::mentions(&list, &Value::from(value));
+        assert!(contains(0) && contains(64) && contains(199) && !contains(200));
     }
 
     #[test]
-    fn it_is_shown_and_written_as_a_plain_list_is() {
+    fn prints_and_serializes_like_a_vec() {
         for length in [0, 1, 63, 64, 65, 200] {
             let plain: Vec<Value> = (0..length).map(Value::from).collect();
             let list: ValueList = plain.iter().cloned().collect();
@@ -285,34 +287,34 @@ mod tests {
         let values = Vec::from_iter(0..200);
         let mut grown = Blocks::default();
         for length in 0..values.len() {
-            assert_eq!(hash_of(&grown.list()), hash_of(&list(&values[..length])), "{length} values");
+            assert_eq!(hash_of(&grown.to_list()), hash_of(&list(&values[..length])), "{length} values");
             grown.push(Value::from(values[length]));
         }
-        for changed in values.clone() {
+        for index in values.clone() {
             let mut others = values.clone();
-            others[changed as usize] = 1_000;
+            others[index as usize] = 1_000;
             assert_ne!(
                 hash_of(&list(&others)),
                 hash_of(&list(&values)),
-                "lists that differ at index {changed} have different hashes"
+                "lists that differ at index {index} have different hashes"
             );
         }
         assert_ne!(hash_of(&list(&values[..64])), hash_of(&list(&values[..63])));
     }
 
     #[test]
-    fn copies_of_what_grows_share_their_blocks() {
+    fn copies_of_a_growing_list_share_full_blocks() {
         let (mut blocks, plain) = (Blocks::default(), Vec::from_iter((0..140).map(Value::from)));
         plain[..130].iter().for_each(|value| blocks.push(value.clone()));
-        let first = blocks.list();
+        let first = blocks.to_list();
         plain[130..].iter().for_each(|value| blocks.push(value.clone()));
-        let second = blocks.list();
+        let second = blocks.to_list();
         assert!(second.iter().eq(&plain) && first.iter().eq(&plain[..130]));
         for start in [0, 1, 63, 64, 127, 128, 139, 140] {
-            assert!(blocks.beyond(start).eq(&plain[start..]), "beyond {start}");
-            assert!(blocks.slices_beyond(start).flatten().eq(&plain[start..]), "slices beyond {start}");
+            assert!(blocks.iter_from(start).eq(&plain[start..]), "beyond {start}");
+            assert!(blocks.slices_from(start).flatten().eq(&plain[start..]), "slices beyond {start}");
         }
-        assert!((0..140).all(|place| *blocks.at(place) == plain[place]));
+        assert!((0..140).all(|index| *blocks.get(index) == plain[index]));
         let shared = first.blocks().zip(second.blocks()).filter(|(a, b)| std::ptr::eq(*a, *b));
         assert_eq!(shared.count(), 2);
     }

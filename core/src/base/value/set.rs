@@ -8,99 +8,99 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Value;
 use super::index::{self, Index};
-use super::list::{Blocks, ValueList, Values};
+use super::list::{BlockIter, Blocks, ValueList};
 use crate::base::hash::{hash_of, mix};
 
 /// Distinct values in order of arrival, with constant-time lookup, in 16 bytes. A set of one value does not allocate: in a very large
 /// cluster, where memory matters most, nodes often hold a single value.
 #[derive(Clone, Debug, Default)]
-pub struct ValueSet(Held);
+pub struct ValueSet(SetRepr);
 
 #[derive(Clone, Debug, Default)]
-enum Held {
+enum SetRepr {
     #[default]
-    Nothing,
+    Empty,
     One(Value),
-    Many(Box<Many>),
+    Many(Box<IndexedValues>),
 }
 
 #[derive(Clone, Debug, Default)]
-struct Many {
+struct IndexedValues {
     values: Blocks,
     /// For each small integer, one more than its position, or 0 if it is not in the set. Most workloads number their values, and this is
     /// several times as fast as the hash table.
     small: Vec<u32>,
     /// Position of each other value, found by the value's hash. The hashes are not stored: an entry takes four bytes and a tag, which matters
     /// in very large clusters.
-    places: HashTable<u32>,
+    positions: HashTable<u32>,
     /// The index of the fingerprints, created at the first request for fingerprints. It covers the values up to the last such request.
     index: Option<Box<Index>>,
 }
 
-impl Many {
+impl IndexedValues {
     #[inline]
-    fn learn(&mut self, value: &Value) -> (u32, bool) {
-        let Some(number) = value.small_number().filter(|number| *number < self.small.len()) else {
-            return self.learn_other(value);
+    fn insert_full(&mut self, value: &Value) -> (u32, bool) {
+        let Some(number) = value.as_index().filter(|number| *number < self.small.len()) else {
+            return self.insert_slow(value);
         };
         match self.small[number].checked_sub(1) {
-            Some(known) => (known, false),
+            Some(pos) => (pos, false),
             None => {
-                let place = self.next_place();
-                self.small[number] = place + 1;
+                let pos = self.next_position();
+                self.small[number] = pos + 1;
                 self.values.push(value.clone());
-                (place, true)
+                (pos, true)
             }
         }
     }
 
-    fn next_place(&self) -> u32 {
+    fn next_position(&self) -> u32 {
         u32::try_from(self.values.len()).expect("a set holds fewer than 2^32 values")
     }
 
     /// Adds a value for which there is no room in `small`. Makes room for integers that are small in comparison to the size of the set.
     #[inline(never)]
-    fn learn_other(&mut self, value: &Value) -> (u32, bool) {
-        /// Maximum number of places in `small` for each value, and number of places to begin with.
-        const ROOM: (usize, usize) = (4, 8);
-        let most = ROOM.0 * self.values.len() + ROOM.1;
-        if let Some(number) = value.small_number().filter(|number| *number < most) {
-            let before = self.small.len();
-            self.small.resize((number + 1).next_power_of_two().max(ROOM.1), 0);
-            // These integers are in the hash table, too, where nobody looks for them any more.
-            for (place, known) in (1..).zip(self.values.beyond(0)) {
-                if let Some(number) = known.small_number().filter(|number| *number >= before)
-                    && let Some(at) = self.small.get_mut(number)
+    fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
+        /// Maximum number of slots in `small` for each value, and initial number of slots.
+        const SLOTS: (usize, usize) = (4, 8);
+        let limit = SLOTS.0 * self.values.len() + SLOTS.1;
+        if let Some(number) = value.as_index().filter(|number| *number < limit) {
+            let old_len = self.small.len();
+            self.small.resize((number + 1).next_power_of_two().max(SLOTS.1), 0);
+            // These integers also stay in the hash table, but are no longer looked up there.
+            for (pos, member) in (1..).zip(self.values.iter_from(0)) {
+                if let Some(number) = member.as_index().filter(|number| *number >= old_len)
+                    && let Some(slot) = self.small.get_mut(number)
                 {
-                    *at = place;
+                    *slot = pos;
                 }
             }
-            return self.learn(value);
+            return self.insert_full(value);
         }
-        let place = self.next_place();
-        let Many { values, places, .. } = self;
-        let same = |at: &u32| values.at(*at as usize) == value;
-        let hash = |at: &u32| hash_of(values.at(*at as usize));
-        match places.entry(hash_of(value), same, hash) {
-            Entry::Occupied(known) => return (*known.get(), false),
-            Entry::Vacant(vacant) => vacant.insert(place),
+        let pos = self.next_position();
+        let IndexedValues { values, positions, .. } = self;
+        let is_equal = |pos: &u32| values.get(*pos as usize) == value;
+        let hash = |pos: &u32| hash_of(values.get(*pos as usize));
+        match positions.entry(hash_of(value), is_equal, hash) {
+            Entry::Occupied(entry) => return (*entry.get(), false),
+            Entry::Vacant(vacant) => vacant.insert(pos),
         };
         values.push(value.clone());
-        (place, true)
+        (pos, true)
     }
 
     /// Adds the newest values to the index of fingerprints, and returns the index and the values.
-    fn indexed(&mut self) -> (&mut Index, &Blocks) {
+    fn update_index(&mut self) -> (&mut Index, &Blocks) {
         let index = self.index.get_or_insert_default();
-        index.catch_up(self.values.slices_beyond(index.len()));
+        index.catch_up(self.values.slices_from(index.len()));
         (index, &self.values)
     }
 
     fn contains(&self, value: &Value) -> bool {
-        if let Some(place) = value.small_number().and_then(|number| self.small.get(number)) {
-            return *place > 0;
+        if let Some(pos) = value.as_index().and_then(|number| self.small.get(number)) {
+            return *pos > 0;
         }
-        self.places.find(hash_of(value), |at| self.values.at(*at as usize) == value).is_some()
+        self.positions.find(hash_of(value), |pos| self.values.get(*pos as usize) == value).is_some()
     }
 }
 
@@ -122,32 +122,30 @@ impl ValueSet {
     #[inline]
     pub fn learn(&mut self, value: &Value) -> (u32, bool) {
         match &mut self.0 {
-            Held::Nothing => {
-                self.0 = Held::One(value.clone());
+            SetRepr::Empty => {
+                self.0 = SetRepr::One(value.clone());
                 (0, true)
             }
-            Held::One(only) if only == value => (0, false),
-            Held::One(_) => self.learn_second(value),
-            Held::Many(many) => many.learn(value),
+            SetRepr::One(only) if only == value => (0, false),
+            SetRepr::One(_) => self.insert_second(value),
+            SetRepr::Many(set) => set.insert_full(value),
         }
     }
 
     #[cold]
-    fn learn_second(&mut self, value: &Value) -> (u32, bool) {
-        let mut many = Many::default();
-        self.iter().chain([value]).for_each(|value| _ = many.learn(value));
-        self.0 = Held::Many(Box::new(many));
+    fn insert_second(&mut self, value: &Value) -> (u32, bool) {
+        let mut set = IndexedValues::default();
+        self.iter().chain([value]).for_each(|value| _ = set.insert_full(value));
+        self.0 = SetRepr::Many(Box::new(set));
         (1, true)
     }
 
     /// Returns the value at this position in the order of arrival.
-    pub fn nth(&self, place: u32) -> Option<&Value> {
+    pub fn nth(&self, pos: u32) -> Option<&Value> {
         match &self.0 {
-            Held::Nothing => None,
-            Held::One(only) => (place == 0).then_some(only),
-            Held::Many(many) => {
-                ((place as usize) < many.values.len()).then(|| many.values.at(place as usize))
-            }
+            SetRepr::Empty => None,
+            SetRepr::One(only) => (pos == 0).then_some(only),
+            SetRepr::Many(set) => ((pos as usize) < set.values.len()).then(|| set.values.get(pos as usize)),
         }
     }
 
@@ -155,91 +153,94 @@ impl ValueSet {
     #[inline]
     pub fn contains(&self, value: &Value) -> bool {
         match &self.0 {
-            Held::Nothing => false,
-            Held::One(only) => only == value,
-            Held::Many(many) => many.contains(value),
+            SetRepr::Empty => false,
+            SetRepr::One(only) => only == value,
+            SetRepr::Many(set) => set.contains(value),
         }
     }
 
     /// Returns the values in order of arrival.
     pub fn iter(&self) -> impl Iterator<Item = &Value> {
         match &self.0 {
-            Held::Nothing => Values::of(&[]),
-            Held::One(only) => Values::of(std::slice::from_ref(only)),
-            Held::Many(many) => many.values.beyond(0),
+            SetRepr::Empty => BlockIter::from_slice(&[]),
+            SetRepr::One(only) => BlockIter::from_slice(std::slice::from_ref(only)),
+            SetRepr::Many(set) => set.values.iter_from(0),
         }
     }
 
-    /// Returns the sum of the fingerprints, modulo [`FINGERPRINTS`], in each of `of` buckets. A value is in the bucket `fingerprint % of`.
+    /// Returns the sum of the fingerprints, modulo [`FINGERPRINTS`], in each of `modulus` buckets. A value is in the bucket `fingerprint % modulus`.
     ///
     /// # Panics
-    /// If `of` is 0.
-    pub fn sums(&mut self, of: u64) -> Vec<u64> {
-        self.with_sums(of, <[u64]>::to_vec)
+    /// If `modulus` is 0.
+    pub fn sums(&mut self, modulus: u64) -> Vec<u64> {
+        self.with_sums(modulus, <[u64]>::to_vec)
     }
 
-    /// Returns what `act` returns for the [`sums`](ValueSet::sums).
-    pub fn with_sums<T>(&mut self, of: u64, act: impl FnOnce(&[u64]) -> T) -> T {
+    /// Calls `f` with the [`sums`](ValueSet::sums), and returns its result.
+    pub fn with_sums<T>(&mut self, modulus: u64, f: impl FnOnce(&[u64]) -> T) -> T {
         match &mut self.0 {
-            Held::Nothing => act(&vec![0; of as usize]),
-            Held::One(only) => act(&index::sums(&[fingerprint(only)], of)),
-            Held::Many(many) => act(many.indexed().0.sums(of)),
+            SetRepr::Empty => f(&vec![0; modulus as usize]),
+            SetRepr::One(only) => f(&index::sum_by_bucket(&[fingerprint(only)], modulus)),
+            SetRepr::Many(set) => f(set.update_index().0.sums(modulus)),
         }
     }
 
-    /// Returns the values in the given buckets out of `of`, with their fingerprints, in order of arrival.
+    /// Returns the values in the given buckets out of `modulus`, with their fingerprints, in order of arrival.
     ///
     /// # Panics
-    /// If `of` is 0.
-    pub fn within(&mut self, of: u64, buckets: &[u64]) -> Vec<(u64, &Value)> {
+    /// If `modulus` is 0.
+    pub fn within(&mut self, modulus: u64, buckets: &[u64]) -> Vec<(u64, &Value)> {
         match &mut self.0 {
-            Held::Nothing => Vec::new(),
-            Held::One(only) => {
-                let print = fingerprint(only);
-                if buckets.contains(&(print % of)) { vec![(print, only)] } else { Vec::new() }
+            SetRepr::Empty => Vec::new(),
+            SetRepr::One(only) => {
+                let hash = fingerprint(only);
+                if buckets.contains(&(hash % modulus)) { vec![(hash, only)] } else { Vec::new() }
             }
-            Held::Many(many) => {
-                let (index, values) = many.indexed();
-                let places = index.within(of, buckets);
-                places.into_iter().map(|place| (index.print(place), values.at(place as usize))).collect()
+            SetRepr::Many(set) => {
+                let (index, values) = set.update_index();
+                let positions = index.positions_in(modulus, buckets);
+                positions
+                    .into_iter()
+                    .map(|pos| (index.fingerprint_at(pos), values.get(pos as usize)))
+                    .collect()
             }
         }
     }
 
-    /// Returns the fingerprints of the values in the given buckets out of `of`, in order of arrival.
-    pub fn prints_within(&mut self, of: u64, buckets: &[u64]) -> Vec<u64> {
+    /// Returns the fingerprints of the values in the given buckets out of `modulus`, in order of arrival.
+    pub fn fingerprints_in(&mut self, modulus: u64, buckets: &[u64]) -> Vec<u64> {
         match &mut self.0 {
-            Held::Many(many) => many.indexed().0.prints_within(of, buckets),
-            _ => self.within(of, buckets).into_iter().map(|(print, _)| print).collect(),
+            SetRepr::Many(set) => set.update_index().0.fingerprints_in(modulus, buckets),
+            _ => self.within(modulus, buckets).into_iter().map(|(hash, _)| hash).collect(),
         }
     }
 
-    /// Compares the given buckets out of `of` with `theirs`, the fingerprints that a peer has in these buckets. Returns the values that the
+    /// Compares the given buckets out of `modulus` with `remote`, the fingerprints that a peer has in these buckets. Returns the values that the
     /// peer lacks, in order of arrival, and the fingerprints that only the peer has.
     ///
     /// # Panics
-    /// If `of` is 0.
-    pub fn differ(&mut self, of: u64, buckets: &[u64], theirs: &[u64]) -> (Vec<Value>, Vec<u64>) {
-        let Held::Many(many) = &mut self.0 else {
-            let here = self.within(of, buckets);
-            let lacking = theirs.iter().copied().filter(|print| here.iter().all(|(own, _)| own != print));
-            let lacking = lacking.collect();
-            let more = here.into_iter().filter(|(print, _)| !theirs.contains(print));
-            return (more.map(|(_, value)| value.clone()).collect(), lacking);
+    /// If `modulus` is 0.
+    pub fn differ(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
+        let SetRepr::Many(set) = &mut self.0 else {
+            let local = self.within(modulus, buckets);
+            let missing = remote.iter().copied().filter(|hash| local.iter().all(|(own, _)| own != hash));
+            let missing = missing.collect();
+            let local_only = local.into_iter().filter(|(hash, _)| !remote.contains(hash));
+            return (local_only.map(|(_, value)| value.clone()).collect(), missing);
         };
-        let (index, values) = many.indexed();
-        index.differ(of, buckets, theirs, |place| values.at(place as usize).clone())
+        let (index, values) = set.update_index();
+        index.differ(modulus, buckets, remote, |pos| values.get(pos as usize).clone())
     }
 
     /// Returns the values with these fingerprints, in order of arrival.
-    pub fn with_prints(&mut self, prints: &[u64]) -> Vec<Value> {
+    pub fn with_prints(&mut self, hashes: &[u64]) -> Vec<Value> {
         match &mut self.0 {
-            Held::Nothing => Vec::new(),
-            Held::One(only) if prints.contains(&fingerprint(only)) => vec![only.clone()],
-            Held::One(_) => Vec::new(),
-            Held::Many(many) => {
-                let (index, values) = many.indexed();
-                index.with_prints(prints, |place| values.at(place as usize).clone())
+            SetRepr::Empty => Vec::new(),
+            SetRepr::One(only) if hashes.contains(&fingerprint(only)) => vec![only.clone()],
+            SetRepr::One(_) => Vec::new(),
+            SetRepr::Many(set) => {
+                let (index, values) = set.update_index();
+                index.find_by_fingerprints(hashes, |pos| values.get(pos as usize).clone())
             }
         }
     }
@@ -247,18 +248,18 @@ impl ValueSet {
     /// Returns a copy of the values in order of arrival. It shares all full blocks with the set.
     pub fn list(&self) -> ValueList {
         match &self.0 {
-            Held::Nothing => ValueList::default(),
-            Held::One(only) => std::iter::once(only.clone()).collect(),
-            Held::Many(many) => many.values.list(),
+            SetRepr::Empty => ValueList::default(),
+            SetRepr::One(only) => std::iter::once(only.clone()).collect(),
+            SetRepr::Many(set) => set.values.to_list(),
         }
     }
 
     /// Returns the number of values.
     pub fn len(&self) -> usize {
         match &self.0 {
-            Held::Nothing => 0,
-            Held::One(_) => 1,
-            Held::Many(many) => many.values.len(),
+            SetRepr::Empty => 0,
+            SetRepr::One(_) => 1,
+            SetRepr::Many(set) => set.values.len(),
         }
     }
 

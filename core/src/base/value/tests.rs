@@ -51,7 +51,7 @@ fn values_are_equal_when_every_library_reads_the_same() {
 }
 
 #[test]
-fn what_is_no_value_is_refused() {
+fn invalid_or_too_deep_json_is_rejected() {
     for text in ["", "{", "[1,]", "01", "+1", "nul", "1 2", "\"\u{7}"] {
         assert!(matches!(Value::parse(text), Err(ValueError::NotJson(_))), "{text}");
     }
@@ -71,8 +71,8 @@ fn a_value_too_long_for_a_line_is_refused() {
 fn a_set_keeps_the_order_of_arrival_and_each_value_once() {
     let mut set = ValueSet::default();
     assert!(set.is_empty() && !set.contains(&Value::from(5)));
-    for (number, new) in [(5, true), (5, false), (3, true), (5, false), (3, false), (9, true)] {
-        assert_eq!(set.insert(Value::from(number)), new, "{number}");
+    for (number, is_new) in [(5, true), (5, false), (3, true), (5, false), (3, false), (9, true)] {
+        assert_eq!(set.insert(Value::from(number)), is_new, "{number}");
     }
     assert_eq!(serde_json::to_string(&set).unwrap(), "[5,3,9]");
     assert_eq!(serde_json::from_str::<ValueSet>("[5,3,9,3]").unwrap(), set);
@@ -82,7 +82,7 @@ fn a_set_keeps_the_order_of_arrival_and_each_value_once() {
 }
 
 #[test]
-fn a_value_is_found_in_whatever_carries_it() {
+fn mentions_finds_values_nested_in_a_message() {
     #[derive(Hash)]
     struct Message {
         hops: u32,

@@ -6,62 +6,68 @@ use crate::epidemic::exact::mass::Mass;
 use crate::epidemic::{NoAnswer, Setting};
 
 /// Maximum number of informed nodes for which the exact distribution is computed. The limit is lower if the fanout is large.
-const FEW: u64 = 400;
+const MAX_EARLY_INFORMED: u64 = 400;
 
 /// Maximum number of entries in the kernel, the matrix of transition probabilities for one sender.
-const MOST_ENTRIES: u64 = 4_000_000;
+const MAX_EARLY_KERNEL_ENTRIES: u64 = 4_000_000;
 
 /// The probability distribution over the states in which few nodes are informed.
-pub(super) struct Few {
+pub(super) struct EarlyPhase {
     kernel: Kernel,
-    now: Mass,
+    current: Mass,
     next: Mass,
     /// Maximum number of informed nodes for which the exact distribution is computed.
-    most: usize,
+    max_informed: usize,
     /// Number of rows of the kernel: the largest number of nodes that can be informed after one more round. Row u stands for `rows - u`
     /// informed nodes.
     rows: usize,
 }
 
-impl Few {
+impl EarlyPhase {
     /// Creates the state in which only the source is informed. Returns `None` if the fanout is too large to compute even one round exactly.
-    pub(super) fn new(setting: &Setting) -> Result<Option<Few>, NoAnswer> {
-        let reach = setting.contacts().saturating_add(1);
-        let most = FEW.min(MOST_ENTRIES / reach.saturating_mul(reach)).min(setting.nodes / 2 / reach);
-        if most == 0 {
+    pub(super) fn new(setting: &Setting) -> Result<Option<EarlyPhase>, NoAnswer> {
+        let growth = setting.contacts().saturating_add(1);
+        let max_informed = MAX_EARLY_INFORMED
+            .min(MAX_EARLY_KERNEL_ENTRIES / growth.saturating_mul(growth))
+            .min(setting.nodes / 2 / growth);
+        if max_informed == 0 {
             return Ok(None);
         }
-        let rows = most * reach;
+        let rows = max_informed * growth;
         let kernel =
             Kernel::new(setting.nodes - 1, setting.contacts(), setting.loss.as_f64(), setting.nodes - rows)?;
-        let (most, rows) = (most as usize, rows as usize);
-        let none = Mass::none(rows, kernel.beyond());
-        let mut now = none.clone();
-        now.add(rows - 1, 1.0);
-        Ok(Some(Few { kernel, now, next: none, most, rows }))
+        let (max_informed, rows) = (max_informed as usize, rows as usize);
+        let empty = Mass::empty(rows, kernel.padding());
+        let mut current = empty.clone();
+        current.add(rows - 1, 1.0);
+        Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, rows }))
     }
 
-    /// Computes one round. States that then have more than `most` informed nodes are removed, and `leave` is called with their number of
+    /// Computes one round. States that then have more than `max_informed` informed nodes are removed, and `on_overflow` is called with their number of
     /// informed nodes and their probability.
-    pub(super) fn step(&mut self, work: &mut Work, mut leave: impl FnMut(f64, f64)) -> Result<(), NoAnswer> {
+    pub(super) fn step(
+        &mut self,
+        work: &mut Work,
+        mut on_overflow: impl FnMut(f64, f64),
+    ) -> Result<(), NoAnswer> {
         self.next.clear();
-        let (now, window) = (&self.now, self.now.window());
-        self.kernel.serve_each(window.start, &mut self.next, work, |u, next, _| {
-            next.add(u, if u < window.end { now.at(u) } else { 0.0 });
+        let (current, window) = (&self.current, self.current.window());
+        self.kernel.apply_round(window.start, &mut self.next, work, |u, next, _| {
+            next.add(u, if u < window.end { current.at(u) } else { 0.0 });
             Ok(())
         })?;
         for u in self.next.window() {
-            if self.rows - u > self.most {
-                leave((self.rows - u) as f64, self.next.take(u));
+            if self.rows - u > self.max_informed {
+                on_overflow((self.rows - u) as f64, self.next.take(u));
             }
         }
         self.next.trim();
-        std::mem::swap(&mut self.now, &mut self.next);
+        std::mem::swap(&mut self.current, &mut self.next);
         Ok(())
     }
 
     /// Returns the possible numbers of informed nodes, each with its probability.
     pub(super) fn masses(&self) -> impl Iterator<Item = (f64, f64)> {
-        self.now.window().map(|u| ((self.rows - u) as f64, self.now.at(u)))
+        self.current.window().map(|u| ((self.rows - u) as f64, self.current.at(u)))
     }
 }

@@ -4,17 +4,17 @@ use crate::epidemic::Setting;
 
 /// The parameters from which the first two moments of a round of pushes follow.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Law {
+pub(super) struct PushModel {
     /// The logarithm of the probability that a sender misses a given node.
-    ln_misses: f64,
+    ln_p_miss: f64,
     /// The logarithm of p2 / p1^2, where p1 is the probability that a sender misses a given node, and p2 that it misses both of two given
     /// nodes. It is not positive, because the peers of a sender are distinct.
-    ln_apart: f64,
+    ln_pair_ratio: f64,
 }
 
 /// The moments after a round.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct After {
+pub(super) struct RoundMoments {
     /// The mean number of nodes that are still uninformed.
     pub(super) missed: f64,
     /// The mean number of nodes that were informed in this round.
@@ -23,43 +23,47 @@ pub(super) struct After {
     pub(super) variance: f64,
 }
 
-impl Law {
-    /// Creates the law for a setting with at least two nodes.
-    pub(super) fn new(setting: &Setting) -> Law {
+impl PushModel {
+    /// Creates the model for a setting with at least two nodes.
+    pub(super) fn new(setting: &Setting) -> PushModel {
         let others = (setting.nodes - 1) as f64;
         let contacts = setting.contacts() as f64;
-        let passes = 1.0 - setting.loss.as_f64();
-        let misses = 1.0 - contacts * passes / others;
+        let p_arrive = 1.0 - setting.loss.as_f64();
+        let p_miss = 1.0 - contacts * p_arrive / others;
         // The probability of missing both nodes, minus the square of that of missing one, simplified to avoid cancellation.
-        let apart = match setting.nodes - 1 - setting.contacts() {
+        let covariance = match setting.nodes - 1 - setting.contacts() {
             0 => -(0.0_f64),
-            left => -contacts * passes * passes * left as f64 / (others * others * (others - 1.0)),
+            skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (others * others * (others - 1.0)),
         };
-        let all_hit = contacts * passes >= others;
-        Law {
-            ln_misses: libm::log1p(-(contacts * passes / others).min(1.0)),
-            ln_apart: if all_hit { 0.0 } else { libm::log1p((apart / (misses * misses)).max(-1.0)) },
+        let all_hit = contacts * p_arrive >= others;
+        PushModel {
+            ln_p_miss: libm::log1p(-(contacts * p_arrive / others).min(1.0)),
+            ln_pair_ratio: if all_hit {
+                0.0
+            } else {
+                libm::log1p((covariance / (p_miss * p_miss)).max(-1.0))
+            },
         }
     }
 
     /// Returns the probability that a given node is missed by this number of senders.
-    pub(super) fn missed_by(&self, senders: f64) -> f64 {
-        libm::exp(senders * self.ln_misses)
+    pub(super) fn p_missed_by(&self, senders: f64) -> f64 {
+        libm::exp(senders * self.ln_p_miss)
     }
 
     /// Returns the moments after a round that starts with `informed` and `missed` nodes.
     ///
     /// Uses `expm1` for differences of numbers near 1, so that no digits are lost in clusters of 10^12 nodes.
-    pub(super) fn after(&self, informed: f64, missed: f64) -> After {
-        let ln_one = informed * self.ln_misses;
-        let ln_two = informed * (2.0 * self.ln_misses + self.ln_apart);
-        let still = missed * libm::exp(ln_one);
-        let alone = missed * (libm::expm1(ln_one) - libm::expm1(ln_two));
-        let together = still * still * libm::expm1(informed * self.ln_apart);
-        After {
-            missed: still,
-            informed: -missed * libm::expm1(ln_one),
-            variance: (alone + together).max(0.0),
+    pub(super) fn after_round(&self, informed: f64, missed: f64) -> RoundMoments {
+        let ln_miss_one = informed * self.ln_p_miss;
+        let ln_miss_two = informed * (2.0 * self.ln_p_miss + self.ln_pair_ratio);
+        let mean_missed = missed * libm::exp(ln_miss_one);
+        let single_term = missed * (libm::expm1(ln_miss_one) - libm::expm1(ln_miss_two));
+        let pair_term = mean_missed * mean_missed * libm::expm1(informed * self.ln_pair_ratio);
+        RoundMoments {
+            missed: mean_missed,
+            informed: -missed * libm::expm1(ln_miss_one),
+            variance: (single_term + pair_term).max(0.0),
         }
     }
 }
@@ -76,7 +80,7 @@ mod tests {
             let loss = Chance::new(loss).unwrap();
             let setting = Setting { nodes, fanout, rounds: Some(1), loss, mode: Mode::Push };
             let exact = exact::answer(&setting).unwrap();
-            let after = Law::new(&setting).after(1.0, (nodes - 1) as f64);
+            let after = PushModel::new(&setting).after_round(1.0, (nodes - 1) as f64);
             assert!((after.informed + 1.0 - exact.mean_informed).abs() < 1e-12 * nodes as f64, "{after:?}");
             assert!((after.missed - (nodes as f64 - exact.mean_informed)).abs() < 1e-11, "{after:?}");
             assert!((after.variance - exact.var_informed).abs() < 1e-11, "{after:?} {exact:?}");
@@ -86,8 +90,8 @@ mod tests {
     #[test]
     fn nobody_is_missed_by_a_node_that_contacts_all() {
         let setting = Setting { nodes: 9, fanout: 8, rounds: Some(1), loss: Chance::NEVER, mode: Mode::Push };
-        let After { missed, informed: told, variance } = Law::new(&setting).after(3.0, 6.0);
-        assert_eq!((missed, told, variance), (0.0, 6.0, 0.0));
+        let RoundMoments { missed, informed, variance } = PushModel::new(&setting).after_round(3.0, 6.0);
+        assert_eq!((missed, informed, variance), (0.0, 6.0, 0.0));
     }
 
     #[test]
@@ -99,7 +103,8 @@ mod tests {
             loss: Chance::new(0.25).unwrap(),
             mode: Mode::Push,
         };
-        let After { informed: told, variance, .. } = Law::new(&setting).after(400.0, 1e12 - 400.0);
-        assert!((told - 900.0).abs() < 1e-5 && (variance - 225.0).abs() < 1e-3, "{told} {variance}");
+        let RoundMoments { informed, variance, .. } =
+            PushModel::new(&setting).after_round(400.0, 1e12 - 400.0);
+        assert!((informed - 900.0).abs() < 1e-5 && (variance - 225.0).abs() < 1e-3, "{informed} {variance}");
     }
 }

@@ -1,11 +1,11 @@
 //! Probability mass over large numbers of informed nodes, as a mixture of normal distributions. Similar distributions are merged into one.
 
 /// Width of a bin on the scale ln(informed / uninformed nodes). Distributions whose means fall into the same bin are merged.
-const STEP: f64 = 0.015;
+const BIN_WIDTH: f64 = 0.015;
 
 /// One half of the 31 points of the Gauss-Hermite quadrature, with their weights, for a normal distribution with mean 0 and variance 1. The
 /// other half is symmetric.
-const POINTS: [(f64, f64); 16] = [
+const QUADRATURE_POINTS: [(f64, f64); 16] = [
     (0.0, 0.2232941387424068),
     (0.5599475878410028, 0.19113200477464315),
     (1.1212973740470094, 0.11968310969585459),
@@ -44,7 +44,7 @@ impl Mixture {
     pub(super) fn new(nodes: u64) -> Mixture {
         let nodes = nodes as f64;
         // The bins range from one informed node to half an uninformed node.
-        let bins = (2.0 * libm::log(2.0 * nodes) / STEP) as usize + 2;
+        let bins = (2.0 * libm::log(2.0 * nodes) / BIN_WIDTH) as usize + 2;
         Mixture { nodes, bins: vec![Normal::default(); bins] }
     }
 
@@ -58,15 +58,15 @@ impl Mixture {
             return;
         }
         let missed = (self.nodes - mean).max(0.5);
-        let bin = (libm::log(mean / missed * self.nodes) / STEP).max(0.0) as usize;
+        let bin = (libm::log(mean / missed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
         let last = self.bins.len() - 1;
-        let kept = &mut self.bins[bin.min(last)];
-        let (all, apart) = (kept.mass + mass, mean - kept.mean);
-        let share = mass / all;
+        let merged = &mut self.bins[bin.min(last)];
+        let (total, delta) = (merged.mass + mass, mean - merged.mean);
+        let share = mass / total;
         // The variance of a merged distribution is the mean of both variances, plus the contribution of the distance between the means.
-        kept.variance += share * (variance - kept.variance) + share * (1.0 - share) * apart * apart;
-        kept.mean += share * apart;
-        kept.mass = all;
+        merged.variance += share * (variance - merged.variance) + share * (1.0 - share) * delta * delta;
+        merged.mean += share * delta;
+        merged.mass = total;
     }
 
     /// Returns quadrature points that represent the mixture: numbers of informed nodes, each with its mass.
@@ -74,12 +74,12 @@ impl Mixture {
         let nodes = self.nodes;
         self.normals().flat_map(move |normal| {
             let deviation = libm::sqrt(normal.variance);
-            let within = move |point: f64| (normal.mean + point * deviation).clamp(1.0, nodes);
+            let rescale = move |point: f64| (normal.mean + point * deviation).clamp(1.0, nodes);
             // Without variance all points are equal, so one is enough.
-            let halves = if deviation > 0.0 { &POINTS[..] } else { &[(0.0, 1.0)] };
+            let halves = if deviation > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
             halves.iter().flat_map(move |&(point, weight)| {
-                let other = (point > 0.0).then_some(-point);
-                std::iter::once(point).chain(other).map(move |point| (within(point), normal.mass * weight))
+                let mirror = (point > 0.0).then_some(-point);
+                std::iter::once(point).chain(mirror).map(move |point| (rescale(point), normal.mass * weight))
             })
         })
     }
@@ -99,10 +99,10 @@ impl Mixture {
     }
 
     /// Returns the mass times the mean squared distance of the number of informed nodes from `informed`.
-    pub(super) fn spread_about(&self, informed: f64) -> f64 {
+    pub(super) fn second_moment(&self, informed: f64) -> f64 {
         let square = |normal: &Normal| {
-            let apart = normal.mean - informed;
-            normal.mass * (normal.variance + apart * apart)
+            let delta = normal.mean - informed;
+            normal.mass * (normal.variance + delta * delta)
         };
         self.normals().map(square).sum::<f64>() + 0.0
     }
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_merged_keeps_mass_mean_and_variance() {
+    fn merging_preserves_mass_mean_and_variance() {
         let mut mixture = Mixture::new(1_000_000);
         mixture.add(5_000.0, 10.0, 0.25);
         mixture.add(5_002.0, 30.0, 0.75);
@@ -125,7 +125,7 @@ mod tests {
         assert!((mixture.mass() - 1.0).abs() < 1e-15);
         assert!((mixture.missed() - (1e6 - 5_001.5)).abs() < 1e-9);
         // 0.25 x 10 + 0.75 x 30, and 0.25 x 0.75 x 2^2.
-        assert!((mixture.spread_about(5_001.5) - 25.75).abs() < 1e-9);
+        assert!((mixture.second_moment(5_001.5) - 25.75).abs() < 1e-9);
         assert!((mixture.informed() - 5_001.5).abs() < 1e-9);
     }
 
@@ -134,8 +134,8 @@ mod tests {
         let mut mixture = Mixture::new(1_000_000_000);
         mixture.add(500_000.0, 100.0, 1.0);
         let moment = |power: i32| -> f64 {
-            let one = |(at, mass): (f64, f64)| mass * ((at - 500_000.0) / 10.0).powi(power);
-            mixture.points().map(one).sum()
+            let term = |(x, mass): (f64, f64)| mass * ((x - 500_000.0) / 10.0).powi(power);
+            mixture.points().map(term).sum()
         };
         for (power, expected) in [(0, 1.0), (1, 0.0), (2, 1.0), (3, 0.0), (4, 3.0), (6, 15.0), (8, 105.0)] {
             assert!((moment(power) - expected).abs() < 1e-7, "{power}: {}", moment(power));

@@ -1,35 +1,35 @@
 //! The state of a rumour in a large cluster, split by the phase of the epidemic, and its transition in a round.
 
-use super::few::Few;
-use super::law::Law;
+use super::few::EarlyPhase;
+use super::law::PushModel;
 use super::mixture::Mixture;
 use crate::epidemic::exact::Work;
-use crate::epidemic::exact::course::{State, rounds_to_all};
+use crate::epidemic::exact::course::{SpreadState, rounds_to_all};
 use crate::epidemic::exact::mass::Mass;
 use crate::epidemic::{NoAnswer, RoundsToAll, Setting};
 
 /// The exact number of uninformed nodes is tracked as soon as their mean number is at most this.
-const LATE: f64 = 1_000.0;
+const MAX_LATE_MISSED: f64 = 1_000.0;
 
 /// Minimum number of nodes that a sender must inform in one round if even the first round is approximated. With fewer nodes the random
 /// variation is too large.
 const MIN_INFORMED_PER_SENDER: f64 = 400.0;
 
 /// Fixed cost of a round, and of each quadrature point, in multiply-adds.
-const ROUND: u64 = 10_000;
-const POINT: u64 = 100;
+const ROUND_COST: u64 = 10_000;
+const POINT_COST: u64 = 100;
 
 /// Maximum error of the mean number of rounds until all nodes are informed.
-const REST: f64 = 1e-12;
+const MAX_TAIL_ERROR: f64 = 1e-12;
 
 pub(super) struct EpidemicState {
     nodes: f64,
-    law: Law,
+    model: PushModel,
     /// The states with few informed nodes, computed exactly.
-    few: Option<Few>,
+    early: Option<EarlyPhase>,
     /// The states with many informed and many uninformed nodes.
-    many: Mixture,
-    next_many: Mixture,
+    middle: Mixture,
+    next_middle: Mixture,
     /// The states with few uninformed nodes: entry u is the mass of u uninformed nodes.
     late: Mass,
     next_late: Mass,
@@ -38,72 +38,74 @@ pub(super) struct EpidemicState {
 impl EpidemicState {
     /// Creates the state in which only the source is informed.
     pub(super) fn new(setting: &Setting) -> Result<EpidemicState, NoAnswer> {
-        let few = Few::new(setting)?;
-        let tells = setting.contacts() as f64 * (1.0 - setting.loss.as_f64());
-        let mut many = Mixture::new(setting.nodes);
-        let next_many = many.clone();
-        match few {
+        let early = EarlyPhase::new(setting)?;
+        let deliveries = setting.contacts() as f64 * (1.0 - setting.loss.as_f64());
+        let mut middle = Mixture::new(setting.nodes);
+        let next_middle = middle.clone();
+        match early {
             Some(_) => {}
-            None if tells > 0.0 && tells < MIN_INFORMED_PER_SENDER => return Err(NoAnswer::TooLarge),
-            None => many.add(1.0, 0.0, 1.0),
+            None if deliveries > 0.0 && deliveries < MIN_INFORMED_PER_SENDER => {
+                return Err(NoAnswer::TooLarge);
+            }
+            None => middle.add(1.0, 0.0, 1.0),
         }
         // 5 times the mean is enough: the binomial distributions are cut off before 4 times their mean.
-        let late = Mass::none(5 * LATE as usize, 0);
+        let late = Mass::empty(5 * MAX_LATE_MISSED as usize, 0);
         let next_late = late.clone();
         Ok(EpidemicState {
             nodes: setting.nodes as f64,
-            law: Law::new(setting),
-            few,
-            many,
-            next_many,
+            model: PushModel::new(setting),
+            early,
+            middle,
+            next_middle,
             late,
             next_late,
         })
     }
 
     pub(super) fn step(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
-        work.spend(ROUND)?;
+        work.spend(ROUND_COST)?;
         self.next_late.clear();
-        self.next_many.clear();
+        self.next_middle.clear();
         for u in self.late.window() {
-            work.spend(survive(
-                &self.law,
+            work.spend(add_missed(
+                &self.model,
                 self.nodes - u as f64,
                 u as f64,
                 self.late.at(u),
                 &mut self.next_late,
             ))?;
         }
-        for (informed, mass) in self.many.points() {
+        for (informed, mass) in self.middle.points() {
             let missed = self.nodes - informed;
-            let after = self.law.after(informed, missed);
-            work.spend(match after.missed <= LATE {
-                true => survive(&self.law, informed, missed, mass, &mut self.next_late),
+            let after = self.model.after_round(informed, missed);
+            work.spend(match after.missed <= MAX_LATE_MISSED {
+                true => add_missed(&self.model, informed, missed, mass, &mut self.next_late),
                 false => {
-                    self.next_many.add(informed + after.informed, after.variance, mass);
-                    POINT
+                    self.next_middle.add(informed + after.informed, after.variance, mass);
+                    POINT_COST
                 }
             })?;
         }
-        if let Some(few) = &mut self.few {
-            few.step(work, |informed, mass| self.next_many.add(informed, 0.0, mass))?;
+        if let Some(early) = &mut self.early {
+            early.step(work, |informed, mass| self.next_middle.add(informed, 0.0, mass))?;
         }
         self.next_late.dropped += self.late.dropped;
         self.late.dropped = 0.0;
         self.next_late.trim();
         std::mem::swap(&mut self.late, &mut self.next_late);
-        std::mem::swap(&mut self.many, &mut self.next_many);
+        std::mem::swap(&mut self.middle, &mut self.next_middle);
         Ok(())
     }
 
-    pub(super) fn state(&self) -> State {
+    pub(super) fn state(&self) -> SpreadState {
         let (mut mass, mut informed, mut missed) =
-            (self.many.mass(), self.many.informed(), self.many.missed());
-        for (here, p) in self.few.iter().flat_map(Few::masses) {
-            (mass, informed, missed) = (mass + p, informed + p * here, missed + p * (self.nodes - here));
+            (self.middle.mass(), self.middle.informed(), self.middle.missed());
+        for (count, p) in self.early.iter().flat_map(EarlyPhase::masses) {
+            (mass, informed, missed) = (mass + p, informed + p * count, missed + p * (self.nodes - count));
         }
-        let (late, late_missed) = (self.late.above_none(), self.late.mean());
-        State {
+        let (late, late_missed) = (self.late.p_not_all(), self.late.mean());
+        SpreadState {
             informed: informed + (late + self.late.at(0)) * self.nodes - late_missed,
             missed: missed + late_missed,
             p_not_all: (mass + late).min(1.0),
@@ -112,22 +114,22 @@ impl EpidemicState {
     }
 
     /// Returns the mean squared distance of the number of informed nodes from `informed`.
-    pub(super) fn spread_about(&self, informed: f64) -> f64 {
-        let few = self.few.iter().flat_map(Few::masses);
-        let few = few.map(|(here, p)| p * (here - informed) * (here - informed)).sum::<f64>() + 0.0;
-        few + self.many.spread_about(informed) + self.late.spread_about(self.nodes - informed)
+    pub(super) fn second_moment(&self, informed: f64) -> f64 {
+        let early = self.early.iter().flat_map(EarlyPhase::masses);
+        let early = early.map(|(count, p)| p * (count - informed) * (count - informed)).sum::<f64>() + 0.0;
+        early + self.middle.second_moment(informed) + self.late.second_moment(self.nodes - informed)
     }
 
     /// Computes further rounds until all nodes are almost certainly informed, and returns the number of rounds until all are informed.
     /// `None` if that takes too much work.
     pub(super) fn run_to_completion(
         &mut self,
-        mut states: Vec<State>,
+        mut states: Vec<SpreadState>,
         work: &mut Work,
     ) -> Option<RoundsToAll> {
         loop {
-            let stays = self.law.missed_by(self.nodes - self.late.window().end as f64);
-            if stays < 1.0 && self.state().missed < REST * (1.0 - stays) {
+            let p_miss = self.model.p_missed_by(self.nodes - self.late.window().end as f64);
+            if p_miss < 1.0 && self.state().missed < MAX_TAIL_ERROR * (1.0 - p_miss) {
                 return rounds_to_all(&states);
             }
             self.step(work).ok()?;
@@ -139,15 +141,16 @@ impl EpidemicState {
 /// Adds the distribution of the nodes that stay uninformed out of `missed` nodes. Returns the cost in multiply-adds.
 ///
 /// The distribution is a binomial one, because nodes are missed nearly independently. Its parameters are chosen to match mean and variance.
-fn survive(law: &Law, informed: f64, missed: f64, mass: f64, into: &mut Mass) -> u64 {
-    let after = law.after(informed, missed);
+fn add_missed(model: &PushModel, informed: f64, missed: f64, mass: f64, out: &mut Mass) -> u64 {
+    let after = model.after_round(informed, missed);
     if after.missed <= 0.0 {
-        into.add(0, mass);
-        return POINT;
+        out.add(0, mass);
+        return POINT_COST;
     }
     // A binomial distribution has the mean n p and the variance n p (1 - p).
     let chance = 1.0 - after.variance / after.missed;
-    let most = libm::ceil(missed);
-    let n = libm::round(after.missed / chance.max(after.missed / most)).clamp(libm::ceil(after.missed), most);
-    POINT + 4 * into.add_survivors(0, n as u64, after.missed / n, mass) as u64
+    let max_n = libm::ceil(missed);
+    let n =
+        libm::round(after.missed / chance.max(after.missed / max_n)).clamp(libm::ceil(after.missed), max_n);
+    POINT_COST + 4 * out.add_binomial(0, n as u64, after.missed / n, mass) as u64
 }

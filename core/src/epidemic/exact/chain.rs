@@ -5,35 +5,35 @@
 //! Pulls are computed first: nodes whose pull succeeds are removed from u, and the pushes then apply only to the remaining ones, because pushes do
 //! not depend on pulls.
 
-use super::Wanted;
-use super::course::{Course, State, rounds_to_all, source_draws};
-use super::kernel::{Kernel, hits};
+use super::AnswerDetail;
+use super::course::{SpreadState, Trajectory, add_source_round, rounds_to_all};
+use super::kernel::{Kernel, hypergeometric};
 use super::mass::Mass;
 use super::work::Work;
 use crate::epidemic::{Mode, NoAnswer, RoundsToAll, Setting};
 
 /// Fixed cost of a round in multiply-adds, so that the number of rounds is limited, too.
-const ROUND: u64 = 10_000;
+const ROUND_COST: u64 = 10_000;
 
 /// Maximum error of the mean number of rounds until all nodes are informed.
-const REST: f64 = 1e-13;
+const MAX_TAIL_ERROR: f64 = 1e-13;
 
-struct Chain<'a> {
+struct MarkovChain<'a> {
     setting: &'a Setting,
     pushes: bool,
     pulls: bool,
     /// The transition matrix for one sender. Created on first use, because the first round of pushes does not need it.
     kernel: Option<Kernel>,
-    now: Mass,
+    current: Mass,
     next: Mass,
     /// Working memory for the distribution of informed nodes among the targets of a pull.
-    asked: Vec<f64>,
+    hits: Vec<f64>,
     round: u32,
 }
 
 /// The mean numbers of messages in a round.
 #[derive(Clone, Copy)]
-struct Sent {
+struct RoundTraffic {
     /// Pushes and pull requests.
     messages: f64,
     /// Responses to pull requests.
@@ -44,65 +44,66 @@ struct Sent {
 pub(super) fn run(
     setting: &Setting,
     rounds: u32,
-    wanted: Wanted,
+    detail: AnswerDetail,
     work: &mut Work,
-) -> Result<Course, NoAnswer> {
-    let mut chain = Chain::new(setting);
+) -> Result<Trajectory, NoAnswer> {
+    let mut chain = MarkovChain::new(setting);
     let mut states = vec![chain.state()];
-    let mut per_round = vec![chain.sent()];
-    let frozen = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
-    while !frozen && chain.round < rounds && chain.now.above_none() > 0.0 {
+    let mut per_round = vec![chain.traffic()];
+    let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
+    while !cannot_spread && chain.round < rounds && chain.current.p_not_all() > 0.0 {
         chain.step(work)?;
         states.push(chain.state());
-        per_round.push(chain.sent());
+        per_round.push(chain.traffic());
     }
-    let (end, relative_error) = (chain.now.clone(), chain.relative_error());
-    let listed = per_round.len().min(rounds as usize);
-    let (last, settled) = (per_round[per_round.len() - 1], f64::from(rounds - listed as u32));
-    let total =
-        |count: fn(&Sent) -> f64| per_round[..listed].iter().map(count).sum::<f64>() + settled * count(&last);
-    let (messages, answers) = (total(|sent| sent.messages), total(|sent| sent.answers));
-    let rounds_to_all = match wanted {
-        Wanted::All if !frozen => chain.follow_to_the_last(states.clone(), work),
-        Wanted::All | Wanted::End => None,
+    let (end, relative_error) = (chain.current.clone(), chain.relative_error());
+    let computed = per_round.len().min(rounds as usize);
+    let (last, skipped) = (per_round[per_round.len() - 1], f64::from(rounds - computed as u32));
+    let total = |count: fn(&RoundTraffic) -> f64| {
+        per_round[..computed].iter().map(count).sum::<f64>() + skipped * count(&last)
     };
-    Ok(Course { states, end, messages, answers, relative_error, rounds_to_all })
+    let (messages, answers) = (total(|traffic| traffic.messages), total(|traffic| traffic.answers));
+    let rounds_to_all = match detail {
+        AnswerDetail::All if !cannot_spread => chain.run_to_completion(states.clone(), work),
+        AnswerDetail::All | AnswerDetail::End => None,
+    };
+    Ok(Trajectory { states, end, messages, answers, relative_error, rounds_to_all })
 }
 
-impl Chain<'_> {
-    fn new(setting: &Setting) -> Chain<'_> {
-        let most = setting.nodes as usize - 1;
+impl MarkovChain<'_> {
+    fn new(setting: &Setting) -> MarkovChain<'_> {
+        let max_u = setting.nodes as usize - 1;
         let contacts = setting.contacts() as usize;
-        let mut now = Mass::none(most + 1, contacts);
-        now.add(most, 1.0);
-        Chain {
+        let mut current = Mass::empty(max_u + 1, contacts);
+        current.add(max_u, 1.0);
+        MarkovChain {
             setting,
             pushes: !matches!(setting.mode, Mode::Pull),
             pulls: matches!(setting.mode, Mode::Pull | Mode::PushPull),
             kernel: None,
-            now,
-            next: Mass::none(most + 1, contacts),
-            asked: vec![0.0; contacts + 1],
+            current,
+            next: Mass::empty(max_u + 1, contacts),
+            hits: vec![0.0; contacts + 1],
             round: 0,
         }
     }
 
-    fn state(&self) -> State {
-        State::of(&self.now, self.setting.nodes as usize)
+    fn state(&self) -> SpreadState {
+        SpreadState::from_mass(&self.current, self.setting.nodes as usize)
     }
 
     fn step(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
-        work.spend(ROUND)?;
+        work.spend(ROUND_COST)?;
         self.round += 1;
         self.next.clear();
         match (self.pushes, self.pulls) {
-            (true, false) if self.round == 1 => source_draws(self.setting, &mut self.next),
+            (true, false) if self.round == 1 => add_source_round(self.setting, &mut self.next),
             (true, _) => self.push(work)?,
             (false, _) => self.pull(work)?,
         }
-        self.next.dropped += self.now.dropped;
-        self.now.dropped = 0.0;
-        std::mem::swap(&mut self.now, &mut self.next);
+        self.next.dropped += self.current.dropped;
+        self.current.dropped = 0.0;
+        std::mem::swap(&mut self.current, &mut self.next);
         Ok(())
     }
 
@@ -113,13 +114,13 @@ impl Chain<'_> {
             Some(kernel) => kernel,
             None => Kernel::new(nodes - 1, self.setting.fanout, loss, 0)?,
         };
-        let mut next = std::mem::replace(&mut self.next, Mass::none(0, 0));
-        let window = self.now.window();
-        kernel.serve_each(window.start, &mut next, work, |u, next, work| {
-            let mass = if u < window.end { self.now.at(u) } else { 0.0 };
+        let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
+        let window = self.current.window();
+        kernel.apply_round(window.start, &mut next, work, |u, next, work| {
+            let mass = if u < window.end { self.current.at(u) } else { 0.0 };
             if mass > 0.0 && self.pulls {
-                let width = next.add_survivors(0, u as u64, self.unanswered(u), mass);
-                work.spend(8 * width as u64 + 8 * self.asked.len() as u64)?;
+                let width = next.add_binomial(0, u as u64, self.p_pulls_fail(u), mass);
+                work.spend(8 * width as u64 + 8 * self.hits.len() as u64)?;
             } else {
                 next.add(u, mass);
             }
@@ -131,59 +132,65 @@ impl Chain<'_> {
     }
 
     fn pull(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
-        for u in self.now.window() {
-            let unanswered = self.unanswered(u);
-            let width = self.next.add_survivors(0, u as u64, unanswered, self.now.at(u));
-            work.spend(8 * width as u64 + 8 * self.asked.len() as u64)?;
+        for u in self.current.window() {
+            let p_pulls_fail = self.p_pulls_fail(u);
+            let width = self.next.add_binomial(0, u as u64, p_pulls_fail, self.current.at(u));
+            work.spend(8 * width as u64 + 8 * self.hits.len() as u64)?;
         }
         self.next.trim();
         Ok(())
     }
 
     /// Returns the probability that all pulls of an uninformed node fail, if u nodes are uninformed.
-    fn unanswered(&mut self, u: usize) -> f64 {
+    fn p_pulls_fail(&mut self, u: usize) -> f64 {
         if u == 0 {
             return 0.0;
         }
         let loss = self.setting.loss.as_f64();
         // A pull needs both request and response, so it fails with probability 1 - (1 - loss)^2.
-        let fails = loss * (2.0 - loss);
-        let (least, most) = hits(self.setting.nodes - 1, self.setting.nodes - u as u64, &mut self.asked);
-        let mut power = if least == 0 { 1.0 } else { libm::pow(fails, least as f64) };
+        let p_fail = loss * (2.0 - loss);
+        let (min_hits, max_hits) =
+            hypergeometric(self.setting.nodes - 1, self.setting.nodes - u as u64, &mut self.hits);
+        let mut power = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
         let mut sum = 0.0;
-        for p in &self.asked[least..=most] {
+        for p in &self.hits[min_hits..=max_hits] {
             sum += p * power;
-            power *= fails;
+            power *= p_fail;
         }
         sum.min(1.0)
     }
 
     /// Returns the mean numbers of messages in the next round.
-    fn sent(&self) -> Sent {
+    fn traffic(&self) -> RoundTraffic {
         let nodes = self.setting.nodes as f64;
-        let (contacts, passes) = (self.setting.contacts() as f64, 1.0 - self.setting.loss.as_f64());
-        let informed = nodes - self.now.mean();
+        let (contacts, p_arrive) = (self.setting.contacts() as f64, 1.0 - self.setting.loss.as_f64());
+        let informed = nodes - self.current.mean();
         match (self.pushes, self.pulls) {
-            (true, false) => Sent { messages: contacts * informed, answers: 0.0 },
+            (true, false) => RoundTraffic { messages: contacts * informed, answers: 0.0 },
             // All nodes send pull requests, so an informed node receives K of them on average.
-            (false, _) => Sent { messages: contacts * nodes, answers: contacts * passes * informed },
+            (false, _) => {
+                RoundTraffic { messages: contacts * nodes, answers: contacts * p_arrive * informed }
+            }
             (true, true) => {
                 let pairs: f64 =
-                    self.now.window().map(|u| u as f64 * (nodes - u as f64) * self.now.at(u)).sum();
-                Sent { messages: contacts * nodes, answers: contacts * passes * pairs / (nodes - 1.0) }
+                    self.current.window().map(|u| u as f64 * (nodes - u as f64) * self.current.at(u)).sum();
+                RoundTraffic {
+                    messages: contacts * nodes,
+                    answers: contacts * p_arrive * pairs / (nodes - 1.0),
+                }
             }
         }
     }
 
     /// Computes further rounds until all nodes are almost certainly informed, and returns the number of rounds until all are informed.
     /// `None` if that takes too much work.
-    fn follow_to_the_last(&mut self, mut states: Vec<State>, work: &mut Work) -> Option<RoundsToAll> {
+    fn run_to_completion(&mut self, mut states: Vec<SpreadState>, work: &mut Work) -> Option<RoundsToAll> {
         loop {
             // The probability to stay uninformed falls with the number of uninformed nodes. So a geometric series bounds the rest of the
             // mean.
-            let most = self.now.window().end.saturating_sub(1);
-            let stays = self.stays(most);
-            if most == 0 || (stays < 1.0 && self.now.mean() < REST * (1.0 - stays)) {
+            let max_u = self.current.window().end.saturating_sub(1);
+            let p_miss = self.p_miss(max_u);
+            if max_u == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss)) {
                 return rounds_to_all(&states);
             }
             self.step(work).ok()?;
@@ -192,18 +199,21 @@ impl Chain<'_> {
     }
 
     /// Returns the probability that a given one of u uninformed nodes is still uninformed after the next round.
-    fn stays(&mut self, u: usize) -> f64 {
+    fn p_miss(&mut self, u: usize) -> f64 {
         let (nodes, senders) = (self.setting.nodes as f64, (self.setting.nodes - u as u64) as f64);
-        let passes = 1.0 - self.setting.loss.as_f64();
-        let hit = self.setting.contacts() as f64 * passes / (nodes - 1.0);
-        let unpushed = if self.pushes { libm::exp(senders * libm::log1p(-hit)) } else { 1.0 };
-        unpushed * if self.pulls { self.unanswered(u) } else { 1.0 }
+        let p_arrive = 1.0 - self.setting.loss.as_f64();
+        let p_hit = self.setting.contacts() as f64 * p_arrive / (nodes - 1.0);
+        let p_no_push = if self.pushes { libm::exp(senders * libm::log1p(-p_hit)) } else { 1.0 };
+        p_no_push * if self.pulls { self.p_pulls_fail(u) } else { 1.0 }
     }
 
     /// Returns a bound on the relative error after N senders in each round, except for a first round with only the source.
     fn relative_error(&self) -> f64 {
-        let one = (8 * self.asked.len() + 16) as f64 * f64::EPSILON;
-        let (alone, pulled) = (f64::from(u8::from(!self.pulls)), f64::from(1 + 2 * u8::from(self.pulls)));
-        one * (alone + pulled * self.setting.nodes as f64 * (f64::from(self.round) - alone).max(0.0))
+        let per_sender = (8 * self.hits.len() + 16) as f64 * f64::EPSILON;
+        let (solo_rounds, factor) =
+            (f64::from(u8::from(!self.pulls)), f64::from(1 + 2 * u8::from(self.pulls)));
+        per_sender
+            * (solo_rounds
+                + factor * self.setting.nodes as f64 * (f64::from(self.round) - solo_rounds).max(0.0))
     }
 }

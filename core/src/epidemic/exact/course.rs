@@ -5,11 +5,11 @@ use crate::epidemic::{Answer, Method, Round, RoundsToAll, Setting};
 
 /// If the probability that all nodes are informed is below this, the number of rounds until then is not computed, because it would be
 /// imprecise.
-const RARE: f64 = 1e-12;
+const MIN_P_ALL: f64 = 1e-12;
 
 /// The state after a round.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::epidemic) struct State {
+pub(in crate::epidemic) struct SpreadState {
     /// The mean number of informed nodes.
     pub(in crate::epidemic) informed: f64,
     /// The mean number of uninformed nodes. Both means are stored, because one may be too small to be computed from the other.
@@ -20,12 +20,12 @@ pub(in crate::epidemic) struct State {
     pub(in crate::epidemic) p_all: f64,
 }
 
-impl State {
-    pub(in crate::epidemic) fn of(mass: &Mass, nodes: usize) -> State {
+impl SpreadState {
+    pub(in crate::epidemic) fn from_mass(mass: &Mass, nodes: usize) -> SpreadState {
         let missed = mass.mean();
         // Rounding errors can raise the sums slightly above 1.
-        let (p_not_all, p_all) = (mass.above_none().min(1.0), mass.at(0).min(1.0));
-        State { informed: nodes as f64 - missed, missed, p_not_all, p_all }
+        let (p_not_all, p_all) = (mass.p_not_all().min(1.0), mass.at(0).min(1.0));
+        SpreadState { informed: nodes as f64 - missed, missed, p_not_all, p_all }
     }
 
     pub(in crate::epidemic) fn to_round(self, nodes: u64) -> Round {
@@ -39,9 +39,9 @@ impl State {
 
 /// The result of a computation over several rounds.
 #[derive(Clone, Debug)]
-pub(super) struct Course {
+pub(super) struct Trajectory {
     /// The states after round 0, 1 and so on. The list ends early if nothing can change any more, and is empty if only the end is known.
-    pub(super) states: Vec<State>,
+    pub(super) states: Vec<SpreadState>,
     /// The distribution of the number of uninformed nodes at the end.
     pub(super) end: Mass,
     /// The mean number of pushes and pull requests.
@@ -54,15 +54,15 @@ pub(super) struct Course {
     pub(super) rounds_to_all: Option<RoundsToAll>,
 }
 
-impl Course {
-    pub(super) fn answer(self, setting: &Setting) -> Answer {
-        let end = State::of(&self.end, setting.nodes as usize);
+impl Trajectory {
+    pub(super) fn into_answer(self, setting: &Setting) -> Answer {
+        let end = SpreadState::from_mass(&self.end, setting.nodes as usize);
         let Round { per_node_miss, p_not_all, .. } = end.to_round(setting.nodes);
         Answer {
             per_node_miss,
             p_not_all,
             mean_informed: end.informed,
-            var_informed: self.end.spread_about(end.missed),
+            var_informed: self.end.second_moment(end.missed),
             expected_messages: self.messages,
             expected_answers: self.answers,
             rounds: self.states.iter().map(|state| state.to_round(setting.nodes)).collect(),
@@ -75,35 +75,35 @@ impl Course {
 }
 
 /// Returns the distribution of the first round after which all nodes are informed, over the runs in which this happens within these states.
-pub(in crate::epidemic) fn rounds_to_all(states: &[State]) -> Option<RoundsToAll> {
+pub(in crate::epidemic) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     // `p_all` rises by as much as `p_not_all` falls. The difference between the smaller numbers is more precise.
-    let first = |pair: &[State]| match pair[1].p_all < 0.5 {
+    let increase = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
         true => pair[1].p_all - pair[0].p_all,
         false => pair[0].p_not_all - pair[1].p_not_all,
     };
-    let first: Vec<f64> = states.windows(2).map(|pair| first(pair).max(0.0)).collect();
-    let all: f64 = first.iter().sum();
-    if all < RARE {
+    let pmf: Vec<f64> = states.windows(2).map(|pair| increase(pair).max(0.0)).collect();
+    let total: f64 = pmf.iter().sum();
+    if total < MIN_P_ALL {
         return None;
     }
-    let mean = first.iter().zip(1..).map(|(p, t)| p * f64::from(t)).sum::<f64>() / all;
-    let about = |t: i32| (f64::from(t) - mean) * (f64::from(t) - mean);
-    let variance = first.iter().zip(1..).map(|(p, t)| p * about(t)).sum::<f64>() / all;
+    let mean = pmf.iter().zip(1..).map(|(p, t)| p * f64::from(t)).sum::<f64>() / total;
+    let squared_error = |t: i32| (f64::from(t) - mean) * (f64::from(t) - mean);
+    let variance = pmf.iter().zip(1..).map(|(p, t)| p * squared_error(t)).sum::<f64>() / total;
     // Returns the first round after which at most this share of runs needs more rounds.
-    let within = |later: f64| {
-        let (mut left, mut t) = (0.0, first.len());
-        while t > 0 && (left + first[t - 1]) / all <= later * (1.0 + 1e-12) {
-            left += first[t - 1];
+    let quantile = |max_tail: f64| {
+        let (mut tail, mut t) = (0.0, pmf.len());
+        while t > 0 && (tail + pmf[t - 1]) / total <= max_tail * (1.0 + 1e-12) {
+            tail += pmf[t - 1];
             t -= 1;
         }
         t as u32
     };
-    Some(RoundsToAll { mean, variance, p50: within(0.5), p90: within(0.1), p99: within(0.01) })
+    Some(RoundsToAll { mean, variance, p50: quantile(0.5), p90: quantile(0.1), p99: quantile(0.01) })
 }
 
 /// Returns the answer for a cluster without nodes to inform.
 pub(super) fn answer_without_others(nodes: u64) -> Answer {
-    let at_once = RoundsToAll { mean: 0.0, variance: 0.0, p50: 0, p90: 0, p99: 0 };
+    let zero_rounds = RoundsToAll { mean: 0.0, variance: 0.0, p50: 0, p90: 0, p99: 0 };
     let mut informed = vec![0.0; nodes as usize];
     informed.push(1.0);
     Answer {
@@ -114,17 +114,17 @@ pub(super) fn answer_without_others(nodes: u64) -> Answer {
         expected_messages: 0.0,
         expected_answers: 0.0,
         rounds: vec![Round { share_informed: 1.0, per_node_miss: 0.0, p_not_all: 0.0 }],
-        rounds_to_all: Some(at_once),
-        rounds_to_all_if_reached: Some(at_once),
+        rounds_to_all: Some(zero_rounds),
+        rounds_to_all_if_reached: Some(zero_rounds),
         informed: Some(informed),
         method: Method::Exact { error_bound: 0.0 },
     }
 }
 
 /// Adds the distribution after the source alone has pushed.
-pub(super) fn source_draws(setting: &Setting, mass: &mut Mass) {
+pub(super) fn add_source_round(setting: &Setting, mass: &mut Mass) {
     let contacts = setting.contacts();
     let untouched = (setting.nodes - 1 - contacts) as usize;
-    mass.add_survivors(untouched, contacts, setting.loss.as_f64(), 1.0);
+    mass.add_binomial(untouched, contacts, setting.loss.as_f64(), 1.0);
     mass.trim();
 }

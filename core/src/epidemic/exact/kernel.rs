@@ -1,6 +1,6 @@
 //! The transition matrix for the number of uninformed nodes when one node sends.
 //!
-//! The sender draws `take` distinct nodes out of `candidates`, u of which are uninformed. So the number of uninformed nodes among them has
+//! The sender draws `fanout` distinct nodes out of `candidates`, u of which are uninformed. So the number of uninformed nodes among them has
 //! a hypergeometric distribution. Each push is delivered unless it is lost. All entries are products of ratios of integers and sums of
 //! non-negative terms, so only their last digits are inexact.
 
@@ -12,77 +12,77 @@ use crate::epidemic::NoAnswer;
 const BLOCK: usize = 128;
 
 /// Maximum number of entries. They take 256 MB.
-const MOST_ENTRIES: usize = 32_000_000;
+const MAX_KERNEL_ENTRIES: usize = 32_000_000;
 
-/// The probabilities that one sender turns u uninformed nodes into u - d, for d from 0 to `take`.
+/// The probabilities that one sender turns u uninformed nodes into u - d, for d from 0 to `fanout`.
 #[derive(Clone, Debug)]
 pub(in crate::epidemic) struct Kernel {
     candidates: u64,
-    take: usize,
+    fanout: usize,
     loss: f64,
     /// The smallest number of uninformed nodes. Row 0 stands for this number.
-    floor: u64,
+    min_u: u64,
     /// The matrix by diagonals. Diagonal d starts at `d * stride`. Its entry v is the probability of going from v + d to v.
     diagonals: Vec<f64>,
     stride: usize,
     /// Index of the first row that is already computed. The rows before it are computed on demand.
-    built: usize,
+    first_built: usize,
     hits: Vec<f64>,
     /// A triangular matrix. Row h starts at `h (h + 1) / 2`. Its entry d is the probability that d of h pushes are delivered.
     delivered: Vec<f64>,
 }
 
 impl Kernel {
-    /// Creates the kernel for `floor` to `candidates` uninformed nodes. Index 0 of a mass stands for `floor` uninformed nodes.
+    /// Creates the kernel for `min_u` to `candidates` uninformed nodes. Index 0 of a mass stands for `min_u` uninformed nodes.
     pub(in crate::epidemic) fn new(
         candidates: u64,
-        take: u64,
+        fanout: u64,
         loss: f64,
-        floor: u64,
+        min_u: u64,
     ) -> Result<Kernel, NoAnswer> {
         let too_large = |_| NoAnswer::TooLarge;
-        let take = usize::try_from(take.min(candidates)).map_err(too_large)?;
-        let rows = usize::try_from(candidates + 1 - floor).map_err(too_large)?;
-        let entries = (take + 1).checked_mul(rows).ok_or(NoAnswer::TooLarge)?;
-        let thinned = if loss > 0.0 { (take + 1).saturating_mul(take + 2) / 2 } else { 0 };
-        if entries.max(thinned) > MOST_ENTRIES {
+        let fanout = usize::try_from(fanout.min(candidates)).map_err(too_large)?;
+        let rows = usize::try_from(candidates + 1 - min_u).map_err(too_large)?;
+        let entries = (fanout + 1).checked_mul(rows).ok_or(NoAnswer::TooLarge)?;
+        let loss_entries = if loss > 0.0 { (fanout + 1).saturating_mul(fanout + 2) / 2 } else { 0 };
+        if entries.max(loss_entries) > MAX_KERNEL_ENTRIES {
             return Err(NoAnswer::TooLarge);
         }
         Ok(Kernel {
             candidates,
-            take,
+            fanout,
             loss,
-            floor,
+            min_u,
             diagonals: vec![0.0; entries],
             stride: rows,
-            built: rows,
-            hits: vec![0.0; take + 1],
-            delivered: if loss > 0.0 { thinning(take, loss) } else { Vec::new() },
+            first_built: rows,
+            hits: vec![0.0; fanout + 1],
+            delivered: if loss > 0.0 { delivery_matrix(fanout, loss) } else { Vec::new() },
         })
     }
 
     /// Returns the number of additional entries that a mass must have after its last one.
-    pub(in crate::epidemic) fn beyond(&self) -> usize {
-        self.take
+    pub(in crate::epidemic) fn padding(&self) -> usize {
+        self.fanout
     }
 
     /// Returns a bound on the relative error that one sender adds to a mass. It covers the entries of the kernel and the sum.
     pub(in crate::epidemic) fn relative_error(&self) -> f64 {
-        (8 * self.take + 16) as f64 * f64::EPSILON
+        (8 * self.fanout + 16) as f64 * f64::EPSILON
     }
 
     /// Applies the pushes of one sender to a distribution of uninformed nodes.
-    pub(in crate::epidemic) fn serve(&mut self, mass: &mut Mass, work: &mut Work) -> Result<(), NoAnswer> {
+    pub(in crate::epidemic) fn apply(&mut self, mass: &mut Mass, work: &mut Work) -> Result<(), NoAnswer> {
         let window = mass.window();
         self.build(window.start, work)?;
-        let low = window.start.saturating_sub(self.take);
-        work.spend(((window.end - low + 8) * (self.take + 1)) as u64)?;
+        let low = window.start.saturating_sub(self.fanout);
+        work.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
         let mut block = [0.0; BLOCK];
         // The update is in place and goes upwards, because an entry depends only on itself and on higher entries.
         for start in (low..window.end).step_by(BLOCK) {
             let block = &mut block[..BLOCK.min(window.end - start)];
-            self.fill(block, &mass.at, start);
-            mass.at[start..start + block.len()].copy_from_slice(block);
+            self.fill(block, &mass.entries, start);
+            mass.entries[start..start + block.len()].copy_from_slice(block);
         }
         mass.widen(low, window.end);
         mass.trim();
@@ -91,19 +91,19 @@ impl Kernel {
 
     /// For each number u of uninformed nodes, applies the pushes of all informed nodes to the mass at u.
     ///
-    /// States with fewer uninformed nodes have more senders. So the loop goes upwards in u and applies one sender in each step. `join` adds
+    /// States with fewer uninformed nodes have more senders. So the loop goes upwards in u and applies one sender in each step. `add_mass` adds
     /// the mass at u when exactly as many steps remain as there are informed nodes. There is no mass below `first`.
-    pub(in crate::epidemic) fn serve_each(
+    pub(in crate::epidemic) fn apply_round(
         &mut self,
         first: usize,
         mass: &mut Mass,
         work: &mut Work,
-        mut join: impl FnMut(usize, &mut Mass, &mut Work) -> Result<(), NoAnswer>,
+        mut add_mass: impl FnMut(usize, &mut Mass, &mut Work) -> Result<(), NoAnswer>,
     ) -> Result<(), NoAnswer> {
         for u in first..self.stride {
-            join(u, mass, work)?;
+            add_mass(u, mass, work)?;
             if !mass.is_empty() {
-                self.serve(mass, work)?;
+                self.apply(mass, work)?;
             }
         }
         Ok(())
@@ -116,15 +116,15 @@ impl Kernel {
         // Entries after the last row are 0.
         let diagonal = |d: usize| &self.diagonals[d * self.stride + start..][..n];
         let source = |d: usize| &from[start + d..][..n];
-        let fours = (self.take + 1) / 4 * 4;
-        for d in (0..fours).step_by(4) {
+        let unrolled = (self.fanout + 1) / 4 * 4;
+        for d in (0..unrolled).step_by(4) {
             let (d0, d1, d2, d3) = (diagonal(d), diagonal(d + 1), diagonal(d + 2), diagonal(d + 3));
             let (s0, s1, s2, s3) = (source(d), source(d + 1), source(d + 2), source(d + 3));
             for j in 0..n {
                 block[j] += (s0[j] * d0[j] + s1[j] * d1[j]) + (s2[j] * d2[j] + s3[j] * d3[j]);
             }
         }
-        for d in fours..=self.take {
+        for d in unrolled..=self.fanout {
             let (diagonal, source) = (diagonal(d), source(d));
             for j in 0..n {
                 block[j] += source[j] * diagonal[j];
@@ -134,26 +134,24 @@ impl Kernel {
 
     /// Computes the missing rows from `low` on.
     fn build(&mut self, low: usize, work: &mut Work) -> Result<(), NoAnswer> {
-        if low < self.built {
-            let each = if self.loss > 0.0 { self.take * self.take } else { 8 * self.take } + 16;
-            work.spend(((self.built - low) * each) as u64)?;
+        if low < self.first_built {
+            let row_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout } + 16;
+            work.spend(((self.first_built - low) * row_cost) as u64)?;
         }
-        while self.built > low {
-            self.built -= 1;
-            self.build_row(self.built);
+        while self.first_built > low {
+            self.first_built -= 1;
+            self.build_row(self.first_built);
         }
         Ok(())
     }
 
     fn build_row(&mut self, row: usize) {
-        let u = self.floor + row as u64;
-        let (least, most) = hits(self.candidates, u, &mut self.hits);
-        for d in 0..=most {
+        let u = self.min_u + row as u64;
+        let (min, max) = hypergeometric(self.candidates, u, &mut self.hits);
+        for d in 0..=max {
             let entry = match self.loss > 0.0 {
                 false => self.hits[d],
-                true => {
-                    (least.max(d)..=most).map(|h| self.hits[h] * self.delivered[h * (h + 1) / 2 + d]).sum()
-                }
+                true => (min.max(d)..=max).map(|h| self.hits[h] * self.delivered[h * (h + 1) / 2 + d]).sum(),
             };
             if d <= row {
                 self.diagonals[d * self.stride + row - d] = entry;
@@ -162,43 +160,44 @@ impl Kernel {
     }
 }
 
-/// Computes the hypergeometric distribution: entry h of `into` is the probability that a draw contains h of the `marked` candidates.
+/// Computes the hypergeometric distribution: entry h of `pmf` is the probability that a draw contains h of the `marked` candidates.
 ///
 /// The draw has `into.len() - 1` distinct nodes. Returns the smallest and the largest possible h.
-pub(super) fn hits(candidates: u64, marked: u64, into: &mut [f64]) -> (usize, usize) {
-    let take = into.len() as u64 - 1;
-    let plain = candidates - marked;
-    let (least, most) = (take.saturating_sub(plain), take.min(marked));
-    let peak = u128::from(take + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
-    let peak = (peak as u64).clamp(least, most);
-    let up =
-        |h: u64| ((marked - h) as f64 * (take - h) as f64) / ((h + 1) as f64 * (plain + h + 1 - take) as f64);
-    into.fill(0.0);
-    into[peak as usize] = 1.0;
-    for h in peak..most {
-        into[h as usize + 1] = into[h as usize] * up(h);
+pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (usize, usize) {
+    let fanout = pmf.len() as u64 - 1;
+    let unmarked = candidates - marked;
+    let (min, max) = (fanout.saturating_sub(unmarked), fanout.min(marked));
+    let peak = u128::from(fanout + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
+    let peak = (peak as u64).clamp(min, max);
+    let ratio = |h: u64| {
+        ((marked - h) as f64 * (fanout - h) as f64) / ((h + 1) as f64 * (unmarked + h + 1 - fanout) as f64)
+    };
+    pmf.fill(0.0);
+    pmf[peak as usize] = 1.0;
+    for h in peak..max {
+        pmf[h as usize + 1] = pmf[h as usize] * ratio(h);
     }
-    for h in (least..peak).rev() {
-        into[h as usize] = into[h as usize + 1] / up(h);
+    for h in (min..peak).rev() {
+        pmf[h as usize] = pmf[h as usize + 1] / ratio(h);
     }
-    let (least, most) = (least as usize, most as usize);
-    let sum: f64 = into[least..=most].iter().sum();
-    into[least..=most].iter_mut().for_each(|p| *p /= sum);
-    (least, most)
+    let (min, max) = (min as usize, max as usize);
+    let sum: f64 = pmf[min..=max].iter().sum();
+    pmf[min..=max].iter_mut().for_each(|p| *p /= sum);
+    (min, max)
 }
 
 /// Returns the triangular matrix whose row h has the probabilities that d of h pushes are delivered.
-fn thinning(take: usize, loss: f64) -> Vec<f64> {
+fn delivery_matrix(fanout: usize, loss: f64) -> Vec<f64> {
     let mut rows = vec![1.0];
-    let mut above = 0;
-    for h in 1..=take {
+    let mut previous_row = 0;
+    for h in 1..=fanout {
         let row = rows.len();
         for d in 0..=h {
-            let lost = if d < h { rows[above + d] * loss } else { 0.0 };
-            let passed = if d > 0 { rows[above + d - 1] * (1.0 - loss) } else { 0.0 };
-            rows.push(lost + passed);
+            let lost = if d < h { rows[previous_row + d] * loss } else { 0.0 };
+            let delivered = if d > 0 { rows[previous_row + d - 1] * (1.0 - loss) } else { 0.0 };
+            rows.push(lost + delivered);
         }
-        above = row;
+        previous_row = row;
     }
     rows
 }
@@ -209,55 +208,55 @@ mod tests {
     use proptest::prelude::*;
 
     /// Returns the distribution after one sender, starting from u uninformed nodes.
-    fn row(candidates: u64, take: u64, loss: f64, u: usize) -> Vec<f64> {
-        let mut kernel = Kernel::new(candidates, take, loss, 0).unwrap();
-        let mut mass = Mass::none(candidates as usize, kernel.beyond());
+    fn row(candidates: u64, fanout: u64, loss: f64, u: usize) -> Vec<f64> {
+        let mut kernel = Kernel::new(candidates, fanout, loss, 0).unwrap();
+        let mut mass = Mass::empty(candidates as usize, kernel.padding());
         mass.add(u, 1.0);
-        kernel.serve(&mut mass, &mut Work::DEFAULT.clone()).unwrap();
-        mass.at[..=candidates as usize].to_vec()
+        kernel.apply(&mut mass, &mut Work::DEFAULT.clone()).unwrap();
+        mass.entries[..=candidates as usize].to_vec()
     }
 
     proptest! {
         #[test]
         fn every_row_sums_to_1_and_has_the_right_mean(
-            candidates in 1..200_u64, take in 0..220_u64, loss in 0.0..=1.0_f64, share in 0.0..=1.0_f64,
+            candidates in 1..200_u64, fanout in 0..220_u64, loss in 0.0..=1.0_f64, share in 0.0..=1.0_f64,
         ) {
             let u = (share * candidates as f64) as usize;
-            let row = row(candidates, take, loss, u);
+            let row = row(candidates, fanout, loss, u);
             prop_assert!((row.iter().sum::<f64>() - 1.0).abs() < 1e-12);
             let mean: f64 = row.iter().enumerate().map(|(v, p)| v as f64 * p).sum();
-            let missed = 1.0 - take.min(candidates) as f64 / candidates as f64 * (1.0 - loss);
+            let missed = 1.0 - fanout.min(candidates) as f64 / candidates as f64 * (1.0 - loss);
             prop_assert!((mean - u as f64 * missed).abs() < 1e-9, "{mean} {}", u as f64 * missed);
         }
     }
 
     #[test]
-    fn a_row_by_hand() {
+    fn rows_agree_with_manual_calculation() {
         // The sender draws two of four nodes, three of which are uninformed. 3 of the 6 possible draws contain one uninformed node, and 3
         // contain two.
-        let close = |row: Vec<f64>, expected: [f64; 5]| {
+        let assert_close = |row: Vec<f64>, expected: [f64; 5]| {
             assert!(row.iter().zip(expected).all(|(p, e)| (p - e).abs() < 1e-15), "{row:?} {expected:?}");
         };
-        close(row(4, 2, 0.0, 3), [0.0, 0.5, 0.5, 0.0, 0.0]);
-        close(row(4, 2, 0.5, 3), [0.0, 0.125, 0.5, 0.375, 0.0]);
-        close(row(4, 2, 1.0, 3), [0.0, 0.0, 0.0, 1.0, 0.0]);
-        close(row(4, 9, 0.0, 3), [1.0, 0.0, 0.0, 0.0, 0.0]);
-        close(row(4, 0, 0.0, 3), [0.0, 0.0, 0.0, 1.0, 0.0]);
-        close(row(4, 2, 0.0, 0), [1.0, 0.0, 0.0, 0.0, 0.0]);
+        assert_close(row(4, 2, 0.0, 3), [0.0, 0.5, 0.5, 0.0, 0.0]);
+        assert_close(row(4, 2, 0.5, 3), [0.0, 0.125, 0.5, 0.375, 0.0]);
+        assert_close(row(4, 2, 1.0, 3), [0.0, 0.0, 0.0, 1.0, 0.0]);
+        assert_close(row(4, 9, 0.0, 3), [1.0, 0.0, 0.0, 0.0, 0.0]);
+        assert_close(row(4, 0, 0.0, 3), [0.0, 0.0, 0.0, 1.0, 0.0]);
+        assert_close(row(4, 2, 0.0, 0), [1.0, 0.0, 0.0, 0.0, 0.0]);
     }
 
     #[test]
     fn a_row_with_underflow_still_sums_to_1() {
         let mut probabilities = vec![0.0; 5_001];
-        hits(20_000, 10_000, &mut probabilities);
+        hypergeometric(20_000, 10_000, &mut probabilities);
         assert!((probabilities.iter().sum::<f64>() - 1.0).abs() < 1e-12);
         assert_eq!(probabilities[0], 0.0);
     }
 
     #[test]
     fn too_large_kernels_are_errors() {
-        for (candidates, take) in [(u64::MAX - 1, 1), (u64::MAX - 1, u64::MAX), (1 << 20, 1 << 20)] {
-            assert_eq!(Kernel::new(candidates, take, 0.1, 0).err(), Some(NoAnswer::TooLarge));
+        for (candidates, fanout) in [(u64::MAX - 1, 1), (u64::MAX - 1, u64::MAX), (1 << 20, 1 << 20)] {
+            assert_eq!(Kernel::new(candidates, fanout, 0.1, 0).err(), Some(NoAnswer::TooLarge));
         }
     }
 }

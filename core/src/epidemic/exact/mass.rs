@@ -1,16 +1,16 @@
 //! Probability mass over the number of uninformed nodes, stored in a window that is as narrow as possible.
 
 /// Entries with less mass than this at the edges of the window are dropped. Their mass is added to the error bound.
-const EDGE: f64 = 1e-22;
+const MIN_MASS: f64 = 1e-22;
 
 /// A binomial distribution is cut off where it falls below this share of its peak. For up to 10^7 nodes the tails that are cut off contain
-/// less than [`EDGE`] of its mass.
-const TAIL: f64 = 1e-27;
+/// less than [`MIN_MASS`] of its mass.
+const TAIL_CUTOFF: f64 = 1e-27;
 
 /// Probability mass over u, the number of uninformed nodes. All entries outside of the window are 0.
 #[derive(Clone, Debug)]
 pub(in crate::epidemic) struct Mass {
-    pub(super) at: Vec<f64>,
+    pub(super) entries: Vec<f64>,
     /// The window: from `low` up to, but not including, `end`.
     low: usize,
     end: usize,
@@ -20,9 +20,9 @@ pub(in crate::epidemic) struct Mass {
 }
 
 impl Mass {
-    /// Creates an empty mass for 0 to `most` uninformed nodes. `beyond` further entries can be read and are 0.
-    pub(in crate::epidemic) fn none(most: usize, beyond: usize) -> Mass {
-        Mass { at: vec![0.0; most + 1 + beyond], low: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
+    /// Creates an empty mass for 0 to `max_u` uninformed nodes. `padding` further entries can be read and are 0.
+    pub(in crate::epidemic) fn empty(max_u: usize, padding: usize) -> Mass {
+        Mass { entries: vec![0.0; max_u + 1 + padding], low: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
     }
 
     /// Returns the window of entries that may be positive.
@@ -32,7 +32,7 @@ impl Mass {
 
     /// Returns the mass at `u`.
     pub(in crate::epidemic) fn at(&self, u: usize) -> f64 {
-        self.at[u]
+        self.entries[u]
     }
 
     pub(in crate::epidemic) fn is_empty(&self) -> bool {
@@ -51,63 +51,57 @@ impl Mass {
     pub(in crate::epidemic) fn add(&mut self, u: usize, mass: f64) {
         if mass > 0.0 {
             self.widen(u, u + 1);
-            self.at[u] += mass;
+            self.entries[u] += mass;
         }
     }
 
     /// Removes and returns the mass at `u`.
     pub(in crate::epidemic) fn take(&mut self, u: usize) -> f64 {
-        std::mem::take(&mut self.at[u])
+        std::mem::take(&mut self.entries[u])
     }
 
     /// Adds `mass`, distributed over the entries `base + k`, where k is the number of survivors among `n` nodes that each survive with
     /// probability `chance`. Returns the number of these entries.
     ///
     /// This is a binomial distribution. It is computed from its peak by ratios of neighbours, and scaled to its sum.
-    pub(in crate::epidemic) fn add_survivors(
-        &mut self,
-        base: usize,
-        n: u64,
-        chance: f64,
-        mass: f64,
-    ) -> usize {
+    pub(in crate::epidemic) fn add_binomial(&mut self, base: usize, n: u64, chance: f64, mass: f64) -> usize {
         if n == 0 || chance <= 0.0 || chance >= 1.0 {
             self.add(base + if chance >= 1.0 { n as usize } else { 0 }, mass);
             return 1;
         }
         let (odds, peak) = (chance / (1.0 - chance), (((n + 1) as f64 * chance) as u64).min(n));
-        let up = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
+        let ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
         self.scratch.clear();
         let (mut term, mut low) = (1.0, peak);
         self.scratch.push(term);
-        while low > 0 && term > TAIL {
+        while low > 0 && term > TAIL_CUTOFF {
             low -= 1;
-            term /= up(low);
+            term /= ratio(low);
             self.scratch.push(term);
         }
         self.scratch.reverse();
         let (mut term, mut high) = (1.0, peak);
-        while high < n && term > TAIL {
-            term *= up(high);
+        while high < n && term > TAIL_CUTOFF {
+            term *= ratio(high);
             high += 1;
             self.scratch.push(term);
         }
         let scale = mass / self.scratch.iter().sum::<f64>();
         let (low, end) = (base + low as usize, base + high as usize + 1);
         self.widen(low, end);
-        for (at, term) in self.at[low..end].iter_mut().zip(&self.scratch) {
-            *at += term * scale;
+        for (entry, term) in self.entries[low..end].iter_mut().zip(&self.scratch) {
+            *entry += term * scale;
         }
         end - low
     }
 
     /// Drops entries with too little mass at both edges of the window.
     pub(in crate::epidemic) fn trim(&mut self) {
-        while self.low < self.end && self.at[self.end - 1] < EDGE {
+        while self.low < self.end && self.entries[self.end - 1] < MIN_MASS {
             self.end -= 1;
             self.dropped += self.take(self.end);
         }
-        while self.low < self.end && self.at[self.low] < EDGE {
+        while self.low < self.end && self.entries[self.low] < MIN_MASS {
             self.dropped += self.take(self.low);
             self.low += 1;
         }
@@ -115,23 +109,23 @@ impl Mass {
 
     /// Removes all mass. The total of the dropped mass stays.
     pub(in crate::epidemic) fn clear(&mut self) {
-        self.at[self.low..self.end].fill(0.0);
+        self.entries[self.low..self.end].fill(0.0);
         (self.low, self.end) = (0, 0);
     }
 
     /// Returns the sum of mass times u over all entries: the mean number of uninformed nodes.
     pub(in crate::epidemic) fn mean(&self) -> f64 {
-        self.window().map(|u| u as f64 * self.at[u]).sum::<f64>() + 0.0
+        self.window().map(|u| u as f64 * self.entries[u]).sum::<f64>() + 0.0
     }
 
     /// Returns the mean squared distance of u, the number of uninformed nodes, from `centre`.
-    pub(in crate::epidemic) fn spread_about(&self, centre: f64) -> f64 {
-        self.window().map(|u| (u as f64 - centre) * (u as f64 - centre) * self.at[u]).sum::<f64>() + 0.0
+    pub(in crate::epidemic) fn second_moment(&self, centre: f64) -> f64 {
+        self.window().map(|u| (u as f64 - centre) * (u as f64 - centre) * self.entries[u]).sum::<f64>() + 0.0
     }
 
     /// Returns the total mass of the states with at least one uninformed node.
-    pub(in crate::epidemic) fn above_none(&self) -> f64 {
-        self.window().filter(|&u| u > 0).map(|u| self.at[u]).sum::<f64>() + 0.0
+    pub(in crate::epidemic) fn p_not_all(&self) -> f64 {
+        self.window().filter(|&u| u > 0).map(|u| self.entries[u]).sum::<f64>() + 0.0
     }
 }
 
@@ -141,37 +135,37 @@ mod tests {
 
     #[test]
     fn survivors_are_binomial() {
-        let mut mass = Mass::none(4, 0);
-        mass.add_survivors(0, 4, 0.25, 256.0);
+        let mut mass = Mass::empty(4, 0);
+        mass.add_binomial(0, 4, 0.25, 256.0);
         for (u, expected) in [81.0, 108.0, 54.0, 12.0, 1.0].into_iter().enumerate() {
             assert!((mass.at(u) - expected).abs() < 1e-12, "{mass:?}");
         }
-        let mut mass = Mass::none(100_000, 0);
-        let width = mass.add_survivors(0, 100_000, 0.3, 1.0);
+        let mut mass = Mass::empty(100_000, 0);
+        let width = mass.add_binomial(0, 100_000, 0.3, 1.0);
         assert!((2_000..4_000).contains(&width), "{width}");
         assert!((mass.mean() - 30_000.0).abs() < 1e-7);
-        assert!((mass.spread_about(30_000.0) - 21_000.0).abs() < 1e-6);
+        assert!((mass.second_moment(30_000.0) - 21_000.0).abs() < 1e-6);
     }
 
     #[test]
-    fn sure_survivors_and_sure_victims() {
+    fn a_degenerate_binomial_is_a_point_mass() {
         for (n, chance, u) in [(3, 1.0, 3), (3, 0.0, 0), (0, 0.5, 0)] {
-            let mut mass = Mass::none(3, 0);
-            mass.add_survivors(0, n, chance, 0.5);
+            let mut mass = Mass::empty(3, 0);
+            mass.add_binomial(0, n, chance, 0.5);
             assert_eq!((mass.window(), mass.at(u)), (u..u + 1, 0.5));
         }
     }
 
     #[test]
     fn dropped_mass_is_counted() {
-        let mut mass = Mass::none(5, 0);
+        let mut mass = Mass::empty(5, 0);
         for (u, m) in [(1, 1e-23), (2, 1e-30), (3, 0.5), (5, 2e-23)] {
             mass.add(u, m);
         }
         mass.trim();
-        assert_eq!((mass.window(), mass.above_none()), (3..4, 0.5));
+        assert_eq!((mass.window(), mass.p_not_all()), (3..4, 0.5));
         assert!((mass.dropped - 3e-23).abs() < 1e-28);
         mass.clear();
-        assert!(mass.is_empty() && mass.at.iter().all(|&m| m == 0.0));
+        assert!(mass.is_empty() && mass.entries.iter().all(|&m| m == 0.0));
     }
 }

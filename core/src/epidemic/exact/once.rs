@@ -4,19 +4,19 @@
 //! In a state with u uninformed and m newly informed nodes, m nodes send, so the kernel, the transition matrix for one sender, is applied m
 //! times. States with the same u are computed together. A round costs O(N^3 K).
 
-use super::course::{Course, State, source_draws};
+use super::course::{SpreadState, Trajectory, add_source_round};
 use super::mass::Mass;
 use super::silence::Batches;
 use super::work::Work;
 use crate::epidemic::{NoAnswer, Setting};
 
 /// Maximum number of nodes. The matrix of states then takes 128 MB.
-const MOST_NODES: u64 = 4_000;
+const MAX_PUSH_ONCE_NODES: u64 = 4_000;
 
 /// States with less mass than this are dropped. Their mass is added to the error bound.
-const EDGE: f64 = 1e-22;
+const MIN_MASS: f64 = 1e-22;
 
-struct Once {
+struct PushOnceChain {
     nodes: usize,
     batches: Batches,
     /// The probability of each state. Index `before * nodes + u` stands for `before` uninformed nodes one round ago and u uninformed nodes
@@ -29,43 +29,63 @@ struct Once {
 }
 
 /// Computes the given number of rounds. If it is `None`, continues until no node has anything left to send.
-pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Result<Course, NoAnswer> {
-    if setting.nodes > MOST_NODES {
+pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Result<Trajectory, NoAnswer> {
+    if setting.nodes > MAX_PUSH_ONCE_NODES {
         return Err(NoAnswer::TooLarge);
     }
     let nodes = setting.nodes as usize;
-    let mut start = Mass::none(nodes, 0);
+    let mut start = Mass::empty(nodes, 0);
     start.add(nodes - 1, 1.0);
-    let mut states = vec![State::of(&start, nodes)];
-    let mut now = start;
+    let mut states = vec![SpreadState::from_mass(&start, nodes)];
+    let mut mass = start;
     if rounds != Some(0) {
-        let mut once = Once::new(setting)?;
-        now = once.first_round(setting);
-        states.push(State::of(&now, nodes));
-        while rounds.is_none_or(|rounds| states.len() <= rounds as usize) && once.is_active() {
+        let mut chain = PushOnceChain::new(setting)?;
+        mass = chain.first_round(setting);
+        states.push(SpreadState::from_mass(&mass, nodes));
+        while rounds.is_none_or(|rounds| states.len() <= rounds as usize) && chain.is_active() {
             work.spend((nodes * nodes) as u64 + 10_000)?;
-            now = once.round(work)?;
-            states.push(State::of(&now, nodes));
+            mass = chain.round(work)?;
+            states.push(SpreadState::from_mass(&mass, nodes));
         }
-        now.dropped = once.mass.dropped;
-        let relative_error = once.batches.relative_error() * (nodes * states.len()) as f64;
-        let messages = super::messages_of_lives(setting, rounds, &states);
-        return Ok(Course { states, end: now, messages, answers: 0.0, relative_error, rounds_to_all: None });
+        mass.dropped = chain.mass.dropped;
+        let relative_error = chain.batches.relative_error() * (nodes * states.len()) as f64;
+        let messages = super::expected_messages(setting, rounds, &states);
+        return Ok(Trajectory {
+            states,
+            end: mass,
+            messages,
+            answers: 0.0,
+            relative_error,
+            rounds_to_all: None,
+        });
     }
-    Ok(Course { states, end: now, messages: 0.0, answers: 0.0, relative_error: 0.0, rounds_to_all: None })
+    Ok(Trajectory {
+        states,
+        end: mass,
+        messages: 0.0,
+        answers: 0.0,
+        relative_error: 0.0,
+        rounds_to_all: None,
+    })
 }
 
-impl Once {
-    fn new(setting: &Setting) -> Result<Once, NoAnswer> {
+impl PushOnceChain {
+    fn new(setting: &Setting) -> Result<PushOnceChain, NoAnswer> {
         let nodes = setting.nodes as usize;
         let batches = Batches::new(setting)?;
-        let mass = Mass::none(nodes, batches.beyond());
-        Ok(Once { nodes, batches, active: vec![0.0; nodes * nodes], silent: Mass::none(nodes, 0), mass })
+        let mass = Mass::empty(nodes, batches.padding());
+        Ok(PushOnceChain {
+            nodes,
+            batches,
+            active: vec![0.0; nodes * nodes],
+            silent: Mass::empty(nodes, 0),
+            mass,
+        })
     }
 
     /// Computes the first round, in which only the source pushes.
     fn first_round(&mut self, setting: &Setting) -> Mass {
-        source_draws(setting, &mut self.mass);
+        add_source_round(setting, &mut self.mass);
         let after = self.mass.clone();
         self.store_successors(self.nodes - 1);
         after
@@ -84,12 +104,12 @@ impl Once {
         for u in 1..self.nodes {
             for before in (u + 1..self.nodes).rev() {
                 let mass = std::mem::take(&mut self.active[before * self.nodes + u]);
-                match mass < EDGE {
+                match mass < MIN_MASS {
                     true => self.mass.dropped += mass,
                     false => self.mass.add(u, mass),
                 }
                 if !self.mass.is_empty() {
-                    self.batches.serve_full(&mut self.mass, work)?;
+                    self.batches.apply_full(&mut self.mass, work)?;
                 }
             }
             self.mass.window().for_each(|v| after.add(v, self.mass.at(v)));

@@ -20,17 +20,21 @@ impl Work {
     /// # Errors
     /// [`NoAnswer::TooLarge`] if less than this is left. The remaining work is then 0.
     pub(in crate::epidemic) fn spend(&mut self, multiply_adds: u64) -> Result<(), NoAnswer> {
-        let left = self.0.checked_sub(multiply_adds);
-        self.0 = left.unwrap_or(0);
-        left.map(|_| ()).ok_or(NoAnswer::TooLarge)
+        let remaining = self.0.checked_sub(multiply_adds);
+        self.0 = remaining.unwrap_or(0);
+        remaining.map(|_| ()).ok_or(NoAnswer::TooLarge)
     }
 
-    /// Runs a computation that may spend at most `most`. Work that it does not spend stays available.
-    pub(in crate::epidemic) fn lend<T>(&mut self, most: u64, spend: impl FnOnce(&mut Work) -> T) -> T {
-        let mut lent = Work(self.0.min(most));
-        self.0 -= lent.0;
-        let result = spend(&mut lent);
-        self.0 += lent.0;
+    /// Runs a computation that may spend at most `limit`. Work that it does not spend stays available.
+    pub(in crate::epidemic) fn with_limit<T>(
+        &mut self,
+        limit: u64,
+        compute: impl FnOnce(&mut Work) -> T,
+    ) -> T {
+        let mut budget = Work(self.0.min(limit));
+        self.0 -= budget.0;
+        let result = compute(&mut budget);
+        self.0 += budget.0;
         result
     }
 

@@ -5,7 +5,7 @@
 use std::sync::atomic::AtomicBool;
 
 use super::tally::Wave;
-use super::trial::{Interrupted, Player, check_stop};
+use super::trial::{Interrupted, TrialRunner, check_stop};
 use crate::base::id::NodeId;
 use crate::base::rng::Stream;
 use crate::epidemic::{Mode, Sender};
@@ -13,7 +13,7 @@ use crate::epidemic::{Mode, Sender};
 /// The neighbours of each node.
 pub(super) type Links = Vec<Vec<NodeId>>;
 
-impl Player {
+impl TrialRunner {
     /// Simulates a trial on these links. Returns the number of messages.
     pub(super) fn spread_on(
         &mut self,
@@ -35,42 +35,42 @@ impl Player {
         while self.rounds != Some(round) {
             round += 1;
             check_stop(stop)?;
-            let (mut news, mut sent) = (Vec::new(), 0);
+            let (mut deliveries, mut sent) = (Vec::new(), 0);
             for node in 0..nodes {
-                let since = informed[node];
-                let copies = match (self.mode, since) {
+                let infection = informed[node];
+                let copies = match (self.mode, infection) {
                     (Mode::Push | Mode::PushPull, Some(_)) | (Mode::Pull | Mode::PushPull, None) => fanout,
                     // Informed nodes pull, too, because they do not know that there is only one rumour. This has no effect.
                     (Mode::Pull, Some(_)) => {
                         sent += fanout.min(links[node].len()) as u64;
                         continue;
                     }
-                    (Mode::PushOnce(_), Some((at, _))) if at + 1 == round => fanout,
-                    (Mode::Limited { copies }, Some((at, _))) => {
-                        let before = u64::from(round - at - 1) * fanout as u64;
-                        u64::from(copies).saturating_sub(before).min(fanout as u64) as usize
+                    (Mode::PushOnce(_), Some((informed_in, _))) if informed_in + 1 == round => fanout,
+                    (Mode::Limited { copies }, Some((informed_in, _))) => {
+                        let already_sent = u64::from(round - informed_in - 1) * fanout as u64;
+                        u64::from(copies).saturating_sub(already_sent).min(fanout as u64) as usize
                     }
                     (Mode::Push | Mode::PushOnce(_) | Mode::Limited { .. }, _) => 0,
                 };
                 let mut peers = links[node].clone();
-                if let (Mode::PushOnce(Sender::LeftOut), Some((at, from))) = (self.mode, since)
-                    && at > 0
+                if let (Mode::PushOnce(Sender::LeftOut), Some((informed_in, from))) = (self.mode, infection)
+                    && informed_in > 0
                 {
                     peers.retain(|peer| peer.index() != from);
                 }
-                for place in 0..copies.min(peers.len()) {
-                    let chosen = place + stream.below((peers.len() - place) as u64) as usize;
-                    peers.swap(place, chosen);
-                    let peer = peers[place].index();
+                for index in 0..copies.min(peers.len()) {
+                    let chosen = index + stream.below((peers.len() - index) as u64) as usize;
+                    peers.swap(index, chosen);
+                    let peer = peers[index].index();
                     sent += 1;
                     if stream.chance(self.loss) {
                         continue;
                     }
-                    match since {
-                        Some(_) if informed[peer].is_none() => news.push((peer, node)),
+                    match infection {
+                        Some(_) if informed[peer].is_none() => deliveries.push((peer, node)),
                         // The response of a pull can be lost, too.
                         None if informed[peer].is_some() && !stream.chance(self.loss) => {
-                            news.push((node, peer))
+                            deliveries.push((node, peer))
                         }
                         _ => {}
                     }
@@ -78,7 +78,7 @@ impl Player {
             }
             messages += sent;
             let begin = count;
-            for (node, from) in news {
+            for (node, from) in deliveries {
                 if informed[node].is_none() {
                     informed[node] = Some((round, from));
                     count += 1;

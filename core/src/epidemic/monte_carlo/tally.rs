@@ -61,21 +61,21 @@ impl Trials {
 
 /// Integer sums over trials.
 #[derive(Debug, Default)]
-pub(super) struct Tally {
+pub(super) struct TrialSums {
     informed: BTreeMap<u64, u64>,
     rounds_to_all: BTreeMap<u32, u64>,
     messages: Moments,
     /// Number of nodes that were informed in each round. The source counts for round 0.
-    news: BTreeMap<u32, u128>,
+    newly_informed: BTreeMap<u32, u128>,
 }
 
-impl Tally {
+impl TrialSums {
     /// Adds a trial: the nodes that were informed in each round, and the number of messages that were sent.
     pub(super) fn add(&mut self, nodes: u32, waves: &[Wave], messages: u64) {
         let mut informed = 0;
         for wave in waves {
             informed += u64::from(wave.count);
-            *self.news.entry(wave.round).or_default() += u128::from(wave.count);
+            *self.newly_informed.entry(wave.round).or_default() += u128::from(wave.count);
         }
         *self.informed.entry(informed).or_default() += 1;
         if informed == u64::from(nodes) {
@@ -84,18 +84,21 @@ impl Tally {
         self.messages.add(messages);
     }
 
-    pub(super) fn absorb(&mut self, other: Tally) {
-        other.informed.into_iter().for_each(|(key, times)| *self.informed.entry(key).or_default() += times);
+    pub(super) fn merge(&mut self, other: TrialSums) {
+        other.informed.into_iter().for_each(|(key, count)| *self.informed.entry(key).or_default() += count);
         other
             .rounds_to_all
             .into_iter()
-            .for_each(|(key, times)| *self.rounds_to_all.entry(key).or_default() += times);
-        other.news.into_iter().for_each(|(key, times)| *self.news.entry(key).or_default() += times);
-        self.messages.absorb(other.messages);
+            .for_each(|(key, count)| *self.rounds_to_all.entry(key).or_default() += count);
+        other
+            .newly_informed
+            .into_iter()
+            .for_each(|(key, count)| *self.newly_informed.entry(key).or_default() += count);
+        self.messages.merge(other.messages);
     }
 
     /// Returns the results for a cluster of this size, or `None` if there were no trials.
-    pub(super) fn trials(self, nodes: u64) -> Option<Trials> {
+    pub(super) fn into_trials(self, nodes: u64) -> Option<Trials> {
         let trials = self.informed.values().sum();
         let trials_reached_all = self.informed.get(&nodes).copied().unwrap_or(0);
         let mut atomic = Moments::default();
@@ -106,10 +109,10 @@ impl Tally {
             0 | 1 => Estimate::certain(1.0),
             _ => informed.part(-1.0, (nodes - 1) as f64),
         };
-        let mut so_far = 0;
-        let shares = self.news.iter().map(|(round, news)| {
-            so_far += news;
-            (*round, so_far as f64 / (u128::from(trials) * u128::from(nodes)) as f64)
+        let mut cumulative = 0;
+        let shares = self.newly_informed.iter().map(|(round, count)| {
+            cumulative += count;
+            (*round, cumulative as f64 / (u128::from(trials) * u128::from(nodes)) as f64)
         });
         Some(Trials {
             trials,
@@ -125,27 +128,27 @@ impl Tally {
     }
 }
 
-fn moments<K: Copy + Into<u64>>(times: &BTreeMap<K, u64>) -> Moments {
+fn moments<K: Copy + Into<u64>>(counts: &BTreeMap<K, u64>) -> Moments {
     let mut moments = Moments::default();
-    times.iter().for_each(|(value, times)| moments.add_times((*value).into(), *times));
+    counts.iter().for_each(|(value, count)| moments.add_times((*value).into(), *count));
     moments
 }
 
-fn rounds_to_all(times: &BTreeMap<u32, u64>) -> Option<RoundsToAll> {
-    let count: u64 = times.values().sum();
-    let by = |percent: u128| {
+fn rounds_to_all(counts: &BTreeMap<u32, u64>) -> Option<RoundsToAll> {
+    let count: u64 = counts.values().sum();
+    let percentile = |percent: u128| {
         let rank = (u128::from(count) * percent).div_ceil(100);
-        let mut so_far = 0;
-        times.iter().find(|(_, times)| {
-            so_far += u128::from(**times);
-            so_far >= rank
+        let mut cumulative = 0;
+        counts.iter().find(|(_, count)| {
+            cumulative += u128::from(**count);
+            cumulative >= rank
         })
     };
     Some(RoundsToAll {
-        mean: moments(times).estimate()?,
-        p50: *by(50)?.0,
-        p90: *by(90)?.0,
-        p99: *by(99)?.0,
-        max: *times.last_key_value()?.0,
+        mean: moments(counts).estimate()?,
+        p50: *percentile(50)?.0,
+        p90: *percentile(90)?.0,
+        p99: *percentile(99)?.0,
+        max: *counts.last_key_value()?.0,
     })
 }

@@ -9,16 +9,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Refusal;
-use super::contacts::{BLOCK, Contacts, Drawn};
+use super::contacts::{BLOCK, ContactSampler, Contacts};
 use super::on_links::Links;
-use super::tally::{Tally, Wave};
+use super::tally::{TrialSums, Wave};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
 use crate::epidemic::{Mode, Sender, Setting};
 
 /// Simulates trials of a setting one after another and reuses its memory.
 #[derive(Debug)]
-pub(super) struct Player {
+pub(super) struct TrialRunner {
     nodes: u32,
     pub(super) rounds: Option<u32>,
     pub(super) mode: Mode,
@@ -27,24 +27,24 @@ pub(super) struct Player {
     pub(super) fanout: usize,
     /// The neighbours of each node, if not all nodes are neighbours.
     pub(super) links: Option<Arc<Links>>,
-    fan: ContactPlan,
+    plan: ContactPlan,
     /// One bit for each node: whether it is informed. The unused bits of the last word are set.
-    known: Vec<u64>,
+    bitmap: Vec<u64>,
     /// The informed nodes in the order in which they were informed. Entries from index `informed` on are unused.
     order: Vec<u32>,
     /// For each entry of `order`, the node that informed it. Used only if a node never pushes the rumour back to the node that informed it.
-    heard_from: Vec<u32>,
+    informed_by: Vec<u32>,
     /// Number of informed nodes.
     informed: usize,
     pub(super) waves: Vec<Wave>,
     /// Number of entries of `waves` (nodes that were informed in the same round) whose nodes have finished their rounds with the full
     /// fanout.
-    spent: usize,
+    finished_waves: usize,
     /// Uninformed nodes that are waiting for their pull targets to be drawn as a block.
     pending_pulls: Vec<u32>,
-    drawn: Drawn,
-    tally: Tally,
-    interrupted: bool,
+    sampler: ContactSampler,
+    sums: TrialSums,
+    is_interrupted: bool,
 }
 
 /// The contacts of a node in each round after it was informed.
@@ -55,7 +55,7 @@ struct ContactPlan {
     /// The pushes of every other node in one round.
     relay: Contacts,
     /// Number of rounds in which a node pushes with the full fanout.
-    full: u64,
+    full_rounds: u64,
     /// The pushes in the round after those with the full fanout, in which a node sends the copies that are left.
     last: Contacts,
     pull: Contacts,
@@ -64,28 +64,28 @@ struct ContactPlan {
 impl ContactPlan {
     fn new(setting: &Setting, nodes: u32) -> ContactPlan {
         let others = nodes.saturating_sub(1);
-        let each = setting.contacts();
-        let full = Contacts::new(each, others, setting.loss);
+        let fanout = setting.contacts();
+        let full = Contacts::new(fanout, others, setting.loss);
         let (relay, rounds, copies) = match setting.mode {
             Mode::Push | Mode::Pull | Mode::PushPull => (full, u64::MAX, 0),
             Mode::PushOnce(Sender::Drawn) => (full, 1, 0),
             Mode::PushOnce(Sender::LeftOut) => {
-                (Contacts::new(each, others.saturating_sub(1), setting.loss), 1, 0)
+                (Contacts::new(fanout, others.saturating_sub(1), setting.loss), 1, 0)
             }
             Mode::Limited { copies } => {
                 let copies = u64::from(copies);
-                (full, copies.checked_div(each).unwrap_or(0), copies.checked_rem(each).unwrap_or(0))
+                (full, copies.checked_div(fanout).unwrap_or(0), copies.checked_rem(fanout).unwrap_or(0))
             }
         };
         // A pull fails if its request or its response is lost.
         let loss = setting.loss.as_f64();
-        let either = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
+        let pull_loss = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
         ContactPlan {
             source: full,
             relay,
-            full: rounds,
+            full_rounds: rounds,
             last: Contacts::new(copies, others, setting.loss),
-            pull: Contacts::new(each, others, either),
+            pull: Contacts::new(fanout, others, pull_loss),
         }
     }
 }
@@ -93,115 +93,115 @@ impl ContactPlan {
 /// The trial was abandoned because `stop` was set.
 pub(super) struct Interrupted;
 
-impl Player {
+impl TrialRunner {
     /// Allocates the memory for the trials of a setting.
     ///
     /// # Errors
     /// If there are too many nodes or not enough memory.
-    pub(super) fn new(setting: &Setting) -> Result<Player, Refusal> {
+    pub(super) fn new(setting: &Setting) -> Result<TrialRunner, Refusal> {
         let nodes = u32::try_from(setting.nodes).map_err(|_| Refusal::Nodes { nodes: setting.nodes })?;
-        Player::try_allocate(setting, nodes).map_err(|_| Refusal::Memory { nodes: setting.nodes })
+        TrialRunner::try_allocate(setting, nodes).map_err(|_| Refusal::Memory { nodes: setting.nodes })
     }
 
-    fn try_allocate(setting: &Setting, nodes: u32) -> Result<Player, TryReserveError> {
-        let fan = ContactPlan::new(setting, nodes);
-        let mut player = Player {
+    fn try_allocate(setting: &Setting, nodes: u32) -> Result<TrialRunner, TryReserveError> {
+        let plan = ContactPlan::new(setting, nodes);
+        let mut runner = TrialRunner {
             nodes,
             rounds: setting.rounds,
             mode: setting.mode,
             loss: setting.loss,
             fanout: usize::try_from(setting.fanout).unwrap_or(usize::MAX),
             links: None,
-            fan,
-            known: Vec::new(),
+            plan,
+            bitmap: Vec::new(),
             order: Vec::new(),
-            heard_from: Vec::new(),
+            informed_by: Vec::new(),
             informed: 0,
             waves: Vec::new(),
-            spent: 0,
+            finished_waves: 0,
             pending_pulls: Vec::with_capacity(BLOCK),
-            drawn: Drawn::new(&fan.source)?,
-            tally: Tally::default(),
-            interrupted: false,
+            sampler: ContactSampler::new(&plan.source)?,
+            sums: TrialSums::default(),
+            is_interrupted: false,
         };
         let words = (nodes as usize).div_ceil(64);
-        player.known.try_reserve_exact(words)?;
-        player.known.resize(words, 0);
-        player.order.try_reserve_exact(nodes as usize + 1)?;
+        runner.bitmap.try_reserve_exact(words)?;
+        runner.bitmap.resize(words, 0);
+        runner.order.try_reserve_exact(nodes as usize + 1)?;
         if setting.mode == Mode::PushOnce(Sender::LeftOut) {
-            player.heard_from.try_reserve_exact(nodes as usize + 1)?;
+            runner.informed_by.try_reserve_exact(nodes as usize + 1)?;
         }
-        Ok(player)
+        Ok(runner)
     }
 
     /// Returns whether a trial was abandoned.
-    pub(super) fn interrupted(&self) -> bool {
-        self.interrupted
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.is_interrupted
     }
 
     /// Returns the sums over the trials since the last call.
-    pub(super) fn take_tally(&mut self) -> Tally {
-        std::mem::take(&mut self.tally)
+    pub(super) fn take_sums(&mut self) -> TrialSums {
+        std::mem::take(&mut self.sums)
     }
 
     /// Simulates a trial. Abandons it if `stop` is set.
-    pub(super) fn play(&mut self, mut stream: Stream, stop: &AtomicBool) {
-        let played = match self.links.clone() {
+    pub(super) fn run_trial(&mut self, mut stream: Stream, stop: &AtomicBool) {
+        let result = match self.links.clone() {
             None => self.spread(&mut stream, stop).map(|()| self.messages()),
             Some(links) => self.spread_on(&links, &mut stream, stop),
         };
-        match played {
-            Ok(messages) => self.tally.add(self.nodes, &self.waves, messages),
-            Err(Interrupted) => self.interrupted = true,
+        match result {
+            Ok(messages) => self.sums.add(self.nodes, &self.waves, messages),
+            Err(Interrupted) => self.is_interrupted = true,
         }
     }
 
     fn spread(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
-        self.begin();
+        self.reset();
         check_stop(stop)?;
-        let lasting = self.fan.source.each > 0 && self.loss != Chance::ALWAYS;
+        let can_spread = self.plan.source.fanout > 0 && self.loss != Chance::ALWAYS;
         let mut round = 0;
-        while lasting && self.informed < self.nodes as usize && self.rounds != Some(round) {
+        while can_spread && self.informed < self.nodes as usize && self.rounds != Some(round) {
             round += 1;
-            let known = self.informed;
+            let before = self.informed;
             let (full, last) = self.senders(round);
             match self.mode {
-                Mode::Push => self.push(full, self.fan.relay, stream, stop)?,
+                Mode::Push => self.push(full, self.plan.relay, stream, stop)?,
                 Mode::PushOnce(_) | Mode::Limited { .. } => {
                     if full.is_empty() && last.is_empty() {
                         break;
                     }
-                    let fan = if full.start == 0 { self.fan.source } else { self.fan.relay };
-                    self.push(full, fan, stream, stop)?;
-                    self.push(last, self.fan.last, stream, stop)?;
+                    let contacts = if full.start == 0 { self.plan.source } else { self.plan.relay };
+                    self.push(full, contacts, stream, stop)?;
+                    self.push(last, self.plan.last, stream, stop)?;
                 }
                 Mode::Pull => self.pull(stream, stop)?,
                 Mode::PushPull => {
                     self.pull(stream, stop)?;
-                    self.push(full, self.fan.relay, stream, stop)?;
+                    self.push(full, self.plan.relay, stream, stop)?;
                 }
             }
-            if self.informed > known {
-                let count = (self.informed - known) as u32;
-                self.waves.push(Wave { round, count, begin: known });
+            if self.informed > before {
+                let count = (self.informed - before) as u32;
+                self.waves.push(Wave { round, count, begin: before });
             }
         }
         Ok(())
     }
 
     /// Resets the state: only the source is informed.
-    fn begin(&mut self) {
-        self.drawn.reset();
-        self.known.fill(0);
-        if let Some(word) = self.known.last_mut().filter(|_| !self.nodes.is_multiple_of(64)) {
+    fn reset(&mut self) {
+        self.sampler.reset();
+        self.bitmap.fill(0);
+        if let Some(word) = self.bitmap.last_mut().filter(|_| !self.nodes.is_multiple_of(64)) {
             *word = u64::MAX << (self.nodes % 64);
         }
         self.waves.clear();
-        (self.informed, self.spent) = (0, 0);
+        (self.informed, self.finished_waves) = (0, 0);
         if self.nodes > 0 {
             self.make_room(1);
             self.order[0] = 0;
-            self.known[0] |= 1;
+            self.bitmap[0] |= 1;
             self.informed = 1;
             self.waves.push(Wave { round: 0, count: 1, begin: 0 });
         }
@@ -209,14 +209,21 @@ impl Player {
 
     /// Returns the nodes that push with the full fanout in this round, and those that push their remaining copies, as ranges in `order`.
     fn senders(&mut self, round: u32) -> (Range<usize>, Range<usize>) {
-        let sent_all = |wave: &Wave| u64::from(wave.round).saturating_add(self.fan.full) < u64::from(round);
-        while self.waves.get(self.spent).is_some_and(sent_all) {
-            self.spent += 1;
+        let sent_all =
+            |wave: &Wave| u64::from(wave.round).saturating_add(self.plan.full_rounds) < u64::from(round);
+        while self.waves.get(self.finished_waves).is_some_and(sent_all) {
+            self.finished_waves += 1;
         }
-        let full = self.waves.get(self.spent).map_or(self.informed, |wave| wave.begin);
-        let just_spent = |wave: &&Wave| u64::from(wave.round) + self.fan.full + 1 == u64::from(round);
-        let last = match self.spent.checked_sub(1).and_then(|at| self.waves.get(at)).filter(just_spent) {
-            Some(wave) if self.fan.last.each > 0 => wave.begin..full,
+        let full = self.waves.get(self.finished_waves).map_or(self.informed, |wave| wave.begin);
+        let just_finished =
+            |wave: &&Wave| u64::from(wave.round) + self.plan.full_rounds + 1 == u64::from(round);
+        let last = match self
+            .finished_waves
+            .checked_sub(1)
+            .and_then(|index| self.waves.get(index))
+            .filter(just_finished)
+        {
+            Some(wave) if self.plan.last.fanout > 0 => wave.begin..full,
             Some(_) | None => full..full,
         };
         (full..self.informed, last)
@@ -230,24 +237,24 @@ impl Player {
         stream: &mut Stream,
         stop: &AtomicBool,
     ) -> Result<(), Interrupted> {
-        if contacts.each == 0 {
+        if contacts.fanout == 0 {
             return Ok(());
         }
         let mut from = senders.start;
         while from < senders.end && self.informed < self.nodes as usize {
             check_stop(stop)?;
-            let to = senders.end.min(from + contacts.nodes_of_a_block());
-            self.make_room((to - from) * contacts.each);
-            let also = self.heard_from.get(from..to).filter(|_| from > 0);
-            let targets = self.drawn.draw(&contacts, &self.order[from..to], also, stream);
+            let to = senders.end.min(from + contacts.nodes_per_block());
+            self.make_room((to - from) * contacts.fanout);
+            let excluded = self.informed_by.get(from..to).filter(|_| from > 0);
+            let targets = self.sampler.draw(&contacts, &self.order[from..to], excluded, stream);
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
-                for (place, targets) in targets.chunks_exact(contacts.each).enumerate() {
+                for (index, targets) in targets.chunks_exact(contacts.fanout).enumerate() {
                     let before = self.informed;
-                    self.informed = learn(targets, &mut self.known, &mut self.order, before);
-                    self.heard_from[before..self.informed].fill(self.order[from + place]);
+                    self.informed = inform(targets, &mut self.bitmap, &mut self.order, before);
+                    self.informed_by[before..self.informed].fill(self.order[from + index]);
                 }
             } else {
-                self.informed = learn(targets, &mut self.known, &mut self.order, self.informed);
+                self.informed = inform(targets, &mut self.bitmap, &mut self.order, self.informed);
             }
             from = to;
         }
@@ -256,80 +263,81 @@ impl Player {
 
     /// Simulates the pulls of all uninformed nodes. The nodes that are informed by them cannot respond to pulls in the same round.
     fn pull(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
-        let known = self.informed;
-        for at in 0..self.known.len() {
-            let mut uninformed = !self.known[at];
+        let before = self.informed;
+        for index in 0..self.bitmap.len() {
+            let mut uninformed = !self.bitmap[index];
             while uninformed != 0 {
-                self.pending_pulls.push(at as u32 * 64 + uninformed.trailing_zeros());
+                self.pending_pulls.push(index as u32 * 64 + uninformed.trailing_zeros());
                 uninformed &= uninformed - 1;
-                if self.pending_pulls.len() == self.fan.pull.nodes_of_a_block() {
+                if self.pending_pulls.len() == self.plan.pull.nodes_per_block() {
                     check_stop(stop)?;
-                    self.ask(stream);
+                    self.flush_pulls(stream);
                 }
             }
         }
-        self.ask(stream);
-        for node in &self.order[known..self.informed] {
-            self.known[*node as usize / 64] |= 1 << (node % 64);
+        self.flush_pulls(stream);
+        for node in &self.order[before..self.informed] {
+            self.bitmap[*node as usize / 64] |= 1 << (node % 64);
         }
         Ok(())
     }
 
-    fn ask(&mut self, stream: &mut Stream) {
+    /// Draws the targets of the pending pulls, and appends the nodes with an informed target to `order`.
+    fn flush_pulls(&mut self, stream: &mut Stream) {
         if self.pending_pulls.is_empty() {
             return;
         }
         self.make_room(self.pending_pulls.len());
-        let targets = self.drawn.draw(&self.fan.pull, &self.pending_pulls, None, stream);
-        for (node, targets) in self.pending_pulls.iter().zip(targets.chunks_exact(self.fan.pull.each)) {
+        let targets = self.sampler.draw(&self.plan.pull, &self.pending_pulls, None, stream);
+        for (node, targets) in self.pending_pulls.iter().zip(targets.chunks_exact(self.plan.pull.fanout)) {
             let answers = targets
                 .iter()
-                .fold(0, |any, target| any | self.known[*target as usize / 64] >> (target % 64));
+                .fold(0, |bits, target| bits | self.bitmap[*target as usize / 64] >> (target % 64));
             self.order[self.informed] = *node;
             self.informed += (answers & 1) as usize;
         }
         self.pending_pulls.clear();
     }
 
-    /// Makes room in `order` for `more` entries and a spare one. [`learn`] writes each target behind the last entry, even if the target is
+    /// Makes room in `order` for `additional` entries and a spare one. [`inform`] writes each target behind the last entry, even if the target is
     /// already informed.
-    fn make_room(&mut self, more: usize) {
-        let places = self.nodes as usize + 1;
-        let needed = places.min(self.informed + more + 1);
+    fn make_room(&mut self, additional: usize) {
+        let max_len = self.nodes as usize + 1;
+        let needed = max_len.min(self.informed + additional + 1);
         if self.order.len() < needed {
-            self.order.resize(places.min(needed * 2), 0);
+            self.order.resize(max_len.min(needed * 2), 0);
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
-                self.heard_from.resize(self.order.len(), 0);
+                self.informed_by.resize(self.order.len(), 0);
             }
         }
     }
 
     /// Returns the number of messages, computed from the rounds in which nodes were informed.
     fn messages(&self) -> u64 {
-        let each = self.fan.source.each as u64;
+        let fanout = self.plan.source.fanout as u64;
         let sent = |wave: &Wave| {
             let rounds = self.rounds.map_or(u64::MAX, |rounds| u64::from(rounds - wave.round));
             let copies = match self.mode {
-                Mode::Push => each * rounds,
-                Mode::PushOnce(_) if wave.round == 0 => each * rounds.min(1),
-                Mode::PushOnce(_) => self.fan.relay.each as u64 * rounds.min(1),
-                Mode::Limited { copies } => u64::from(copies).min(each.saturating_mul(rounds)),
+                Mode::Push => fanout * rounds,
+                Mode::PushOnce(_) if wave.round == 0 => fanout * rounds.min(1),
+                Mode::PushOnce(_) => self.plan.relay.fanout as u64 * rounds.min(1),
+                Mode::Limited { copies } => u64::from(copies).min(fanout.saturating_mul(rounds)),
                 Mode::Pull | Mode::PushPull => 0,
             };
             copies * u64::from(wave.count)
         };
         match (self.mode, self.rounds) {
-            (Mode::Pull | Mode::PushPull, Some(rounds)) => each * u64::from(rounds) * u64::from(self.nodes),
+            (Mode::Pull | Mode::PushPull, Some(rounds)) => fanout * u64::from(rounds) * u64::from(self.nodes),
             _ => self.waves.iter().map(sent).sum(),
         }
     }
 }
 
 /// Informs the targets and appends those that were uninformed to `order`. Returns the new number of informed nodes.
-fn learn(targets: &[u32], known: &mut [u64], order: &mut [u32], informed: usize) -> usize {
+fn inform(targets: &[u32], bitmap: &mut [u64], order: &mut [u32], informed: usize) -> usize {
     let mut informed = informed;
     for target in targets {
-        let word = &mut known[*target as usize / 64];
+        let word = &mut bitmap[*target as usize / 64];
         let bit = 1 << (target % 64);
         // The entry is always written, and counted only if the target was uninformed. This avoids a branch that cannot be predicted.
         order[informed] = *target;

@@ -50,7 +50,7 @@ pub struct Ends {
     receiver: Option<u64>,
 }
 
-/// What a frame brings.
+/// The result of receiving a frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Arrival<M> {
     /// The next message of the connection.
@@ -78,28 +78,28 @@ pub enum Arrival<M> {
 /// ```
 #[derive(Clone, Debug)]
 pub struct Connections<M> {
-    patience: Span,
+    timeout: Span,
     peers: BTreeMap<NodeId, Connection<M>>,
-    /// The number that each peer chose for its last connection that is over. Late frames of this connection must not open a new one.
-    over: BTreeMap<NodeId, u64>,
+    /// Each peer's id for its last closed connection. Late frames of this connection must not open a new one.
+    closed_ids: BTreeMap<NodeId, u64>,
 }
 
 /// One end of a connection.
 #[derive(Clone, Debug)]
 struct Connection<M> {
-    mine: u64,
-    theirs: Option<u64>,
-    /// Number of the first message in `unconfirmed`.
-    confirmed: u64,
-    unconfirmed: VecDeque<Outgoing<M>>,
+    local_id: u64,
+    remote_id: Option<u64>,
+    /// Number of the first message in `unacked`.
+    acked: u64,
+    unacked: VecDeque<Outgoing<M>>,
     /// Number of messages that arrived without a gap.
     received: u64,
     /// Messages that arrived before an earlier one.
-    early: BTreeMap<u64, M>,
-    /// When the peer was heard last.
-    heard: Time,
+    out_of_order: BTreeMap<u64, M>,
+    /// When the last frame from the peer arrived.
+    received_at: Time,
     /// When this node last sent something.
-    spoke: Time,
+    sent_at: Time,
 }
 
 /// A message that the peer has not confirmed.
@@ -107,18 +107,18 @@ struct Connection<M> {
 struct Outgoing<M> {
     content: M,
     /// When it was sent for the first time.
-    first: Time,
+    first_sent: Time,
     /// When it was sent for the last time.
-    last: Time,
+    last_sent: Time,
 }
 
 /// A timer fires this many times before a silent connection counts as broken.
-const TICKS: u64 = 10;
+const TICKS_PER_TIMEOUT: u64 = 10;
 
 impl<M: Clone> Connections<M> {
-    /// Returns an empty set of connections. A connection is broken if the peer is silent for `patience`.
-    pub fn new(patience: Span) -> Connections<M> {
-        Connections { patience, peers: BTreeMap::new(), over: BTreeMap::new() }
+    /// Returns an empty set of connections. A connection is broken if the peer is silent for `timeout`.
+    pub fn new(timeout: Span) -> Connections<M> {
+        Connections { timeout, peers: BTreeMap::new(), closed_ids: BTreeMap::new() }
     }
 
     /// Iterates over the peers to which a connection is open.
@@ -130,27 +130,27 @@ impl<M: Clone> Connections<M> {
     pub fn send<N: Node<Message = Frame<M>>>(&mut self, ctx: &mut Context<'_, N>, to: NodeId, content: M) {
         let now = ctx.now();
         let connection = self.peers.entry(to).or_insert_with(|| Connection::new(ctx.rng().word(), None, now));
-        let number = connection.confirmed + connection.unconfirmed.len() as u64;
-        connection.unconfirmed.push_back(Outgoing { content: content.clone(), first: now, last: now });
-        connection.spoke = now;
+        let number = connection.acked + connection.unacked.len() as u64;
+        connection.unacked.push_back(Outgoing { content: content.clone(), first_sent: now, last_sent: now });
+        connection.sent_at = now;
         ctx.send(to, Frame::Data { ends: connection.ends(), number, content });
     }
 
     /// Ends a connection. The peer learns that it is broken.
     pub fn close<N: Node<Message = Frame<M>>>(&mut self, ctx: &mut Context<'_, N>, peer: NodeId) {
-        if let Some(ends) = self.forget(peer) {
+        if let Some(ends) = self.remove(peer) {
             ctx.send(peer, Frame::Close { ends });
         }
     }
 
     /// Removes a connection, and returns its ends.
-    fn forget(&mut self, peer: NodeId) -> Option<Ends> {
+    fn remove(&mut self, peer: NodeId) -> Option<Ends> {
         let connection = self.peers.remove(&peer)?;
-        self.over.extend(connection.theirs.map(|theirs| (peer, theirs)));
+        self.closed_ids.extend(connection.remote_id.map(|remote_id| (peer, remote_id)));
         Some(connection.ends())
     }
 
-    /// Processes a frame, and returns what it brings.
+    /// Processes a frame. Returns the messages that are now in order, and whether the connection broke.
     pub fn receive<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -162,13 +162,13 @@ impl<M: Clone> Connections<M> {
         let is_known = self.peers.get(&from).is_some_and(|connection| connection.accepts(ends));
         match (&frame, ends.receiver) {
             (Frame::Close { .. }, _) => {
-                arrivals.extend(is_known.then(|| self.forget(from)).map(|_| Arrival::Broken));
+                arrivals.extend(is_known.then(|| self.remove(from)).map(|_| Arrival::Broken));
                 return arrivals;
             }
             _ if is_known => {}
             // The peer opens a connection. If there was one, the peer has forgotten it.
-            (Frame::Data { .. }, None) if self.over.get(&from) != Some(&ends.sender) => {
-                arrivals.extend(self.forget(from).map(|_| Arrival::Broken));
+            (Frame::Data { .. }, None) if self.closed_ids.get(&from) != Some(&ends.sender) => {
+                arrivals.extend(self.remove(from).map(|_| Arrival::Broken));
                 let connection = Connection::new(ctx.rng().word(), Some(ends.sender), ctx.now());
                 self.peers.insert(from, connection);
             }
@@ -180,101 +180,102 @@ impl<M: Clone> Connections<M> {
             }
         }
         let connection = self.peers.get_mut(&from).expect("the connection is known or new");
-        connection.theirs = Some(ends.sender);
-        connection.heard = ctx.now();
+        connection.remote_id = Some(ends.sender);
+        connection.received_at = ctx.now();
         match frame {
             Frame::Data { number, content, .. } => {
-                arrivals.extend(connection.take_in(number, content).into_iter().map(Arrival::Content));
-                connection.spoke = ctx.now();
+                arrivals.extend(connection.reassemble(number, content).into_iter().map(Arrival::Content));
+                connection.sent_at = ctx.now();
                 ctx.send(from, Frame::Ack { ends: connection.ends(), received: connection.received });
             }
-            Frame::Ack { received, .. } => connection.confirm(received),
+            Frame::Ack { received, .. } => connection.handle_ack(received),
             Frame::Close { .. } => {}
         }
         arrivals
     }
 
-    /// Repeats messages without a confirmation, closes silent connections, and sets the timer again. Returns the peers whose connections are
-    /// broken.
+    /// Retransmits unacknowledged messages, closes silent connections, and sets the timer again. Returns the peers whose connections are broken.
     pub fn tick<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
         timer: N::Timer,
     ) -> Vec<NodeId> {
-        ctx.set_timer(timer, self.tick_length());
+        ctx.set_timer(timer, self.tick_interval());
         let now = ctx.now();
-        let is_late = |since: Time| now.since(since) > self.patience;
+        let has_expired = |since: Time| now.since(since) > self.timeout;
         let is_broken = |connection: &Connection<M>| {
-            is_late(connection.heard) || connection.unconfirmed.front().is_some_and(|it| is_late(it.first))
+            has_expired(connection.received_at)
+                || connection.unacked.front().is_some_and(|oldest| has_expired(oldest.first_sent))
         };
         let broken = self.peers.iter().filter(|(_, connection)| is_broken(connection));
         let broken: Vec<NodeId> = broken.map(|(peer, _)| *peer).collect();
         broken.iter().for_each(|peer| self.close(ctx, *peer));
-        let tick = self.tick_length();
+        let tick = self.tick_interval();
         for (peer, connection) in &mut self.peers {
-            let (ends, first) = (connection.ends(), connection.confirmed);
-            for (number, outgoing) in (first..).zip(&mut connection.unconfirmed) {
-                if now.since(outgoing.last) >= tick {
-                    (outgoing.last, connection.spoke) = (now, now);
+            let (ends, first_seq) = (connection.ends(), connection.acked);
+            for (number, outgoing) in (first_seq..).zip(&mut connection.unacked) {
+                if now.since(outgoing.last_sent) >= tick {
+                    (outgoing.last_sent, connection.sent_at) = (now, now);
                     ctx.send(*peer, Frame::Data { ends, number, content: outgoing.content.clone() });
                 }
             }
-            // Both sides must be heard, or an idle connection would count as broken.
-            if ends.receiver.is_some() && now.since(connection.spoke) >= Span::from_nanos(tick.as_nanos() * 3)
+            // Keep-alive: without it, an idle connection would time out.
+            if ends.receiver.is_some()
+                && now.since(connection.sent_at) >= Span::from_nanos(tick.as_nanos() * 3)
             {
-                connection.spoke = now;
+                connection.sent_at = now;
                 ctx.send(*peer, Frame::Ack { ends, received: connection.received });
             }
         }
         broken
     }
 
-    fn tick_length(&self) -> Span {
-        Span::from_nanos((self.patience.as_nanos() / TICKS).max(1))
+    fn tick_interval(&self) -> Span {
+        Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1))
     }
 }
 
 impl<M> Connection<M> {
-    fn new(mine: u64, theirs: Option<u64>, now: Time) -> Connection<M> {
+    fn new(local_id: u64, remote_id: Option<u64>, now: Time) -> Connection<M> {
         Connection {
             // JSON readers that use floats round greater numbers.
-            mine: mine >> 11,
-            theirs,
-            confirmed: 0,
-            unconfirmed: VecDeque::new(),
+            local_id: local_id >> 11,
+            remote_id,
+            acked: 0,
+            unacked: VecDeque::new(),
             received: 0,
-            early: BTreeMap::new(),
-            heard: now,
-            spoke: now,
+            out_of_order: BTreeMap::new(),
+            received_at: now,
+            sent_at: now,
         }
     }
 
     fn ends(&self) -> Ends {
-        Ends { sender: self.mine, receiver: self.theirs }
+        Ends { sender: self.local_id, receiver: self.remote_id }
     }
 
-    /// Returns whether a frame with these ends belongs to this connection. If both nodes open one at the same time, it becomes one.
+    /// Returns whether a frame with these ends belongs to this connection. Connections that both nodes open at the same time merge into one.
     fn accepts(&self, ends: Ends) -> bool {
-        self.theirs.is_none_or(|theirs| theirs == ends.sender)
-            && ends.receiver.is_none_or(|receiver| receiver == self.mine)
+        self.remote_id.is_none_or(|remote_id| remote_id == ends.sender)
+            && ends.receiver.is_none_or(|receiver| receiver == self.local_id)
     }
 
     /// Stores a message, and returns those that are next in order.
-    fn take_in(&mut self, number: u64, content: M) -> Vec<M> {
-        if number >= self.received {
-            self.early.insert(number, content);
+    fn reassemble(&mut self, seq: u64, content: M) -> Vec<M> {
+        if seq >= self.received {
+            self.out_of_order.insert(seq, content);
         }
-        let mut next = Vec::new();
-        while let Some(content) = self.early.remove(&self.received) {
+        let mut ready = Vec::new();
+        while let Some(content) = self.out_of_order.remove(&self.received) {
             self.received += 1;
-            next.push(content);
+            ready.push(content);
         }
-        next
+        ready
     }
 
-    fn confirm(&mut self, received: u64) {
-        while self.confirmed < received && self.unconfirmed.pop_front().is_some() {
-            self.confirmed += 1;
+    fn handle_ack(&mut self, received: u64) {
+        while self.acked < received && self.unacked.pop_front().is_some() {
+            self.acked += 1;
         }
     }
 }

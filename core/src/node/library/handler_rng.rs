@@ -10,7 +10,7 @@ use crate::node::{Context, Node};
 
 thread_local! {
     /// The random numbers of the handler that is running in [`Context::lend_rng`].
-    static LENT: RefCell<Option<Stream>> = const { RefCell::new(None) };
+    static CURRENT_RNG: RefCell<Option<Stream>> = const { RefCell::new(None) };
 }
 
 /// A random number generator for libraries that store theirs.
@@ -31,10 +31,10 @@ impl HandlerRng {
     }
 }
 
-/// Draws from the lent numbers.
+/// Draws from the generator of the running handler.
 #[track_caller]
 fn draw<T>(draw: impl FnOnce(&mut Stream) -> T) -> T {
-    LENT.with_borrow_mut(|lent| match lent {
+    CURRENT_RNG.with_borrow_mut(|rng| match rng {
         Some(stream) => draw(stream),
         None => panic!("the library draws a random number outside of `ctx.lend_rng(|ctx| ...)`"),
     })
@@ -63,22 +63,22 @@ impl SeedableRng for HandlerRng {
 }
 
 impl<'a, N: Node> Context<'a, N> {
-    /// Calls `act`, in which every [`HandlerRng`] draws from the random numbers of the current input.
+    /// Calls `action`, in which every [`HandlerRng`] draws from the random numbers of the current input.
     ///
     /// ```ignore
     /// ctx.lend_rng(|ctx| self.library.handle(&bytes, Adapter { ctx }))
     /// ```
-    pub fn lend_rng<T>(&mut self, act: impl FnOnce(&mut Context<'a, N>) -> T) -> T {
+    pub fn lend_rng<T>(&mut self, action: impl FnOnce(&mut Context<'a, N>) -> T) -> T {
         /// Restores the previous numbers, also after a panic.
         struct Restore(Option<Stream>);
         impl Drop for Restore {
             fn drop(&mut self) {
-                LENT.set(self.0.take());
+                CURRENT_RNG.set(self.0.take());
             }
         }
-        // A stream of its own, because `act` may also draw from the context.
+        // A stream of its own, because `action` may also draw from the context.
         let stream = Key::new(self.rng().word(), "library").stream();
-        let _restore = Restore(LENT.replace(Some(stream)));
-        act(self)
+        let _restore = Restore(CURRENT_RNG.replace(Some(stream)));
+        action(self)
     }
 }

@@ -86,19 +86,19 @@ impl Hash for Packet {
 /// The form on the wire. It is an enum with one variant, because each message has a type.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Written<'a> {
+enum WirePacketRef<'a> {
     Packet {
         #[serde(skip_serializing_if = "str::is_empty")]
         text: &'a str,
         #[serde(skip_serializing_if = "Option::is_none")]
         values: &'a Option<Vec<Value>>,
-        bytes: Bytes<'a>,
+        bytes: Base64Bytes<'a>,
     },
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Read {
+enum WirePacket {
     Packet {
         #[serde(default)]
         text: String,
@@ -109,9 +109,9 @@ enum Read {
 }
 
 /// Bytes that are written to JSON in base64.
-struct Bytes<'a>(&'a [u8]);
+struct Base64Bytes<'a>(&'a [u8]);
 
-impl Serialize for Bytes<'_> {
+impl Serialize for Base64Bytes<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
             serializer.serialize_str(&BASE64_STANDARD.encode(self.0))
@@ -124,13 +124,13 @@ impl Serialize for Bytes<'_> {
 impl Serialize for Packet {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Packet { text, values, bytes } = self;
-        Written::Packet { text, values, bytes: Bytes(bytes) }.serialize(serializer)
+        WirePacketRef::Packet { text, values, bytes: Base64Bytes(bytes) }.serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Packet {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Packet, D::Error> {
-        let Read::Packet { text, values, bytes } = Read::deserialize(deserializer)?;
+        let WirePacket::Packet { text, values, bytes } = WirePacket::deserialize(deserializer)?;
         let bytes = BASE64_STANDARD.decode(bytes).map_err(de::Error::custom)?;
         Ok(Packet { text, values, bytes })
     }
@@ -157,6 +157,6 @@ mod tests {
         let packet = || Packet::new([7]);
         let (unknown, none, some) = (packet(), packet().with_values([]), packet().with_values([7.into()]));
         assert!([&unknown, &none, &some].map(has_unreadable_parts) == [true, false, false]);
-        assert!([&unknown, &none, &some].map(|it| mentions(it, &7.into())) == [false, false, true]);
+        assert!([&unknown, &none, &some].map(|packet| mentions(packet, &7.into())) == [false, false, true]);
     }
 }

@@ -13,12 +13,12 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug)]
 pub struct TimerMap<T> {
     pending: BTreeMap<u64, T>,
-    last: u64,
+    last_id: u64,
 }
 
 impl<T> Default for TimerMap<T> {
     fn default() -> TimerMap<T> {
-        TimerMap { pending: BTreeMap::new(), last: 0 }
+        TimerMap { pending: BTreeMap::new(), last_id: 0 }
     }
 }
 
@@ -30,9 +30,9 @@ impl<T> TimerMap<T> {
 
     /// Stores a timer, and returns its number. No number is used twice.
     pub fn insert(&mut self, timer: T) -> u64 {
-        self.last += 1;
-        self.pending.insert(self.last, timer);
-        self.last
+        self.last_id += 1;
+        self.pending.insert(self.last_id, timer);
+        self.last_id
     }
 
     /// Removes a timer that fires or is cancelled.
@@ -40,15 +40,15 @@ impl<T> TimerMap<T> {
     /// # Panics
     /// If there is no timer with this number. The simulator lets each timer fire only once.
     #[track_caller]
-    pub fn remove(&mut self, number: u64) -> T {
-        self.pending.remove(&number).unwrap_or_else(|| panic!("timer {number} is not pending"))
+    pub fn remove(&mut self, id: u64) -> T {
+        self.pending.remove(&id).unwrap_or_else(|| panic!("timer {id} is not pending"))
     }
 
     /// Removes the first timer for which the condition holds, and returns its number, so that the node can cancel it.
     pub fn take(&mut self, condition: impl Fn(&T) -> bool) -> Option<u64> {
-        let number = self.pending.iter().find(|(_, timer)| condition(timer)).map(|(number, _)| *number)?;
-        self.pending.remove(&number);
-        Some(number)
+        let id = self.pending.iter().find(|(_, timer)| condition(timer)).map(|(id, _)| *id)?;
+        self.pending.remove(&id);
+        Some(id)
     }
 
     /// Returns the number of pending timers.
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_timer_has_a_number_of_its_own() {
+    fn timer_ids_are_unique() {
         let mut timers = TimerMap::new();
         let (probe, join) = (timers.insert("probe"), timers.insert("join"));
         assert_eq!(timers.remove(probe), "probe");

@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::{Answer, Ask, applied};
+use super::{Answer, Ask, apply_request};
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 use crate::node::Rejection;
@@ -11,9 +11,9 @@ use crate::node::Rejection;
 pub(super) struct LinKv(IndexMap<Value, Value, BuildWordHasher>);
 
 impl LinKv {
-    pub(super) fn answer(&mut self, key: &Value, ask: &Ask) -> Result<Answer, Rejection> {
-        let (answer, written) = applied(ask, self.0.get(key));
-        if let Some(value) = written {
+    pub(super) fn handle(&mut self, key: &Value, request: &Ask) -> Result<Answer, Rejection> {
+        let (answer, new_value) = apply_request(request, self.0.get(key));
+        if let Some(value) = new_value {
             self.0.insert(key.clone(), value);
         }
         answer

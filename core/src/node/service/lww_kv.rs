@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::{Answer, Ask, applied, edn, is_not};
+use super::{Answer, Ask, apply_request, edn, mismatch_error};
 use crate::base::hash::BuildWordHasher;
 use crate::base::rng::Stream;
 use crate::base::value::Value;
@@ -22,51 +22,51 @@ struct Replica {
 }
 
 impl LwwKv {
-    pub(super) fn answer(
+    pub(super) fn handle(
         &mut self,
         key: &Value,
-        ask: &Ask,
-        chance: &mut Stream,
+        request: &Ask,
+        rng: &mut Stream,
     ) -> Result<Answer, Rejection> {
-        let mut any = || chance.below(REPLICAS as u64) as usize;
-        let (from, to, asked) = (any(), any(), any());
+        let mut pick = || rng.below(REPLICAS as u64) as usize;
+        let (from, to, replica) = (pick(), pick(), pick());
         if from != to {
             let source = self.0[from].clone();
             self.0[to].merge(source);
         }
-        self.0[asked].answer(key, ask)
+        self.0[replica].handle(key, request)
     }
 }
 
 impl Replica {
     fn merge(&mut self, source: Replica) {
         self.clock = self.clock.max(source.clock);
-        for (key, (value, stamp)) in source.values {
-            let newer = self.values.get(&key).is_none_or(|(_, ours)| stamp >= *ours);
-            if newer {
-                self.values.insert(key, (value, stamp));
+        for (key, (value, timestamp)) in source.values {
+            let is_newer = self.values.get(&key).is_none_or(|(_, local)| timestamp >= *local);
+            if is_newer {
+                self.values.insert(key, (value, timestamp));
             }
         }
     }
 
-    fn answer(&mut self, key: &Value, ask: &Ask) -> Result<Answer, Rejection> {
+    fn handle(&mut self, key: &Value, request: &Ask) -> Result<Answer, Rejection> {
         // Like Maelstrom's, this store ignores `create_if_not_exists`.
-        let ask = match ask.clone() {
+        let request = match request.clone() {
             Ask::Cas { key, from, to, .. } => Ask::Cas { key, from, to, create: false },
             other => other,
         };
         let current = self.values.get(key).map(|(value, _)| value);
-        let (answer, written) = applied(&ask, current);
-        if let (Err(_), Some(current), Ask::Cas { from, .. }) = (&answer, current, &ask) {
+        let (answer, new_value) = apply_request(&request, current);
+        if let (Err(_), Some(current), Ask::Cas { from, .. }) = (&answer, current, &request) {
             // Like Maelstrom's lww-kv, print the expected value without quotes, and null as an empty string. The other stores print both as
             // EDN.
-            let plain = match &*from.text() {
+            let unquoted = match &*from.text() {
                 "null" => String::new(),
-                text => serde_json::from_str::<String>(text).unwrap_or_else(|_| edn::edn(from)),
+                text => serde_json::from_str::<String>(text).unwrap_or_else(|_| edn::to_edn(from)),
             };
-            return Err(is_not(current, &plain));
+            return Err(mismatch_error(current, &unquoted));
         }
-        if let Some(value) = written {
+        if let Some(value) = new_value {
             self.values.insert(key.clone(), (value, self.clock));
             self.clock += 1;
         }

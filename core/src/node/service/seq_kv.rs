@@ -6,8 +6,8 @@
 
 use indexmap::IndexMap;
 
-use super::versions::Versions;
-use super::{Answer, Ask, applied};
+use super::versions::VersionedMap;
+use super::{Answer, Ask, apply_request};
 use crate::base::hash::BuildWordHasher;
 use crate::base::rng::Stream;
 use crate::base::value::Value;
@@ -15,32 +15,32 @@ use crate::node::Rejection;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SeqKv {
-    states: Versions,
+    states: VersionedMap,
     /// The newest state that each caller has seen.
-    seen: IndexMap<u32, u64, BuildWordHasher>,
+    last_seen: IndexMap<u32, u64, BuildWordHasher>,
 }
 
 impl SeqKv {
-    pub(super) fn answer(
+    pub(super) fn handle(
         &mut self,
         caller: u32,
         key: &Value,
-        ask: &Ask,
-        chance: &mut Stream,
+        request: &Ask,
+        rng: &mut Stream,
     ) -> Result<Answer, Rejection> {
         let newest = self.states.newest();
-        let least = self.seen.get(&caller).copied().unwrap_or(0).max(self.states.oldest());
-        let state = least + chance.below(newest - least + 1);
+        let oldest = self.last_seen.get(&caller).copied().unwrap_or(0).max(self.states.oldest());
+        let state = oldest + rng.below(newest - oldest + 1);
         let current = self.states.get(key, state);
-        let (answer, written) = applied(ask, current);
+        let (answer, new_value) = apply_request(request, current);
         // A request that changes nothing in an old state can take effect in that state.
-        if written.is_none() || written.as_ref() == current {
-            self.seen.insert(caller, state);
+        if new_value.is_none() || new_value.as_ref() == current {
+            self.last_seen.insert(caller, state);
             return answer;
         }
-        let (answer, written) = applied(ask, self.states.get(key, newest));
-        self.states.next(key, written);
-        self.seen.insert(caller, newest + 1);
+        let (answer, new_value) = apply_request(request, self.states.get(key, newest));
+        self.states.push_state(key, new_value);
+        self.last_seen.insert(caller, newest + 1);
         answer
     }
 }

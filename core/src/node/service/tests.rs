@@ -4,11 +4,11 @@ use super::*;
 use crate::base::rng::Key;
 
 /// Services with a seeded random number generator.
-struct Asker(Services, Stream);
+struct SeededServices(Services, Stream);
 
-impl Asker {
-    fn new(seed: u64) -> Asker {
-        Asker(Services::default(), Key::new(seed, "services").stream())
+impl SeededServices {
+    fn new(seed: u64) -> SeededServices {
+        SeededServices(Services::default(), Key::new(seed, "services").stream())
     }
 
     fn ask(&mut self, service: Service, caller: u32, request: &str) -> String {
@@ -19,7 +19,7 @@ impl Asker {
 
 #[test]
 fn the_linearizable_store_follows_the_protocol() {
-    let mut asker = Asker::new(1);
+    let mut services = SeededServices::new(1);
     for (request, answer) in [
         (r#"{"type": "read", "key": 1}"#, r#"{"type": "error", "code": 20, "text": "key does not exist"}"#),
         (
@@ -50,38 +50,38 @@ fn the_linearizable_store_follows_the_protocol() {
         (r#"{"key": 7}"#, "nothing"),
         (r#"{"type": "ts"}"#, "nothing"),
     ] {
-        assert_eq!(asker.ask(Service::LinKv, 0, request), answer, "{request}");
+        assert_eq!(services.ask(Service::LinKv, 0, request), answer, "{request}");
     }
 }
 
 #[test]
 fn timestamps_only_grow() {
-    let mut asker = Asker::new(1);
-    let all: Vec<String> =
-        (0..3).map(|caller| asker.ask(Service::LinTso, caller, r#"{"type": "ts"}"#)).collect();
-    assert_eq!(all, [0, 1, 2].map(|ts| format!("{{\"type\": \"ts_ok\", \"ts\": {ts}}}")));
-    assert_eq!(asker.ask(Service::LinTso, 0, r#"{"type": "read", "key": 0}"#), "nothing");
+    let mut services = SeededServices::new(1);
+    let responses: Vec<String> =
+        (0..3).map(|caller| services.ask(Service::LinTso, caller, r#"{"type": "ts"}"#)).collect();
+    assert_eq!(responses, [0, 1, 2].map(|ts| format!("{{\"type\": \"ts_ok\", \"ts\": {ts}}}")));
+    assert_eq!(services.ask(Service::LinTso, 0, r#"{"type": "read", "key": 0}"#), "nothing");
 }
 
 /// One caller writes 1, 2, 3, and so on. Another caller reads old values, but never a value older than one that it has already read.
 #[test]
 fn the_sequential_store_returns_old_states_but_never_goes_back() {
-    let mut behind = 0;
+    let mut stale_reads = 0;
     for seed in 0..40 {
-        let (mut asker, mut last) = (Asker::new(seed), 0);
-        for written in 1..=80 {
-            let write = format!(r#"{{"type": "write", "key": "x", "value": {written}}}"#);
-            assert_eq!(asker.ask(Service::SeqKv, 0, &write), r#"{"type": "write_ok"}"#);
+        let (mut services, mut last) = (SeededServices::new(seed), 0);
+        for newest in 1..=80 {
+            let write = format!(r#"{{"type": "write", "key": "x", "value": {newest}}}"#);
+            assert_eq!(services.ask(Service::SeqKv, 0, &write), r#"{"type": "write_ok"}"#);
             assert_eq!(
-                asker.ask(Service::SeqKv, 0, r#"{"type": "read", "key": "x"}"#),
-                format!(r#"{{"type": "read_ok", "value": {written}}}"#),
+                services.ask(Service::SeqKv, 0, r#"{"type": "read", "key": "x"}"#),
+                format!(r#"{{"type": "read_ok", "value": {newest}}}"#),
                 "a caller reads the value that it has just written"
             );
             // The reader reads so rarely that between two reads the writer creates more states than the store keeps.
-            if written % 37 != 0 {
+            if newest % 37 != 0 {
                 continue;
             }
-            let read = asker.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#);
+            let read = services.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#);
             let value = read
                 .trim_start_matches(r#"{"type": "read_ok", "value": "#)
                 .trim_end_matches('}')
@@ -89,43 +89,43 @@ fn the_sequential_store_returns_old_states_but_never_goes_back() {
             // The first reads may return the empty initial state.
             let value = value.unwrap_or(0);
             assert!(
-                value >= last && value + 32 > written,
-                "read {value} after {last}; the newest value is {written}"
+                value >= last && value + 32 > newest,
+                "read {value} after {last}; the newest value is {newest}"
             );
-            behind += u32::from(value < written);
+            stale_reads += u32::from(value < newest);
             last = value;
         }
         // After a write that changes the state, the caller that wrote reads the newest state.
-        asker.ask(Service::SeqKv, 1, r#"{"type": "write", "key": "sync", "value": "new"}"#);
+        services.ask(Service::SeqKv, 1, r#"{"type": "write", "key": "sync", "value": "new"}"#);
         assert_eq!(
-            asker.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#),
+            services.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#),
             r#"{"type": "read_ok", "value": 80}"#
         );
     }
-    assert!(behind > 40, "{behind} of 80 reads returned an old value");
+    assert!(stale_reads > 40, "{stale_reads} of 80 reads returned an old value");
 }
 
 #[test]
 fn in_the_eventual_store_the_last_write_wins() {
-    let mut lost = 0;
+    let mut misses = 0;
     for seed in 0..40 {
-        let mut asker = Asker::new(seed);
-        asker.ask(Service::LwwKv, 0, r#"{"type": "write", "key": 1, "value": "a"}"#);
-        let early = asker.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#);
-        lost += u32::from(early.contains("20"));
-        (0..40).for_each(|_| _ = asker.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#));
+        let mut services = SeededServices::new(seed);
+        services.ask(Service::LwwKv, 0, r#"{"type": "write", "key": 1, "value": "a"}"#);
+        let first_read = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#);
+        misses += u32::from(first_read.contains("20"));
+        (0..40).for_each(|_| _ = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#));
         assert_eq!(
-            asker.ask(Service::LwwKv, 2, r#"{"type": "read", "key": 1}"#),
+            services.ask(Service::LwwKv, 2, r#"{"type": "read", "key": 1}"#),
             r#"{"type": "read_ok", "value": "a"}"#
         );
-        let created = asker.ask(
+        let response = services.ask(
             Service::LwwKv,
             0,
             r#"{"type": "cas", "key": 9, "from": 0, "to": 1, "create_if_not_exists": true}"#,
         );
-        assert!(created.contains("20"), "{created}");
-        let unquoted = asker.ask(Service::LwwKv, 0, r#"{"type": "cas", "key": 1, "from": "b", "to": 1}"#);
+        assert!(response.contains("20"), "{response}");
+        let unquoted = services.ask(Service::LwwKv, 0, r#"{"type": "cas", "key": 1, "from": "b", "to": 1}"#);
         assert!(unquoted.contains(r#"current value \"a\" is not b"#), "{unquoted}");
     }
-    assert!(lost > 5, "reads from a replica that has not merged yet find no value: {lost} of 40");
+    assert!(misses > 5, "reads from a replica that has not merged yet find no value: {misses} of 40");
 }

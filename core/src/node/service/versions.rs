@@ -7,40 +7,40 @@ use crate::base::value::Value;
 
 /// A map with its recent states. States are numbered from 0, which is the empty initial state.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Versions {
+pub(super) struct VersionedMap {
     newest: u64,
     keys: IndexMap<Value, Vec<(u64, Value)>, BuildWordHasher>,
 }
 
 /// Number of recent states of the map that are kept.
-const KEPT: u64 = 32;
+const MAX_VERSIONS: u64 = 32;
 
-impl Versions {
+impl VersionedMap {
     pub(super) fn newest(&self) -> u64 {
         self.newest
     }
 
     /// Returns the oldest state that is kept.
     pub(super) fn oldest(&self) -> u64 {
-        (self.newest + 1).saturating_sub(KEPT)
+        (self.newest + 1).saturating_sub(MAX_VERSIONS)
     }
 
     /// Returns the value of a key in a state that is still kept.
     pub(super) fn get(&self, key: &Value, state: u64) -> Option<&Value> {
         let values = self.keys.get(key)?;
-        let later = values.partition_point(|(since, _)| *since <= state);
-        later.checked_sub(1).map(|last| &values[last].1)
+        let end = values.partition_point(|(since, _)| *since <= state);
+        end.checked_sub(1).map(|last| &values[last].1)
     }
 
     /// Starts the next state of the map. In this state, `key` has the new value, unless `value` is `None`.
-    pub(super) fn next(&mut self, key: &Value, value: Option<Value>) {
+    pub(super) fn push_state(&mut self, key: &Value, value: Option<Value>) {
         self.newest += 1;
         let Some(value) = value else { return };
         let (newest, oldest) = (self.newest, self.oldest());
         let values = self.keys.entry(key.clone()).or_default();
         values.push((newest, value));
         // Of the values that a key got up to the oldest kept state, only the last one is still visible.
-        let gone = values.partition_point(|(since, _)| *since <= oldest).saturating_sub(1);
-        values.drain(..gone);
+        let obsolete = values.partition_point(|(since, _)| *since <= oldest).saturating_sub(1);
+        values.drain(..obsolete);
     }
 }

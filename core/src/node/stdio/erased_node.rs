@@ -2,16 +2,16 @@
 
 use std::any::Any;
 
-use super::timers::{Since, Timers};
+use super::timers::{HandlerTime, StdioTimers};
 use crate::base::id::{ClientId, Members, NodeId, max_node_id};
-use crate::base::rng::{Keys, OccurrenceCounter};
+use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::node::service::{Answer, Service};
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
 use crate::node::{
-    self, Call, Earlier, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection, RequestOf,
-    RngScope, Source,
+    self, Call, EarlierInputs, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
+    RequestOf, RngScope, Source,
 };
 
 /// An effect that the host must apply, with JSON bodies. Timers and events are handled in this module.
@@ -22,10 +22,10 @@ pub(super) enum WireEffect {
     /// A request to a service. The second field is the number that the node gave to the request, the third is the JSON body.
     Ask(Service, u64, String),
     /// Stop serving the node, because one of its messages cannot be sent as JSON.
-    GiveUp(NotSerializable),
+    Abort(NotSerializable),
 }
 
-/// A type-erased node. The host fetches the effects that the node requests with [`wishes`](ErasedNode::wishes).
+/// A type-erased node. The host fetches the effects that the node requests with [`take_effects`](ErasedNode::take_effects).
 pub(super) trait ErasedNode {
     /// Starts the node. The effects of the start are applied only at the next input, because peers may not have started yet.
     fn start(&mut self, me: NodeId, members: Members, now: Time);
@@ -37,13 +37,13 @@ pub(super) trait ErasedNode {
     ///
     /// # Errors
     /// If the body is not a message of the protocol.
-    fn message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError>;
+    fn on_message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError>;
 
     /// Passes a client's request to the node.
     ///
     /// # Errors
     /// If the body is not a request of the workload.
-    fn request(
+    fn on_request(
         &mut self,
         client: ClientId,
         call: u64,
@@ -53,19 +53,19 @@ pub(super) trait ErasedNode {
     ) -> Result<(), DecodeError>;
 
     /// Sets the node's neighbours.
-    fn topology(&mut self, neighbours: Vec<NodeId>, now: Time);
+    fn on_topology(&mut self, neighbours: Vec<NodeId>, now: Time);
 
-    /// Passes a service's answer to the node. `question` is the number that the node gave to the request.
-    fn answer(&mut self, service: Service, question: u64, answer: Result<Answer, Rejection>, now: Time);
+    /// Passes a service's answer to the node. `request_id` is the number that the node gave to the request.
+    fn answer(&mut self, service: Service, request_id: u64, answer: Result<Answer, Rejection>, now: Time);
 
     /// Fires the timers that are due.
-    fn fire(&mut self, now: Time);
+    fn fire_timers(&mut self, now: Time);
 
     /// Returns when the next timer is due.
     fn next_timer(&self) -> Option<Time>;
 
     /// Returns the effects that the node has requested since the last call of this function.
-    fn wishes(&mut self) -> Vec<WireEffect>;
+    fn take_effects(&mut self) -> Vec<WireEffect>;
 
     /// Returns the node, if it has started.
     fn node(&self) -> Option<&dyn Any>;
@@ -75,15 +75,15 @@ pub(super) trait ErasedNode {
 pub(super) struct HostedNode<N: Node> {
     node: Option<N>,
     config: N::Config,
-    keys: Keys,
+    keys: DomainKeys,
     me: NodeId,
     members: Members,
-    layout: Adjacency,
+    adjacency: Adjacency,
     inputs: OccurrenceCounter,
     /// Effects that the node requested when it started. They are applied at the next input.
-    held: Vec<EffectOf<N>>,
-    timers: Timers<N::Timer>,
-    wishes: Vec<WireEffect>,
+    start_effects: Vec<EffectOf<N>>,
+    timers: StdioTimers<N::Timer>,
+    effects: Vec<WireEffect>,
 }
 
 impl<N: Node> HostedNode<N> {
@@ -91,59 +91,63 @@ impl<N: Node> HostedNode<N> {
         HostedNode {
             node: None,
             config,
-            keys: Keys::new(seed, None, "node"),
+            keys: DomainKeys::new(seed, None, "node"),
             me: NodeId(0),
             members: Members::all(1),
-            layout: Adjacency::default(),
+            adjacency: Adjacency::default(),
             inputs: OccurrenceCounter::default(),
-            held: Vec::new(),
-            timers: Timers::new(),
-            wishes: Vec::new(),
+            start_effects: Vec::new(),
+            timers: StdioTimers::new(),
+            effects: Vec::new(),
         }
     }
 
     /// Applies the effects that the node requested when it started, if that has not happened yet, and then passes an input to the node.
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source, now: Time) {
-        let held = std::mem::take(&mut self.held);
-        self.apply(held, Since::now(now));
+        let start_effects = std::mem::take(&mut self.start_effects);
+        self.apply(start_effects, HandlerTime::now(now));
         let effects = self.handle(input, source, now);
-        self.apply(effects, Since::now(now));
+        self.apply(effects, HandlerTime::now(now));
     }
 
     fn handle(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
-        let earlier = Earlier::Counted(self.inputs.next(now, (u64::from(self.me.0), source.word())));
-        let draws = RngScope { run: &self.keys, incarnation: 0, source, earlier };
-        let moment =
-            HandlerEnv { me: self.me, at: now, now, members: &self.members, layout: &self.layout, draws };
+        let earlier = EarlierInputs::Known(self.inputs.next(now, (u64::from(self.me.0), source.word())));
+        let rng = RngScope { run: &self.keys, incarnation: 0, source, earlier };
+        let env =
+            HandlerEnv { me: self.me, at: now, now, members: &self.members, adjacency: &self.adjacency, rng };
         let node = self.node.as_mut().expect("the host starts the node before it passes an input");
         let mut outbox = Outbox::new();
-        node::dispatch(node, &self.config, input, moment, &mut outbox);
+        node::dispatch(node, &self.config, input, env, &mut outbox);
         outbox.effects()
     }
 
     /// Adds an effect for the host. If a message cannot be sent as JSON without loss, the node is stopped, because a damaged message would
     /// be worse.
-    fn wish(&mut self, wish: Result<WireEffect, NotSerializable>) {
-        self.wishes.push(wish.unwrap_or_else(WireEffect::GiveUp));
+    fn effect(&mut self, effect: Result<WireEffect, NotSerializable>) {
+        self.effects.push(effect.unwrap_or_else(WireEffect::Abort));
     }
 
-    fn apply(&mut self, effects: Vec<EffectOf<N>>, since: Since) {
+    fn apply(&mut self, effects: Vec<EffectOf<N>>, time: HandlerTime) {
         for effect in effects {
             match effect {
                 Effect::Send(to, message) => {
-                    self.wish(check_round_trip(&message).map(|body| WireEffect::Send(to, body)));
+                    self.effect(check_round_trip(&message).map(|body| WireEffect::Send(to, body)));
                 }
                 Effect::Reply(call, response) => {
-                    self.wish(check_round_trip(&response).map(|body| WireEffect::Reply(call.number(), body)));
+                    self.effect(
+                        check_round_trip(&response).map(|body| WireEffect::Reply(call.number(), body)),
+                    );
                 }
                 Effect::Reject(call, rejection) => {
-                    self.wishes.push(WireEffect::Reject(call.number(), rejection))
+                    self.effects.push(WireEffect::Reject(call.number(), rejection))
                 }
-                Effect::SetTimer(timer, length) => self.timers.set(timer, length, since),
+                Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time),
                 Effect::CancelTimer(timer) => self.timers.cancel(timer),
                 Effect::Emit(_) => {}
-                Effect::Ask(service, question, ask) => {
-                    self.wish(check_round_trip(&*ask).map(|body| WireEffect::Ask(service, question, body)));
+                Effect::Ask(service, request_id, ask) => {
+                    self.effect(
+                        check_round_trip(&*ask).map(|body| WireEffect::Ask(service, request_id, body)),
+                    );
                 }
             }
         }
@@ -153,18 +157,22 @@ impl<N: Node> HostedNode<N> {
 impl<N: Node> ErasedNode for HostedNode<N> {
     fn start(&mut self, me: NodeId, members: Members, now: Time) {
         let mut outbox = Outbox::new();
-        let draws =
-            RngScope { run: &self.keys, incarnation: 0, source: Source::Start, earlier: Earlier::Counted(0) };
-        let moment = HandlerEnv { me, at: now, now, members: &members, layout: &self.layout, draws };
-        self.node = Some(node::start(&self.config, N::Durable::default(), moment, &mut outbox));
-        (self.me, self.members, self.held) = (me, members, outbox.effects());
+        let rng = RngScope {
+            run: &self.keys,
+            incarnation: 0,
+            source: Source::Start,
+            earlier: EarlierInputs::Known(0),
+        };
+        let env = HandlerEnv { me, at: now, now, members: &members, adjacency: &self.adjacency, rng };
+        self.node = Some(node::start(&self.config, N::Durable::default(), env, &mut outbox));
+        (self.me, self.members, self.start_effects) = (me, members, outbox.effects());
     }
 
     fn is_request(&self, tag: &str, body: &str) -> bool {
         tag == "topology" || !matches!(decode::<RequestOf<N>>(tag, body), Err(DecodeError::Unknown(_)))
     }
 
-    fn message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError> {
+    fn on_message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError> {
         let message = decode::<N::Message>(tag, body)?;
         // A message that contains an unknown node id is malformed.
         if let Some(node) = max_node_id(&message).filter(|node| node.0 >= self.members.count()) {
@@ -174,7 +182,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         Ok(())
     }
 
-    fn request(
+    fn on_request(
         &mut self,
         client: ClientId,
         call: u64,
@@ -187,30 +195,30 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         Ok(())
     }
 
-    fn topology(&mut self, neighbours: Vec<NodeId>, now: Time) {
-        self.layout = Adjacency::of_one(self.me, neighbours);
+    fn on_topology(&mut self, neighbours: Vec<NodeId>, now: Time) {
+        self.adjacency = Adjacency::for_node(self.me, neighbours);
         self.dispatch_input(Input::Topology, Source::Topology, now);
     }
 
-    fn answer(&mut self, service: Service, question: u64, answer: Result<Answer, Rejection>, now: Time) {
-        self.dispatch_input(Input::Answer(question, Box::new(answer)), Source::Service(service), now);
+    fn answer(&mut self, service: Service, request_id: u64, answer: Result<Answer, Rejection>, now: Time) {
+        self.dispatch_input(Input::Answer(request_id, Box::new(answer)), Source::Service(service), now);
     }
 
-    fn fire(&mut self, now: Time) {
+    fn fire_timers(&mut self, now: Time) {
         // Fire at most as many timers as are pending now: a node that sets timers without delay must not keep the host from reading input.
         for _ in 0..self.timers.len() {
             let Some((due, timer)) = self.timers.take_due(now) else { return };
             let effects = self.handle(Input::Timer(timer), Source::timer(&timer), now);
-            self.apply(effects, Since { due, now });
+            self.apply(effects, HandlerTime { due, now });
         }
     }
 
     fn next_timer(&self) -> Option<Time> {
-        self.timers.next()
+        self.timers.next_due()
     }
 
-    fn wishes(&mut self) -> Vec<WireEffect> {
-        std::mem::take(&mut self.wishes)
+    fn take_effects(&mut self) -> Vec<WireEffect> {
+        std::mem::take(&mut self.effects)
     }
 
     fn node(&self) -> Option<&dyn Any> {

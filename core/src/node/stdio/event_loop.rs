@@ -11,10 +11,10 @@ use crate::base::time::Time;
 use crate::node::wire::NotSerializable;
 
 /// Maximum number of lines that the reader thread has read and the node has not handled yet.
-const MOST_UNREAD: usize = 32;
+const MAX_UNREAD_LINES: usize = 32;
 
 /// An event from the reader thread.
-enum Heard {
+enum ReaderEvent {
     Line(Vec<u8>),
     TooLong,
     Failed(io::Error),
@@ -46,27 +46,27 @@ pub fn serve(
     output: &mut dyn Write,
     log: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let (sender, heard) = sync_channel(MOST_UNREAD);
+    let (sender, receiver) = sync_channel(MAX_UNREAD_LINES);
     // All handlers run on the current thread.
-    let reader = std::thread::Builder::new().spawn(move || listen(input, &sender));
+    let reader = std::thread::Builder::new().spawn(move || read_lines(input, &sender));
     reader.map_err(Failure::NoThread)?;
     #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
-    let began = Instant::now();
+    let start = Instant::now();
     loop {
-        let now = || Time::from_nanos(u64::try_from(began.elapsed().as_nanos()).unwrap_or(u64::MAX));
-        let wait = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
-        let open = match next(&heard, wait) {
-            Next::Heard(Heard::Line(line)) => {
+        let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX));
+        let timeout = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
+        let is_open = match next_event(&receiver, timeout) {
+            LoopEvent::Reader(ReaderEvent::Line(line)) => {
                 host.line(&line, now());
                 true
             }
-            Next::Heard(Heard::TooLong) => {
+            LoopEvent::Reader(ReaderEvent::TooLong) => {
                 host.too_long();
                 true
             }
-            Next::Heard(Heard::Failed(error)) => return Err(error.into()),
-            Next::Timer => true,
-            Next::End => false,
+            LoopEvent::Reader(ReaderEvent::Failed(error)) => return Err(error.into()),
+            LoopEvent::Timer => true,
+            LoopEvent::End => false,
         };
         host.fire(now());
         let out = host.take_output();
@@ -79,53 +79,53 @@ pub fn serve(
             Err(error) => return Err(error.into()),
             Ok(()) => {}
         }
-        if let Some(stranded) = host.stranded() {
-            return Err(stranded.clone().into());
+        if let Some(error) = host.stranded() {
+            return Err(error.clone().into());
         }
-        if !open {
+        if !is_open {
             return Ok(());
         }
     }
 }
 
-enum Next {
-    Heard(Heard),
+enum LoopEvent {
+    Reader(ReaderEvent),
     Timer,
     End,
 }
 
-fn next(heard: &Receiver<Heard>, wait: Option<Duration>) -> Next {
-    match heard.try_recv() {
-        Ok(heard) => return Next::Heard(heard),
-        Err(TryRecvError::Disconnected) => return Next::End,
+fn next_event(receiver: &Receiver<ReaderEvent>, timeout: Option<Duration>) -> LoopEvent {
+    match receiver.try_recv() {
+        Ok(event) => return LoopEvent::Reader(event),
+        Err(TryRecvError::Disconnected) => return LoopEvent::End,
         Err(TryRecvError::Empty) => {}
     }
-    match wait {
-        None => heard.recv().map_or(Next::End, Next::Heard),
-        Some(wait) => match heard.recv_timeout(wait) {
-            Ok(heard) => Next::Heard(heard),
-            Err(RecvTimeoutError::Timeout) => Next::Timer,
-            Err(RecvTimeoutError::Disconnected) => Next::End,
+    match timeout {
+        None => receiver.recv().map_or(LoopEvent::End, LoopEvent::Reader),
+        Some(timeout) => match receiver.recv_timeout(timeout) {
+            Ok(event) => LoopEvent::Reader(event),
+            Err(RecvTimeoutError::Timeout) => LoopEvent::Timer,
+            Err(RecvTimeoutError::Disconnected) => LoopEvent::End,
         },
     }
 }
 
 /// Reads lines and sends them to the event loop, until the input ends or the event loop has ended.
-fn listen(input: Box<dyn Read + Send>, heard: &SyncSender<Heard>) {
+fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>) {
     let mut input = BufReader::with_capacity(1 << 16, input);
     loop {
         let mut line = Vec::new();
-        let next = match input.by_ref().take(LONGEST_LINE as u64 + 1).read_until(b'\n', &mut line) {
+        let event = match input.by_ref().take(LONGEST_LINE as u64 + 1).read_until(b'\n', &mut line) {
             Ok(0) => return,
             Ok(_) if line.len() > LONGEST_LINE && !line.ends_with(b"\n") => match input.skip_until(b'\n') {
-                Ok(_) => Heard::TooLong,
-                Err(error) => Heard::Failed(error),
+                Ok(_) => ReaderEvent::TooLong,
+                Err(error) => ReaderEvent::Failed(error),
             },
-            Ok(_) => Heard::Line(line),
-            Err(error) => Heard::Failed(error),
+            Ok(_) => ReaderEvent::Line(line),
+            Err(error) => ReaderEvent::Failed(error),
         };
-        let failed = matches!(next, Heard::Failed(_));
-        if heard.send(next).is_err() || failed {
+        let failed = matches!(event, ReaderEvent::Failed(_));
+        if sender.send(event).is_err() || failed {
             return;
         }
     }

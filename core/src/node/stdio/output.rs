@@ -47,11 +47,11 @@ impl Writer {
         msg_id
     }
 
-    pub(super) fn answer(&mut self, src: &str, caller: &Caller, response: &HostResponse) {
-        self.answer_with(src, caller, &response.body());
+    pub(super) fn reply(&mut self, src: &str, caller: &Caller, response: &HostResponse) {
+        self.reply_json(src, caller, &response.body());
     }
 
-    pub(super) fn answer_with(&mut self, src: &str, caller: &Caller, body: &str) {
+    pub(super) fn reply_json(&mut self, src: &str, caller: &Caller, body: &str) {
         if let Some(msg_id) = caller.msg_id {
             self.send(src, &caller.name, Some(msg_id), body);
         }
@@ -65,13 +65,13 @@ impl Writer {
     pub(super) fn send_rejection(&mut self, src: &str, caller: &Caller, rejection: &Rejection) {
         let (code, text) = rejection.code_and_text();
         match caller.msg_id {
-            Some(_) => self.answer(src, caller, &HostResponse::Error { code, text: text.to_owned() }),
+            Some(_) => self.reply(src, caller, &HostResponse::Error { code, text: text.to_owned() }),
             None => self.skip(&format!("message from {:?}, which expects no response: {text}", caller.name)),
         }
     }
 
-    pub(super) fn skip(&mut self, why: &str) {
+    pub(super) fn skip(&mut self, reason: &str) {
         self.skipped += 1;
-        self.out.log.push(format!("{why} (skipped, {} so far)", self.skipped));
+        self.out.log.push(format!("{reason} (skipped, {} so far)", self.skipped));
     }
 }

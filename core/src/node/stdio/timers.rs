@@ -4,34 +4,34 @@ use crate::base::time::{Span, Time};
 
 /// The pending timers, each with the time at which it is due. Each timer occurs at most once.
 #[derive(Debug)]
-pub(super) struct Timers<T>(Vec<(Time, T)>);
+pub(super) struct StdioTimers<T>(Vec<(Time, T)>);
 
 /// When a handler was due, and when it ran. In real time, a handler runs a little later than it is due.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Since {
+pub(super) struct HandlerTime {
     pub(super) due: Time,
     pub(super) now: Time,
 }
 
-impl Since {
+impl HandlerTime {
     /// Returns the times of a handler that runs exactly when it is due.
-    pub(super) fn now(now: Time) -> Since {
-        Since { due: now, now }
+    pub(super) fn now(now: Time) -> HandlerTime {
+        HandlerTime { due: now, now }
     }
 
-    /// Returns when a timer fires that this handler sets with the delay `length`.
+    /// Returns the deadline of a timer that this handler sets.
     ///
     /// The delay counts from when the handler was due, so periodic timers do not drift. If the timer would then fire in the past, the delay
     /// counts from the present, so missed periods are not made up.
-    fn plus(self, length: Span) -> Time {
-        let due = self.due + length;
-        if due > self.now { due } else { self.now + length }
+    fn deadline(self, delay: Span) -> Time {
+        let due = self.due + delay;
+        if due > self.now { due } else { self.now + delay }
     }
 }
 
-impl<T: Copy + Eq> Timers<T> {
-    pub(super) fn new() -> Timers<T> {
-        Timers(Vec::new())
+impl<T: Copy + Eq> StdioTimers<T> {
+    pub(super) fn new() -> StdioTimers<T> {
+        StdioTimers(Vec::new())
     }
 
     pub(super) fn len(&self) -> usize {
@@ -39,9 +39,9 @@ impl<T: Copy + Eq> Timers<T> {
     }
 
     /// Sets a timer. If the timer is already pending, it fires only at the new time.
-    pub(super) fn set(&mut self, timer: T, length: Span, since: Since) {
+    pub(super) fn set(&mut self, timer: T, delay: Span, time: HandlerTime) {
         self.cancel(timer);
-        self.0.push((since.plus(length), timer));
+        self.0.push((time.deadline(delay), timer));
     }
 
     pub(super) fn cancel(&mut self, timer: T) {
@@ -49,14 +49,14 @@ impl<T: Copy + Eq> Timers<T> {
     }
 
     /// Returns when the next timer is due.
-    pub(super) fn next(&self) -> Option<Time> {
+    pub(super) fn next_due(&self) -> Option<Time> {
         self.0.iter().map(|(due, _)| *due).min()
     }
 
     /// Removes and returns the timer that has been due for the longest time.
     pub(super) fn take_due(&mut self, now: Time) -> Option<(Time, T)> {
-        let due = (0..self.0.len()).filter(|at| self.0[*at].0 <= now);
-        let longest = due.min_by_key(|at| self.0[*at].0)?;
-        Some(self.0.remove(longest))
+        let due = (0..self.0.len()).filter(|i| self.0[*i].0 <= now);
+        let earliest = due.min_by_key(|i| self.0[*i].0)?;
+        Some(self.0.remove(earliest))
     }
 }

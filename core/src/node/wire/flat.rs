@@ -18,13 +18,13 @@ pub fn encoded(payload: &impl Serialize) -> Result<String, serde_json::Error> {
 
 /// Appends the flat body of a payload to a text. After an error, the text may end with an incomplete body.
 pub(super) fn encode(payload: &impl Serialize, text: &mut Vec<u8>) -> Result<(), serde_json::Error> {
-    payload.serialize(Flat { text, tag: None })
+    payload.serialize(FlatSerializer { text, tag: None })
 }
 
 /// A JSON format with spaces after commas and colons. Floats without a fractional part are written as integers.
-struct Spaced;
+struct SpacedFormatter;
 
-impl serde_json::ser::Formatter for Spaced {
+impl serde_json::ser::Formatter for SpacedFormatter {
     fn begin_array_value<W: ?Sized + io::Write>(&mut self, writer: &mut W, first: bool) -> io::Result<()> {
         writer.write_all(if first { b"" } else { b", " })
     }
@@ -43,7 +43,7 @@ impl serde_json::ser::Formatter for Spaced {
 }
 
 /// The serializer for an enum value. `tag` is set inside a newtype variant.
-struct Flat<'a> {
+struct FlatSerializer<'a> {
     text: &'a mut Vec<u8>,
     tag: Option<&'static str>,
 }
@@ -51,7 +51,7 @@ struct Flat<'a> {
 /// The serializer for the fields of an object whose `type` has been written.
 struct FlatFields<'a>(&'a mut Vec<u8>);
 
-impl<'a> Flat<'a> {
+impl<'a> FlatSerializer<'a> {
     fn open(self, tag: &'static str) -> FlatFields<'a> {
         self.text.extend_from_slice(b"{\"type\": ");
         write_name(self.text, tag);
@@ -75,7 +75,7 @@ impl FlatFields<'_> {
         self.0.extend_from_slice(b", ");
         write_name(self.0, key);
         self.0.extend_from_slice(b": ");
-        value.serialize(&mut serde_json::Serializer::with_formatter(&mut *self.0, Spaced))
+        value.serialize(&mut serde_json::Serializer::with_formatter(&mut *self.0, SpacedFormatter))
     }
 
     fn close(self) {
@@ -106,18 +106,18 @@ macro_rules! as_fields {
 as_fields!(SerializeStruct);
 as_fields!(SerializeStructVariant);
 
-const AS_A_MAP: &str = "a map";
+const MAP_FORM: &str = "a map";
 
-impl Flat<'_> {
-    /// Returns the error for a type that does not fit into a flat body. `what` names the form in which serde serializes the type, such as
+impl FlatSerializer<'_> {
+    /// Returns the error for a type that does not fit into a flat body. `form` names the form in which serde serializes the type, such as
     /// "a list".
-    fn refuse<T>(&self, what: &str) -> Result<T, serde_json::Error> {
+    fn refuse<T>(&self, form: &str) -> Result<T, serde_json::Error> {
         Err(serde::ser::Error::custom(match self.tag {
             None => format!(
-                "it is serialized as {what}, but a message must be an enum: one variant for each type of message, with named \
+                "it is serialized as {form}, but a message must be an enum: one variant for each type of message, with named \
                  fields, and without `#[serde(tag = ...)]` or `#[serde(untagged)]`"
             ),
-            Some(_) if what == AS_A_MAP => {
+            Some(_) if form == MAP_FORM => {
                 "its fields are serialized as a map; declare each field without `#[serde(flatten)]`, \
                  or put the map into a named field, as in `Tell { values: ... }`"
                     .to_owned()
@@ -133,7 +133,7 @@ macro_rules! refuse {
     };
 }
 
-impl<'a> Serializer for Flat<'a> {
+impl<'a> Serializer for FlatSerializer<'a> {
     type Ok = ();
     type Error = serde_json::Error;
     type SerializeSeq = Impossible<(), serde_json::Error>;
@@ -167,7 +167,7 @@ impl<'a> Serializer for Flat<'a> {
         value: &T,
     ) -> Result<(), serde_json::Error> {
         match self.tag {
-            None => value.serialize(Flat { tag: Some(tag), ..self }),
+            None => value.serialize(FlatSerializer { tag: Some(tag), ..self }),
             Some(_) => self.refuse("an enum"),
         }
     }
@@ -243,6 +243,6 @@ impl<'a> Serializer for Flat<'a> {
         ))
     }
     fn serialize_map(self, _: Option<usize>) -> Result<Self::SerializeMap, serde_json::Error> {
-        self.refuse(AS_A_MAP)
+        self.refuse(MAP_FORM)
     }
 }

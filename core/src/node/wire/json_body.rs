@@ -39,18 +39,18 @@ impl Hash for JsonBody {
 }
 
 fn hash_parts<H: Hasher>(json: &str, state: &mut H) {
-    type Fields<'a> = indexmap::IndexMap<String, &'a RawValue, BuildWordHasher>;
-    let mut part = |json: &str| {
+    type RawFieldMap<'a> = indexmap::IndexMap<String, &'a RawValue, BuildWordHasher>;
+    let mut hash_part = |json: &str| {
         Value::parse(json).iter().for_each(|value| value.hash(state));
         hash_parts(json, state);
     };
     if json.starts_with('[') {
         let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
-        items.into_iter().for_each(|item| part(item.get()));
+        items.into_iter().for_each(|item| hash_part(item.get()));
     } else if json.starts_with('{') {
-        let fields = serde_json::from_str::<Fields<'_>>(json).unwrap_or_default();
+        let fields = serde_json::from_str::<RawFieldMap<'_>>(json).unwrap_or_default();
         let fields = fields.iter().filter(|(key, _)| !METADATA.contains(&key.as_str()));
-        fields.for_each(|(_, item)| part(item.get()));
+        fields.for_each(|(_, item)| hash_part(item.get()));
     }
 }
 

@@ -25,7 +25,7 @@ impl NotSerializable {
             "it contains node number {}, which is not in the cluster; use an `Option<NodeId>` if there may be no node",
             node.0
         );
-        NotSerializable { what: named(std::any::type_name::<T>(), &format!("{message:?}")), why }
+        NotSerializable { what: variant_path(std::any::type_name::<T>(), &format!("{message:?}")), why }
     }
 }
 
@@ -34,32 +34,32 @@ impl NotSerializable {
 /// # Errors
 /// If the payload cannot be serialized or parsed, or the result differs.
 pub fn check_round_trip<T: Data>(payload: &T) -> Result<String, NotSerializable> {
-    let read = |tag: &str, body: &str| {
-        let back: T = decode(tag, body)?;
-        Ok((hash_of(&back), Box::new(back) as Box<dyn fmt::Debug>))
+    let parse = |tag: &str, body: &str| {
+        let parsed: T = decode(tag, body)?;
+        Ok((hash_of(&parsed), Box::new(parsed) as Box<dyn fmt::Debug>))
     };
-    let crossing = Crossing { payload, hash: hash_of(payload), read: &read };
-    let what = || named(std::any::type_name::<T>(), &format!("{payload:?}"));
-    crossing.cross(encoded(payload)).map_err(|why| NotSerializable { what: what(), why })
+    let round_trip = RoundTripCheck { payload, hash: hash_of(payload), parse: &parse };
+    let type_path = || variant_path(std::any::type_name::<T>(), &format!("{payload:?}"));
+    round_trip.check(encoded(payload)).map_err(|why| NotSerializable { what: type_path(), why })
 }
 
 /// The type-erased part of the round-trip check, so that this part is compiled only once.
-struct Crossing<'a> {
+struct RoundTripCheck<'a> {
     payload: &'a dyn fmt::Debug,
     hash: u64,
     /// Parses a body as the payload's type. Returns the result and its hash.
-    read: Reader<'a>,
+    parse: PayloadParser<'a>,
 }
 
-type Reader<'a> = &'a dyn Fn(&str, &str) -> Result<(u64, Box<dyn fmt::Debug>), DecodeError>;
+type PayloadParser<'a> = &'a dyn Fn(&str, &str) -> Result<(u64, Box<dyn fmt::Debug>), DecodeError>;
 
 /// Message types that Maelstrom and the hosts use. Messages between nodes must not have them.
 const RESERVED_TYPES: [&str; 5] = ["init", "init_ok", "topology", "topology_ok", "error"];
 
-impl Crossing<'_> {
+impl RoundTripCheck<'_> {
     /// Returns the payload's JSON body, or the reason why the payload cannot be sent.
-    fn cross(&self, written: Result<String, serde_json::Error>) -> Result<String, String> {
-        let body = written.map_err(|error| match error.to_string() {
+    fn check(&self, encoded: Result<String, serde_json::Error>) -> Result<String, String> {
+        let body = encoded.map_err(|error| match error.to_string() {
             text if text.starts_with("key must be") => {
                 format!("{text}: the keys of a map must be strings or numbers; use a list of pairs instead")
             }
@@ -74,69 +74,75 @@ impl Crossing<'_> {
         let mut line = Vec::new();
         write_line(&mut line, Envelope { src: "n0", dest: "n1", in_reply_to: Some(1), msg_id: 2 }, &body);
         let line = String::from_utf8(line).expect("JSON is UTF-8");
-        let parsed = Line::parse(&line).map_err(|_| RESERVED_FIELD.to_owned())?;
+        let parsed = Line::parse(&line).map_err(|_| RESERVED_FIELD_HINT.to_owned())?;
         let (Ok(tag), Some(1), Some(2)) = (&parsed.tag, parsed.in_reply_to, parsed.msg_id) else {
-            return Err(RESERVED_FIELD.to_owned());
+            return Err(RESERVED_FIELD_HINT.to_owned());
         };
         if RESERVED_TYPES.contains(&tag.as_ref()) {
             return Err(format!("its type is {tag:?}, which Maelstrom reserves; choose another name"));
         }
-        let why = match (self.read)(tag, parsed.body) {
+        let reason = match (self.parse)(tag, parsed.body) {
             Ok((hash, _)) if hash == self.hash => return Ok(body),
-            Ok((_, back)) => format!(
+            Ok((_, parsed)) => format!(
                 "{} is serialized as {}, but parsed as {}; is a field skipped, or do its serializer and its deserializer \
                  differ?",
-                short(&format!("{:?}", self.payload)),
-                short(&body),
-                short(&format!("{back:?}"))
+                abbreviate(&format!("{:?}", self.payload)),
+                abbreviate(&body),
+                abbreviate(&format!("{parsed:?}"))
             ),
             Err(error) if error.to_string().contains("unknown field `type`") => {
                 "it rejects unknown keys, but every line has `type` and other keys; remove \
                  `#[serde(deny_unknown_fields)]`"
                     .to_owned()
             }
-            Err(error) => format!("it is serialized as {}, which cannot be parsed: {error}", short(&body)),
+            Err(error) => {
+                format!("it is serialized as {}, which cannot be parsed: {error}", abbreviate(&body))
+            }
         };
         // If the body passes without the line's own keys, a field of the payload has the name of such a key.
-        let alone = (self.read)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);
-        Err(if alone && !why.starts_with("it rejects") { RESERVED_FIELD.to_owned() } else { why })
+        let passes_alone = (self.parse)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);
+        Err(if passes_alone && !reason.starts_with("it rejects") {
+            RESERVED_FIELD_HINT.to_owned()
+        } else {
+            reason
+        })
     }
 }
 
-const RESERVED_FIELD: &str =
+const RESERVED_FIELD_HINT: &str =
     "a field is called `type`, `msg_id` or `in_reply_to`, but every line has these keys; rename the field";
 
 /// Maximum length of a payload in an error message, in characters.
-const MOST_SHOWN: usize = 200;
+const MAX_PAYLOAD_CHARS: usize = 200;
 
-fn short(text: &str) -> String {
-    cut_short(&printable(text), MOST_SHOWN).into_owned()
+fn abbreviate(text: &str) -> String {
+    cut_short(&printable(text), MAX_PAYLOAD_CHARS).into_owned()
 }
 
 /// Returns the path of the payload's type and variant, as in the source code.
-fn named(path: &str, shown: &str) -> String {
+fn variant_path(path: &str, debug: &str) -> String {
     let path = path.split('<').next().unwrap_or(path);
     let name = path.rsplit("::").next().unwrap_or(path);
-    let variant: String = shown.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
+    let variant: String = debug.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
     let is_variant = variant.starts_with(char::is_uppercase) && name != variant;
     if is_variant { format!("{path}::{variant}") } else { path.to_owned() }
 }
 
 /// The set of variants of a type that have been checked.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Seen(u64);
+pub struct CheckedVariants(u64);
 
-impl Seen {
+impl CheckedVariants {
     /// A set in which all variants count as checked, so that no further payload is checked.
-    pub const ALL: Seen = Seen(u64::MAX);
+    pub const ALL: CheckedVariants = CheckedVariants(u64::MAX);
 
     /// Returns whether this is the first payload of its variant, and marks the variant as checked. In enums with more than 64 variants,
     /// some variants share a mark.
     #[inline(always)]
     pub fn is_first<T>(&mut self, payload: &T) -> bool {
-        let mut number = Number(0);
-        std::mem::discriminant(payload).hash(&mut number);
-        let bit = 1 << (number.0 % 64);
+        let mut hasher = DiscriminantHasher(0);
+        std::mem::discriminant(payload).hash(&mut hasher);
+        let bit = 1 << (hasher.0 % 64);
         let is_first = self.0 & bit == 0;
         self.0 |= bit;
         is_first
@@ -144,9 +150,9 @@ impl Seen {
 }
 
 /// A hasher that returns the single integer that it is given, of any width.
-struct Number(u64);
+struct DiscriminantHasher(u64);
 
-impl Hasher for Number {
+impl Hasher for DiscriminantHasher {
     fn write(&mut self, bytes: &[u8]) {
         // The least significant byte is enough to distinguish variants. Its place depends on the byte order.
         let low = if cfg!(target_endian = "little") { bytes.first() } else { bytes.last() };
@@ -168,7 +174,7 @@ mod tests {
 
     #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
     #[serde(rename_all = "snake_case")]
-    enum Fine {
+    enum Valid {
         Ping,
         Tell { value: u64 },
         Wrapped(Inner),
@@ -215,7 +221,7 @@ mod tests {
     #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
     #[serde(rename_all = "snake_case")]
     enum More {
-        Nested(Fine),
+        Nested(Valid),
         Flat {
             #[serde(flatten)]
             inner: Inner,
@@ -250,7 +256,7 @@ mod tests {
     }
 
     /// Returns the text of the error for a payload. Names of types are shortened: the path of this module is removed.
-    fn why<T: Data>(payload: &T) -> String {
+    fn error_text<T: Data>(payload: &T) -> String {
         check_round_trip(payload)
             .expect_err("the payload does not survive the round trip")
             .to_string()
@@ -259,33 +265,33 @@ mod tests {
 
     #[test]
     fn payloads_that_survive_the_round_trip_pass() {
-        assert_eq!(check_round_trip(&Fine::Ping).unwrap(), r#"{"type": "ping"}"#);
-        assert_eq!(check_round_trip(&Fine::Tell { value: 3 }).unwrap(), r#"{"type": "tell", "value": 3}"#);
-        let wrapped = Fine::Wrapped(Inner { deep: vec![None, Some("x".into())] });
+        assert_eq!(check_round_trip(&Valid::Ping).unwrap(), r#"{"type": "ping"}"#);
+        assert_eq!(check_round_trip(&Valid::Tell { value: 3 }).unwrap(), r#"{"type": "tell", "value": 3}"#);
+        let wrapped = Valid::Wrapped(Inner { deep: vec![None, Some("x".into())] });
         assert_eq!(check_round_trip(&wrapped).unwrap(), r#"{"type": "wrapped", "deep": [null, "x"]}"#);
     }
 
     #[test]
     fn each_error_says_how_to_fix_the_type() {
-        let told = [
-            why(&Tagged::Ping),
-            why(&Tagged::Tell { value: 3 }),
-            why(&Unnamed::One(3)),
-            why(&Unnamed::Two(3, 4)),
-            why(&Unnamed::List(vec![3])),
-            why(&Odd::Number { msg_id: 3 }),
-            why(&Odd::Kind { r#type: "x".into() }),
-            why(&Odd::Skipped { kept: 1, gone: 2 }),
-            why(&Odd::Renamed { two: 1 }),
-            why(&Inner { deep: vec![] }),
-            why(&7_u32),
-            why(&More::Nested(Fine::Ping)),
-            why(&More::Flat { inner: Inner { deep: vec![] } }),
-            why(&More::Pairs { of: [((1, 2), 3)].into() }),
-            why(&More::Strict(Strict { value: 1 })),
-            why(&More::Maybe { msg_id: None }),
-            why(&More::Long { bytes: vec![100; 1_000_000] }),
-            why(&More::Error { code: 1 }),
+        let errors = [
+            error_text(&Tagged::Ping),
+            error_text(&Tagged::Tell { value: 3 }),
+            error_text(&Unnamed::One(3)),
+            error_text(&Unnamed::Two(3, 4)),
+            error_text(&Unnamed::List(vec![3])),
+            error_text(&Odd::Number { msg_id: 3 }),
+            error_text(&Odd::Kind { r#type: "x".into() }),
+            error_text(&Odd::Skipped { kept: 1, gone: 2 }),
+            error_text(&Odd::Renamed { two: 1 }),
+            error_text(&Inner { deep: vec![] }),
+            error_text(&7_u32),
+            error_text(&More::Nested(Valid::Ping)),
+            error_text(&More::Flat { inner: Inner { deep: vec![] } }),
+            error_text(&More::Pairs { of: [((1, 2), 3)].into() }),
+            error_text(&More::Strict(Strict { value: 1 })),
+            error_text(&More::Maybe { msg_id: None }),
+            error_text(&More::Long { bytes: vec![100; 1_000_000] }),
+            error_text(&More::Error { code: 1 }),
         ];
         expect_test::expect![[r#"
             Tagged::Ping cannot be sent between processes: it is serialized as a struct, but a message must be an enum: one variant for each type of message, with named fields, and without `#[serde(tag = ...)]` or `#[serde(untagged)]`
@@ -306,16 +312,19 @@ mod tests {
             More::Maybe cannot be sent between processes: a field is called `type`, `msg_id` or `in_reply_to`, but every line has these keys; rename the field
             More::Long cannot be sent between processes: it has 5000027 bytes, but a line may have at most 4194304; send smaller messages
             More::Error cannot be sent between processes: its type is "error", which Maelstrom reserves; choose another name
-        "#]].assert_eq(&(told.join("\n") + "\n"));
+        "#]].assert_eq(&(errors.join("\n") + "\n"));
     }
 
     #[test]
     fn only_the_first_payload_of_a_variant_is_checked() {
-        let mut seen = Seen::default();
-        let payloads = [Fine::Ping, Fine::Tell { value: 1 }, Fine::Ping, Fine::Tell { value: 2 }];
+        let mut seen = CheckedVariants::default();
+        let payloads = [Valid::Ping, Valid::Tell { value: 1 }, Valid::Ping, Valid::Tell { value: 2 }];
         assert_eq!(payloads.map(|payload| seen.is_first(&payload)), [true, true, false, false]);
-        let mut seen = Seen::default();
-        assert_eq!([Wide::One, Wide::Two, Wide::One].map(|it| seen.is_first(&it)), [true, true, false]);
-        assert!(!Seen::ALL.clone().is_first(&Fine::Ping));
+        let mut seen = CheckedVariants::default();
+        assert_eq!(
+            [Wide::One, Wide::Two, Wide::One].map(|payload| seen.is_first(&payload)),
+            [true, true, false]
+        );
+        assert!(!CheckedVariants::ALL.clone().is_first(&Valid::Ping));
     }
 }

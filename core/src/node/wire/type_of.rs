@@ -6,11 +6,11 @@ use serde::ser::{self, Impossible, Serialize, Serializer};
 
 /// Returns the `type` that the payload has on the wire, or `None` if the payload is not an enum.
 pub fn type_of<T: Serialize + ?Sized>(payload: &T) -> Option<&'static str> {
-    payload.serialize(Finder).err()?.0
+    payload.serialize(VariantNameFinder).err()?.0
 }
 
 /// A serializer that stops at the first call. Its error is the result.
-struct Finder;
+struct VariantNameFinder;
 
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("the search for the type has ended")]
@@ -29,7 +29,7 @@ macro_rules! other {
     };
 }
 
-impl Serializer for Finder {
+impl Serializer for VariantNameFinder {
     type Ok = ();
     type Error = Found;
     type SerializeSeq = Impossible<(), Found>;

@@ -27,7 +27,7 @@ impl Ballot {
 
 /// The acceptor's state for one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Slot {
+pub(super) struct AcceptorSlot {
     key: Value,
     /// The node accepts no proposal with a ballot smaller than this.
     promised: Ballot,
@@ -39,19 +39,22 @@ pub(super) struct Slot {
 
 /// The acceptor's state for all keys, sorted by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Acceptor(Vec<Slot>);
+pub struct Acceptor(Vec<AcceptorSlot>);
 
 /// The outcome of a promise or an acceptance. The error is the greater ballot that was promised before.
 pub(super) type Vote<T> = Result<T, Ballot>;
 
 impl Acceptor {
-    fn slot(&mut self, key: &Value) -> &mut Slot {
-        let at = self.0.binary_search_by(|slot| slot.key.cmp(key)).unwrap_or_else(|at| {
+    fn slot(&mut self, key: &Value) -> &mut AcceptorSlot {
+        let index = self.0.binary_search_by(|slot| slot.key.cmp(key)).unwrap_or_else(|index| {
             let (promised, accepted) = (Ballot::NONE, Ballot::NONE);
-            self.0.insert(at, Slot { key: key.clone(), promised, accepted, register: Register::default() });
-            at
+            self.0.insert(
+                index,
+                AcceptorSlot { key: key.clone(), promised, accepted, register: Register::default() },
+            );
+            index
         });
-        &mut self.0[at]
+        &mut self.0[index]
     }
 
     /// Returns the smallest ballot that the node still accepts.

@@ -14,68 +14,71 @@ use crate::workload::lin_kv::Response;
 
 /// The requests of a node's clients for one key.
 #[derive(Debug, Default)]
-pub(super) struct Desk {
+pub(super) struct ClientRequests {
     waiting: Vec<(Ask, Call)>,
     /// The batch in flight, with its clients' calls.
-    sent: Option<(Batch, Vec<Call>)>,
+    in_flight: Option<(Batch, Vec<Call>)>,
     /// Number of batches so far. This is also the sequence number of the last batch.
-    batches: u64,
+    last_seq: u64,
     /// Number of leaders that did not answer in time.
-    silent: u64,
+    leader_timeouts: u64,
 }
 
-impl Desk {
-    pub(super) fn wait(&mut self, ask: Ask, call: Call) {
+impl ClientRequests {
+    pub(super) fn push(&mut self, ask: Ask, call: Call) {
         self.waiting.push((ask, call));
     }
 }
 
 impl CasPaxos {
     /// Submits all waiting requests as one batch, unless a batch is in flight.
-    pub(super) fn begin(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let desk = &mut self.keys[number].client_requests;
-        if desk.sent.is_some() || desk.waiting.is_empty() {
+    pub(super) fn submit_waiting(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let requests = &mut self.keys[index].client_requests;
+        if requests.in_flight.is_some() || requests.waiting.is_empty() {
             return;
         }
-        desk.batches += 1;
-        let (asks, calls) = std::mem::take(&mut desk.waiting).into_iter().unzip();
-        desk.sent = Some((Batch { node: ctx.me(), life: self.life, number: desk.batches, asks }, calls));
-        ctx.set_timer(Timer::GiveUp(number as u32), ctx.config().patience);
-        self.submit(number, ctx);
+        requests.last_seq += 1;
+        let (asks, calls) = std::mem::take(&mut requests.waiting).into_iter().unzip();
+        requests.in_flight =
+            Some((Batch { node: ctx.me(), life: self.incarnation, number: requests.last_seq, asks }, calls));
+        ctx.set_timer(Timer::GiveUp(index as u32), ctx.config().patience);
+        self.submit(index, ctx);
     }
 
-    fn submit(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, work)) = self.keys.get_index(number) else { return };
-        let Some((batch, _)) = &work.client_requests.sent else { return };
-        let (batch, chair) = (batch.clone(), leader(key, work.client_requests.silent, ctx));
-        let wait = Span::from_nanos(ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES));
-        ctx.set_timer(Timer::Submit(number as u32), wait);
-        if chair == ctx.me() {
-            return self.take(number, batch, ctx);
+    fn submit(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, work)) = self.keys.get_index(index) else { return };
+        let Some((batch, _)) = &work.client_requests.in_flight else { return };
+        let (batch, leader) = (batch.clone(), leader(key, work.client_requests.leader_timeouts, ctx));
+        let timeout =
+            Span::from_nanos(ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES));
+        ctx.set_timer(Timer::Submit(index as u32), timeout);
+        if leader == ctx.me() {
+            return self.enqueue(index, batch, ctx);
         }
-        ctx.send(chair, Message::Submit(Box::new(Submitted { key: key.clone(), batch })));
+        ctx.send(leader, Message::Submit(Box::new(Submitted { key: key.clone(), batch })));
     }
 
     /// Submits the batch to the next leader, because the current one has not answered.
-    pub(super) fn submit_to_next_leader(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        self.keys[number].client_requests.silent += 1;
-        self.submit(number, ctx);
+    pub(super) fn submit_to_next_leader(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        self.keys[index].client_requests.leader_timeouts += 1;
+        self.submit(index, ctx);
     }
 
-    /// Sends the answers of a batch to its clients, and submits the next batch.
+    /// Sends the answers of a batch to its clients, and submits the next batch. `batch_id` is the incarnation and the sequence number.
     pub(super) fn handle_answers(
         &mut self,
-        number: usize,
-        served: (u64, u64),
+        index: usize,
+        batch_id: (u64, u64),
         answers: &[Answer],
         ctx: &mut Context<'_, Self>,
     ) {
-        let desk = &mut self.keys[number].client_requests;
-        let Some((batch, calls)) = desk.sent.take_if(|(batch, _)| (batch.life, batch.number) == served)
+        let requests = &mut self.keys[index].client_requests;
+        let Some((batch, calls)) =
+            requests.in_flight.take_if(|(batch, _)| (batch.life, batch.number) == batch_id)
         else {
             return;
         };
-        [Timer::Submit, Timer::GiveUp].into_iter().for_each(|timer| ctx.cancel_timer(timer(number as u32)));
+        [Timer::Submit, Timer::GiveUp].into_iter().for_each(|timer| ctx.cancel_timer(timer(index as u32)));
         for ((ask, call), answer) in batch.asks.iter().zip(calls).zip(answers) {
             match (ask, answer) {
                 (_, Answer::Holds(value)) if *value == null() => {
@@ -89,17 +92,17 @@ impl CasPaxos {
                 }
             }
         }
-        self.begin(number, ctx);
+        self.submit_waiting(index, ctx);
     }
 
     /// Rejects the requests of the batch in flight with a timeout, and submits the next batch.
-    pub(super) fn give_up(&mut self, number: usize, ctx: &mut Context<'_, Self>) {
-        ctx.cancel_timer(Timer::Submit(number as u32));
-        let calls = self.keys[number].client_requests.sent.take().map(|(_, calls)| calls);
+    pub(super) fn give_up(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
+        ctx.cancel_timer(Timer::Submit(index as u32));
+        let calls = self.keys[index].client_requests.in_flight.take().map(|(_, calls)| calls);
         for call in calls.into_iter().flatten() {
             ctx.reject(call, ErrorCode::Timeout, "no majority answered in time; it may have happened");
         }
-        self.begin(number, ctx);
+        self.submit_waiting(index, ctx);
     }
 }
 
@@ -107,9 +110,9 @@ impl CasPaxos {
 /// earlier proposal first.
 const LEADER_TIMEOUT_IN_RETRIES: u64 = 3;
 
-/// Returns the leader of a key after `silent` leaders have not answered.
-fn leader(key: &Value, silent: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
+/// Returns the leader of a key after `timeouts` leaders have not answered.
+fn leader(key: &Value, timeouts: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
     let nodes = u64::from(ctx.nodes().present());
-    let place = (hash_of(key) % nodes + silent) % nodes;
-    ctx.nodes().iter().nth(place as usize).unwrap_or(ctx.me())
+    let index = (hash_of(key) % nodes + timeouts) % nodes;
+    ctx.nodes().iter().nth(index as usize).unwrap_or(ctx.me())
 }

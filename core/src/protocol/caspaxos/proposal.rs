@@ -9,18 +9,18 @@ use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::base::value::Value;
 
-/// How often the pause after a defeat can double.
-const MOST_DOUBLINGS: u32 = 3;
+/// Maximum number of times that the backoff after a defeat doubles.
+const MAX_BACKOFF_DOUBLINGS: u32 = 3;
 
 /// The phase of a proposal.
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum PaxosPhase {
     /// Phase 1: collects promises, and the newest state among them.
     Preparing { promised: BTreeSet<NodeId>, newest: (Ballot, Register) },
     /// Phase 2: a majority has promised, and the nodes are asked to accept this state.
     Accepting { accepted: BTreeSet<NodeId>, register: Register },
     /// Too many nodes have promised a greater ballot.
-    Beaten,
+    Defeated,
 }
 
 /// A proposal that applies batches of client requests to a register.
@@ -28,7 +28,7 @@ pub(super) enum Step {
 pub(super) struct Proposal {
     pub(super) batches: Vec<Batch>,
     pub(super) ballot: Ballot,
-    pub(super) step: Step,
+    pub(super) phase: PaxosPhase,
     /// Nodes that have promised a greater ballot.
     refused: BTreeSet<NodeId>,
     defeats: u32,
@@ -37,79 +37,79 @@ pub(super) struct Proposal {
 impl Proposal {
     pub(super) fn new(batches: Vec<Batch>) -> Proposal {
         let refused = BTreeSet::new();
-        Proposal { batches, ballot: Ballot::NONE, step: Step::Beaten, refused, defeats: 0 }
+        Proposal { batches, ballot: Ballot::NONE, phase: PaxosPhase::Defeated, refused, defeats: 0 }
     }
 
     /// Starts phase 1.
     pub(super) fn prepare(&mut self, ballot: Ballot) {
         let newest = (Ballot::NONE, Register::default());
-        (self.ballot, self.step) = (ballot, Step::Preparing { promised: BTreeSet::new(), newest });
+        (self.ballot, self.phase) = (ballot, PaxosPhase::Preparing { promised: BTreeSet::new(), newest });
         self.refused.clear();
     }
 
-    pub(super) fn promised(&mut self, by: NodeId, accepted: Ballot, register: Register) {
-        if let Step::Preparing { promised, newest } = &mut self.step {
-            promised.insert(by);
+    pub(super) fn record_promise(&mut self, from: NodeId, accepted: Ballot, register: Register) {
+        if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
+            promised.insert(from);
             if accepted > newest.0 {
                 *newest = (accepted, register);
             }
         }
     }
 
-    pub(super) fn accepted(&mut self, by: NodeId) {
-        if let Step::Accepting { accepted, .. } = &mut self.step {
-            accepted.insert(by);
+    pub(super) fn record_acceptance(&mut self, from: NodeId) {
+        if let PaxosPhase::Accepting { accepted, .. } = &mut self.phase {
+            accepted.insert(from);
         }
     }
 
     /// Starts phase 2 if a majority has promised. Returns whether phase 2 has started.
-    pub(super) fn settle(&mut self, majority: usize) -> bool {
-        let Step::Preparing { promised, newest } = &mut self.step else { return false };
+    pub(super) fn try_start_phase_2(&mut self, majority: usize) -> bool {
+        let PaxosPhase::Preparing { promised, newest } = &mut self.phase else { return false };
         if promised.len() < majority {
             return false;
         }
         let register = std::mem::take(&mut newest.1);
-        self.change(register);
+        self.start_phase_2(register);
         true
     }
 
     /// Starts phase 2 directly, with the promises for this node's last proposal, which a majority accepted.
-    pub(super) fn follow(&mut self, last: Ballot, register: Register) {
+    pub(super) fn skip_phase_1(&mut self, last: Ballot, register: Register) {
         self.ballot = Ballot { step: last.step + 1, ..last };
-        self.change(register);
+        self.start_phase_2(register);
     }
 
-    fn change(&mut self, mut register: Register) {
+    fn start_phase_2(&mut self, mut register: Register) {
         self.batches.iter().for_each(|batch| register.serve(batch));
-        self.step = Step::Accepting { accepted: BTreeSet::new(), register };
+        self.phase = PaxosPhase::Accepting { accepted: BTreeSet::new(), register };
     }
 
     pub(super) fn is_accepted(&self, majority: usize) -> bool {
-        matches!(&self.step, Step::Accepting { accepted, .. } if accepted.len() >= majority)
+        matches!(&self.phase, PaxosPhase::Accepting { accepted, .. } if accepted.len() >= majority)
     }
 
-    /// Records that a node has promised a greater ballot. If more than `most` nodes have done so, no majority is left and the proposal is
+    /// Records that a node has promised a greater ballot. If more than `max_refusals` nodes have done so, no majority is left and the proposal is
     /// defeated. Then returns the maximum pause before the next attempt, which grows with each defeat.
-    pub(super) fn refused(&mut self, by: NodeId, most: usize, retry: Span) -> Option<Span> {
-        self.refused.insert(by);
-        if self.refused.len() <= most || matches!(self.step, Step::Beaten) {
+    pub(super) fn record_refusal(&mut self, from: NodeId, max_refusals: usize, retry: Span) -> Option<Span> {
+        self.refused.insert(from);
+        if self.refused.len() <= max_refusals || matches!(self.phase, PaxosPhase::Defeated) {
             return None;
         }
-        self.step = Step::Beaten;
+        self.phase = PaxosPhase::Defeated;
         self.defeats += 1;
-        Some(Span::from_nanos((retry.as_nanos() / 4) << self.defeats.min(MOST_DOUBLINGS)))
+        Some(Span::from_nanos((retry.as_nanos() / 4) << self.defeats.min(MAX_BACKOFF_DOUBLINGS)))
     }
 
     /// Returns the message of the current phase, and the nodes that have answered it.
     pub(super) fn message(&self, key: &Value) -> Option<(Message, &BTreeSet<NodeId>)> {
         let (key, ballot) = (key.clone(), self.ballot);
-        match &self.step {
-            Step::Preparing { promised, .. } => Some((Message::Prepare { key, ballot }, promised)),
-            Step::Accepting { accepted, register } => {
+        match &self.phase {
+            PaxosPhase::Preparing { promised, .. } => Some((Message::Prepare { key, ballot }, promised)),
+            PaxosPhase::Accepting { accepted, register } => {
                 let register = register.clone();
                 Some((Message::Accept(Box::new(Proposed { key, ballot, register })), accepted))
             }
-            Step::Beaten => None,
+            PaxosPhase::Defeated => None,
         }
     }
 }

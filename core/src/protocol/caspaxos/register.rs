@@ -75,19 +75,19 @@ pub(super) fn null() -> Value {
 impl Register {
     /// Applies a batch, unless it was served before.
     pub(super) fn serve(&mut self, batch: &Batch) {
-        let place = self.served.iter().position(|it| (it.node, it.life) == (batch.node, batch.life));
-        if place.is_some_and(|place| self.served[place].number >= batch.number) {
+        let index = self.served.iter().position(|last| (last.node, last.life) == (batch.node, batch.life));
+        if index.is_some_and(|index| self.served[index].number >= batch.number) {
             return;
         }
-        let answers = batch.asks.iter().map(|ask| self.answer(ask)).collect();
+        let answers = batch.asks.iter().map(|ask| self.apply(ask)).collect();
         let served = Served { node: batch.node, life: batch.life, number: batch.number, answers };
-        match place {
-            Some(place) => self.served[place] = served,
+        match index {
+            Some(index) => self.served[index] = served,
             None => self.served.push(served),
         }
     }
 
-    fn answer(&mut self, ask: &Ask) -> Answer {
+    fn apply(&mut self, ask: &Ask) -> Answer {
         match ask {
             Ask::Read => Answer::Holds(self.value.clone()),
             Ask::Cas(from, _) if *from != self.value => Answer::Differs(self.value.clone()),
@@ -101,8 +101,8 @@ impl Register {
     /// Returns the answers to a batch, if no later batch of that node and incarnation was served. The batch is given as node, incarnation
     /// and sequence number.
     pub(super) fn answers(&self, batch: (NodeId, u64, u64)) -> Option<&[Answer]> {
-        let is_it = |it: &&Served| (it.node, it.life, it.number) == batch;
-        self.served.iter().find(is_it).map(|served| &served.answers[..])
+        let is_match = |last: &&Served| (last.node, last.life, last.number) == batch;
+        self.served.iter().find(is_match).map(|served| &served.answers[..])
     }
 }
 

@@ -29,13 +29,13 @@ fn cas(from: i64, to: i64) -> Request {
 }
 
 /// Formats the messages to n1 and the replies to clients.
-fn said(effects: &[EffectOf<CasPaxos>]) -> String {
-    let told = |effect: &EffectOf<CasPaxos>| match effect {
+fn render(effects: &[EffectOf<CasPaxos>]) -> String {
+    let line = |effect: &EffectOf<CasPaxos>| match effect {
         Effect::Send(N1, message) => Some(format!("{message:?}\n")),
         Effect::Reply(..) | Effect::Reject(..) => Some(format!("{effect:?}\n")),
         _ => None,
     };
-    effects.iter().filter_map(told).collect()
+    effects.iter().filter_map(line).collect()
 }
 
 /// Returns the ballot of the message that is sent.
@@ -68,29 +68,29 @@ fn a_write_is_prepared_accepted_and_acknowledged() {
     expect![[r#"
         Prepare { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 } }
     "#]]
-    .assert_eq(&said(&prepared));
+    .assert_eq(&render(&prepared));
     let ballot = ballot(&prepared);
     expect![[r#"
         Accept(Proposed { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 }, register: Register { value: 1, served: [Served { node: n0, life: 7591801269723121, number: 1, answers: [Changed] }] } })
-    "#]].assert_eq(&said(&node.message(N1, promise(ballot, Ballot::NONE, &Register::default()))));
+    "#]].assert_eq(&render(&node.message(N1, promise(ballot, Ballot::NONE, &Register::default()))));
     assert_eq!(
-        said(&node.message(N2, promise(ballot, Ballot::NONE, &Register::default()))),
+        render(&node.message(N2, promise(ballot, Ballot::NONE, &Register::default()))),
         "",
         "a promise after the majority causes no message"
     );
     expect![[r#"
         Reply(Call(0), WriteOk)
     "#]]
-    .assert_eq(&said(&node.message(N2, Message::Accepted { key: key(), ballot })));
+    .assert_eq(&render(&node.message(N2, Message::Accepted { key: key(), ballot })));
 }
 
 #[test]
-fn requests_that_come_meanwhile_go_together() {
+fn requests_during_a_proposal_form_the_next_batch() {
     let mut node = node();
     let first = ballot(&node.request(write(1)));
-    assert_eq!(said(&node.request(cas(1, 2))), "");
-    assert_eq!(said(&node.request(cas(1, 3))), "");
-    assert_eq!(said(&node.request(Request::Read { key: key() })), "");
+    assert_eq!(render(&node.request(cas(1, 2))), "");
+    assert_eq!(render(&node.request(cas(1, 3))), "");
+    assert_eq!(render(&node.request(Request::Read { key: key() })), "");
     node.message(N1, promise(first, Ballot::NONE, &Register::default()));
     let next = node.message(N1, Message::Accepted { key: key(), ballot: first });
     let second = ballot(&next);
@@ -104,45 +104,46 @@ fn requests_that_come_meanwhile_go_together() {
         Reject(Call(2), Rejection { code: PreconditionFailed, text: "the key holds 2" })
         Reply(Call(3), ReadOk { value: 2 })
     "#]]
-    .assert_eq(&said(&node.message(N1, Message::Accepted { key: key(), ballot: second })));
+    .assert_eq(&render(&node.message(N1, Message::Accepted { key: key(), ballot: second })));
 }
 
 /// A proposal may be decided although a node refused it. Its requests are then not applied a second time.
 #[test]
-fn nothing_happens_twice() {
+fn a_batch_proposed_twice_is_applied_once() {
     let mut node = node();
     let first = ballot(&node.request(write(1)));
-    let taken = proposed(&node.message(N1, promise(first, Ballot::NONE, &Register::default())));
+    let accepted = proposed(&node.message(N1, promise(first, Ballot::NONE, &Register::default())));
     // n2 accepted the proposal, and another node has written since.
-    let other = Ballot { round: 5, node: N2, life: 3, step: 0 };
-    let mut since = taken;
-    since.serve(&Batch { node: N2, life: 3, number: 1, asks: vec![Ask::Write(Value::from(9))] });
+    let rival = Ballot { round: 5, node: N2, life: 3, step: 0 };
+    let mut newer = accepted;
+    newer.serve(&Batch { node: N2, life: 3, number: 1, asks: vec![Ask::Write(Value::from(9))] });
     for peer in [N1, N2] {
         assert_eq!(
-            said(&node.message(peer, Message::Refused { key: key(), ballot: first, promised: other })),
+            render(&node.message(peer, Message::Refused { key: key(), ballot: first, promised: rival })),
             ""
         );
     }
-    let again = node.elapse(Span::from_secs(1)).remove(0).1;
-    let second = ballot(&again);
-    assert!(second.round > other.round);
+    let retry = node.elapse(Span::from_secs(1)).remove(0).1;
+    let second = ballot(&retry);
+    assert!(second.round > rival.round);
     assert_eq!(
-        proposed(&node.message(N2, promise(second, other, &since))),
-        since,
+        proposed(&node.message(N2, promise(second, rival, &newer))),
+        newer,
         "the batch is not applied a second time"
     );
     expect![[r#"
         Reply(Call(0), WriteOk)
     "#]]
-    .assert_eq(&said(&node.message(N2, Message::Accepted { key: key(), ballot: second })));
+    .assert_eq(&render(&node.message(N2, Message::Accepted { key: key(), ballot: second })));
 }
 
 #[test]
-fn without_a_majority_clients_are_told_that_nobody_knows() {
+fn requests_time_out_without_a_majority() {
     let mut node = node();
     node.request(write(1));
     let fired = node.elapse(Span::from_secs(10));
-    let told: String = fired.iter().map(|(timer, effects)| format!("{timer:?}: {}", said(effects))).collect();
+    let output: String =
+        fired.iter().map(|(timer, effects)| format!("{timer:?}: {}", render(effects))).collect();
     expect![[r#"
         Propose(0): Prepare { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 } }
         Propose(0): Prepare { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 } }
@@ -153,39 +154,40 @@ fn without_a_majority_clients_are_told_that_nobody_knows() {
         Submit(0): Propose(0): Prepare { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 } }
         Propose(0): Prepare { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 } }
         GiveUp(0): Reject(Call(0), Rejection { code: Timeout, text: "no majority answered in time; it may have happened" })
-        Leave(0): "#]].assert_eq(&told);
+        Leave(0): "#]].assert_eq(&output);
 }
 
 #[test]
 fn promises_outlive_a_crash() {
     let mut node = node();
-    let [less, more] = [2, 3].map(|round| Ballot { round, node: N1, life: 5, step: 0 });
-    assert!(said(&node.message(N1, Message::Prepare { key: key(), ballot: more })).starts_with("Promise"));
+    let [low, high] = [2, 3].map(|round| Ballot { round, node: N1, life: 5, step: 0 });
+    assert!(render(&node.message(N1, Message::Prepare { key: key(), ballot: high })).starts_with("Promise"));
     node.crash_and_restart();
     expect![[r#"
         Refused { key: 3, ballot: Ballot { round: 2, node: n1, life: 5, step: 0 }, promised: Ballot { round: 3, node: n1, life: 5, step: 0 } }
-    "#]].assert_eq(&said(&node.message(N1, Message::Prepare { key: key(), ballot: less })));
-    let proposed = Proposed { key: key(), ballot: less, register: Register::default() };
+    "#]].assert_eq(&render(&node.message(N1, Message::Prepare { key: key(), ballot: low })));
+    let proposed = Proposed { key: key(), ballot: low, register: Register::default() };
     expect![[r#"
         Refused { key: 3, ballot: Ballot { round: 2, node: n1, life: 5, step: 0 }, promised: Ballot { round: 3, node: n1, life: 5, step: 0 } }
-    "#]].assert_eq(&said(&node.message(N1, Message::Accept(Box::new(proposed)))));
+    "#]].assert_eq(&render(&node.message(N1, Message::Accept(Box::new(proposed)))));
 }
 
 #[test]
-fn requests_go_to_the_chair_and_to_another_if_it_is_silent() {
+fn requests_go_to_the_next_leader_after_a_timeout() {
     let mut node = node();
     // n1 is the leader of this key.
     let key = (0..).map(Value::from).find(|key| hash_of(key) % 3 == 1).unwrap();
     expect![[r#"
         Submit(Submitted { key: 2, batch: Batch { node: n0, life: 7591801269723121, number: 1, asks: [Read] } })
-    "#]].assert_eq(&said(&node.request(Request::Read { key: key.clone() })));
+    "#]].assert_eq(&render(&node.request(Request::Read { key: key.clone() })));
     let fired = node.elapse(Span::from_millis(1_500));
-    let submitted = |effect: &EffectOf<CasPaxos>| matches!(effect, Effect::Send(N2, Message::Submit(_)));
-    assert!(fired.iter().flat_map(|(_, effects)| effects).any(submitted), "{fired:?}");
+    let is_submit_to_n2 =
+        |effect: &EffectOf<CasPaxos>| matches!(effect, Effect::Send(N2, Message::Submit(_)));
+    assert!(fired.iter().flat_map(|(_, effects)| effects).any(is_submit_to_n2), "{fired:?}");
     let served = |number| Message::Served {
         key: key.clone(),
         number,
-        life: node.node().life,
+        life: node.node().incarnation,
         answers: vec![Answer::Holds(Value::from(5))],
     };
     let [right, wrong] = [1, 2].map(served);
@@ -193,6 +195,6 @@ fn requests_go_to_the_chair_and_to_another_if_it_is_silent() {
     expect![[r#"
         Reply(Call(0), ReadOk { value: 5 })
     "#]]
-    .assert_eq(&said(&node.message(N1, right.clone())));
+    .assert_eq(&render(&node.message(N1, right.clone())));
     assert_eq!(node.message(N2, right), [], "a second answer to the request is ignored");
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::inline_list::Few;
+use super::inline_list::InlineList;
 use crate::base::value::Value;
 
 /// A message between nodes.
@@ -12,14 +12,14 @@ pub enum Message {
     /// Values that the receiver may lack.
     Tell {
         /// The values, in the order in which the sender received them.
-        messages: Few<Told>,
+        messages: InlineList<Told>,
         /// What the receiver must acknowledge; `None` in an unreliable flood.
         receipt: Option<Receipt>,
     },
     /// Acknowledges a Tell: its values are on the sender's disk.
     Ack {
         /// The sequence numbers of the Tell.
-        numbers: Few<u64>,
+        numbers: InlineList<u64>,
     },
     /// The sender started with a blank disk and requests all values.
     Hello {
@@ -49,30 +49,30 @@ pub struct Receipt {
     /// The nonce of the sender's disk.
     pub disk: u64,
     /// Sequence numbers. A retransmission that merges several messages has the number of each merged message.
-    pub numbers: Few<u64>,
+    pub numbers: InlineList<u64>,
 }
 
 /// Maximum total size of the values in a message, in bytes. A single value that is larger is sent alone.
-pub(super) const MOST_TOLD: usize = 1 << 20;
+pub(super) const MAX_TELL_BYTES: usize = 1 << 20;
 
 /// Returns the approximate size of a value in a message, in bytes.
-pub(super) fn size(told: &Told) -> usize {
-    told.message.size() + 32
+pub(super) fn size(entry: &Told) -> usize {
+    entry.message.size() + 32
 }
 
 /// Splits the values into as few messages as possible.
-pub(super) fn pieces(messages: Few<Told>) -> Vec<Vec<Told>> {
-    let (mut pieces, mut room) = (Vec::new(), 0);
-    for told in messages {
-        let size = size(&told);
-        if size > room || pieces.is_empty() {
-            pieces.push(Vec::new());
-            room = MOST_TOLD;
+pub(super) fn split_by_size(messages: InlineList<Told>) -> Vec<Vec<Told>> {
+    let (mut chunks, mut bytes_left) = (Vec::new(), 0);
+    for entry in messages {
+        let size = size(&entry);
+        if size > bytes_left || chunks.is_empty() {
+            chunks.push(Vec::new());
+            bytes_left = MAX_TELL_BYTES;
         }
-        room = room.saturating_sub(size);
-        if let Some(piece) = pieces.last_mut() {
-            piece.push(told);
+        bytes_left = bytes_left.saturating_sub(size);
+        if let Some(chunk) = chunks.last_mut() {
+            chunk.push(entry);
         }
     }
-    pieces
+    chunks
 }

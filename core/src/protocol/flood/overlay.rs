@@ -26,12 +26,12 @@ pub(super) fn hub(members: &Members) -> Option<NodeId> {
 }
 
 /// Returns the neighbours of a node in the overlay. Empty if the topology defines them.
-pub(super) fn listed(overlay: Overlay, me: NodeId, members: &Members) -> Vec<NodeId> {
-    let mut near = match overlay {
+pub(super) fn overlay_peers(overlay: Overlay, me: NodeId, members: &Members) -> Vec<NodeId> {
+    let mut peers = match overlay {
         Overlay::Given => Vec::new(),
         Overlay::Star => hub(members).into_iter().collect(),
         Overlay::Tree(branches) => topology::tree(me, members.count(), branches.get()),
     };
-    near.retain(|node| *node != me && members.contains(*node));
-    near
+    peers.retain(|node| *node != me && members.contains(*node));
+    peers
 }

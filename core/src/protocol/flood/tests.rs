@@ -8,33 +8,33 @@ use crate::node::Effect;
 use crate::node::solo::Solo;
 use expect_test::{Expect, expect};
 
-fn blind() -> Config {
+fn unreliable() -> Config {
     Config { retry: None, ..Config::default() }
 }
 
-fn gathering(batch: u64, hub_batch: Option<u64>) -> Config {
-    Config { batch: Span::from_millis(batch), hub_batch: hub_batch.map(Span::from_millis), ..blind() }
+fn batching(batch: u64, hub_batch: Option<u64>) -> Config {
+    Config { batch: Span::from_millis(batch), hub_batch: hub_batch.map(Span::from_millis), ..unreliable() }
 }
 
 /// Returns node n1 of five, with the neighbours n0 and n2.
-fn between(config: Config) -> Solo<Flood> {
+fn middle_node(config: Config) -> Solo<Flood> {
     let mut node = Solo::new(config, NodeId(1), 5, 7);
     node.topology(&[NodeId(0), NodeId(2)]);
     node
 }
 
-fn broadcast(number: i64) -> Request {
-    Request::Broadcast { message: Value::from(number) }
+fn broadcast(value: i64) -> Request {
+    Request::Broadcast { message: Value::from(value) }
 }
 
-fn told(number: i64) -> Few<Told> {
-    Few::one(Told { message: Value::from(number), hops: Some(3) })
+fn payload(value: i64) -> InlineList<Told> {
+    InlineList::one(Told { message: Value::from(value), hops: Some(3) })
 }
 
-fn from_disk(disk: u64, number: i64) -> Message {
+fn tell_from_disk(disk: u64, value: i64) -> Message {
     Message::Tell {
-        messages: told(number),
-        receipt: Some(Receipt { disk, numbers: Few::one(number as u64) }),
+        messages: payload(value),
+        receipt: Some(Receipt { disk, numbers: InlineList::one(value as u64) }),
     }
 }
 
@@ -43,7 +43,7 @@ fn check(expected: &Expect, effects: &[crate::node::EffectOf<Flood>]) {
 }
 
 /// Returns the sequence numbers of the Tells among these effects, by neighbour.
-fn numbers(effects: &[crate::node::EffectOf<Flood>]) -> Vec<(NodeId, Few<u64>)> {
+fn sent_seqs(effects: &[crate::node::EffectOf<Flood>]) -> Vec<(NodeId, InlineList<u64>)> {
     let tells = effects.iter().filter_map(|effect| match effect {
         Effect::Send(to, Message::Tell { receipt: Some(receipt), .. }) => {
             Some((*to, receipt.numbers.clone()))
@@ -54,8 +54,8 @@ fn numbers(effects: &[crate::node::EffectOf<Flood>]) -> Vec<(NodeId, Few<u64>)> 
 }
 
 #[test]
-fn a_blind_flood_tells_all_neighbours_but_the_first_sender_and_forgets() {
-    let mut node = between(blind());
+fn an_unreliable_flood_sends_once_to_all_neighbours_but_the_sender() {
+    let mut node = middle_node(unreliable());
     check(
         &expect![[r#"
         Reply(Call(0), BroadcastOk)
@@ -65,7 +65,7 @@ fn a_blind_flood_tells_all_neighbours_but_the_first_sender_and_forgets() {
     "#]],
         &node.request(broadcast(1)),
     );
-    let tell = || Message::Tell { messages: told(2), receipt: None };
+    let tell = || Message::Tell { messages: payload(2), receipt: None };
     check(
         &expect![[r#"
         Emit(Delivered { value: 2, hops: 3 })
@@ -83,10 +83,10 @@ fn a_blind_flood_tells_all_neighbours_but_the_first_sender_and_forgets() {
 }
 
 #[test]
-fn a_tell_is_acknowledged_and_told_on_until_it_is_acknowledged() {
-    let mut node = between(Config::default());
+fn a_tell_is_acknowledged_and_forwarded_with_retries() {
+    let mut node = middle_node(Config::default());
     assert_eq!(node.started(), [], "a start at time zero sends no messages");
-    let effects = node.message(NodeId(2), from_disk(5, 2));
+    let effects = node.message(NodeId(2), tell_from_disk(5, 2));
     check(
         &expect![[r#"
         Emit(Delivered { value: 2, hops: 3 })
@@ -96,8 +96,8 @@ fn a_tell_is_acknowledged_and_told_on_until_it_is_acknowledged() {
     "#]],
         &effects,
     );
-    let (peer, numbers) = numbers(&effects).remove(0);
-    let [(Timer::Retry(NodeId(0)), again)] = &node.elapse(Span::from_millis(1_500))[..] else {
+    let (peer, numbers) = sent_seqs(&effects).remove(0);
+    let [(Timer::Retry(NodeId(0)), retry)] = &node.elapse(Span::from_millis(1_500))[..] else {
         panic!("one retry");
     };
     check(
@@ -105,9 +105,9 @@ fn a_tell_is_acknowledged_and_told_on_until_it_is_acknowledged() {
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190967] }) })
     "#]],
-        again,
+        retry,
     );
-    check(&expect![[""]], &node.message(peer, Message::Ack { numbers: Few::one(numbers[0] + 1) }));
+    check(&expect![[""]], &node.message(peer, Message::Ack { numbers: InlineList::one(numbers[0] + 1) }));
     check(
         &expect![[r#"
         CancelTimer(Retry(n0))
@@ -118,15 +118,16 @@ fn a_tell_is_acknowledged_and_told_on_until_it_is_acknowledged() {
 }
 
 #[test]
-fn what_is_sent_again_is_joined_and_a_late_ack_still_counts() {
-    let mut node = between(Config::default());
-    let first = numbers(&node.request(broadcast(1)));
+fn retransmissions_are_merged_and_a_late_ack_still_counts() {
+    let mut node = middle_node(Config::default());
+    let first = sent_seqs(&node.request(broadcast(1)));
     node.elapse(Span::from_millis(100));
-    let second = numbers(&node.request(broadcast(2)));
-    let again = node.elapse(Span::from_millis(900));
-    let joined: Vec<_> = again.iter().flat_map(|(_, effects)| numbers(effects)).collect();
-    let both = |at: usize| (first[at].0, first[at].1.iter().chain(&*second[at].1).copied().collect());
-    assert_eq!(joined, [both(0), both(1)]);
+    let second = sent_seqs(&node.request(broadcast(2)));
+    let retry = node.elapse(Span::from_millis(900));
+    let merged: Vec<_> = retry.iter().flat_map(|(_, effects)| sent_seqs(effects)).collect();
+    let expected =
+        |index: usize| (first[index].0, first[index].1.iter().chain(&*second[index].1).copied().collect());
+    assert_eq!(merged, [expected(0), expected(1)]);
     for (peer, numbers) in first.into_iter().chain(second) {
         node.message(peer, Message::Ack { numbers });
     }
@@ -134,12 +135,12 @@ fn what_is_sent_again_is_joined_and_a_late_ack_still_counts() {
 }
 
 #[test]
-fn values_are_gathered_for_a_while_and_for_another_at_the_first_node() {
+fn values_are_batched_and_the_hub_has_its_own_batch_time() {
     for (me, config, millis) in [
-        (1, gathering(100, None), 100),
-        (1, gathering(100, Some(300)), 100),
-        (0, gathering(100, Some(300)), 300),
-        (0, gathering(100, None), 100),
+        (1, batching(100, None), 100),
+        (1, batching(100, Some(300)), 100),
+        (0, batching(100, Some(300)), 300),
+        (0, batching(100, None), 100),
     ] {
         let mut node = Solo::<Flood>::new(config, NodeId(me), 3, 7);
         let sends =
@@ -152,9 +153,9 @@ fn values_are_gathered_for_a_while_and_for_another_at_the_first_node() {
         let [(Timer::Flush, effects)] = &fired[..] else { panic!("{fired:?}") };
         assert_eq!(sends(effects), 2, "one message to each neighbour");
     }
-    let mut node = between(gathering(100, None));
+    let mut node = middle_node(batching(100, None));
     node.request(broadcast(1));
-    node.message(NodeId(2), Message::Tell { messages: told(2), receipt: None });
+    node.message(NodeId(2), Message::Tell { messages: payload(2), receipt: None });
     check(
         &expect![[r#"
         Send(n0, Tell { messages: [Told { message: 1, hops: Some(1) }, Told { message: 2, hops: Some(4) }], receipt: None })
@@ -165,10 +166,10 @@ fn values_are_gathered_for_a_while_and_for_another_at_the_first_node() {
 }
 
 #[test]
-fn what_nobody_need_be_told_is_not_gathered() {
-    let mut leaf = Solo::<Flood>::new(gathering(100, None), NodeId(1), 5, 7);
+fn a_value_without_receivers_starts_no_batch() {
+    let mut leaf = Solo::<Flood>::new(batching(100, None), NodeId(1), 5, 7);
     leaf.topology(&[NodeId(0)]);
-    let effects = leaf.message(NodeId(0), Message::Tell { messages: told(1), receipt: None });
+    let effects = leaf.message(NodeId(0), Message::Tell { messages: payload(1), receipt: None });
     assert!(!effects.iter().any(|effect| matches!(effect, Effect::SetTimer(..))), "{effects:?}");
     leaf.elapse(Span::from_millis(90));
     leaf.request(broadcast(2));
@@ -177,10 +178,10 @@ fn what_nobody_need_be_told_is_not_gathered() {
 }
 
 #[test]
-fn who_comes_up_with_values_owes_them_to_all_neighbours() {
-    let mut node = between(Config::default());
+fn a_restarted_node_sends_all_values_to_all_neighbours() {
+    let mut node = middle_node(Config::default());
     node.request(broadcast(1));
-    node.message(NodeId(2), from_disk(5, 2));
+    node.message(NodeId(2), tell_from_disk(5, 2));
     node.elapse(Span::from_millis(10));
     check(
         &expect![[r#"
@@ -200,8 +201,8 @@ fn who_comes_up_with_values_owes_them_to_all_neighbours() {
 }
 
 #[test]
-fn who_comes_up_with_a_blank_disk_asks_until_all_have_answered() {
-    let mut node = between(Config::default());
+fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
+    let mut node = middle_node(Config::default());
     node.elapse(Span::from_millis(10));
     check(
         &expect![[r#"
@@ -242,9 +243,9 @@ fn who_comes_up_with_a_blank_disk_asks_until_all_have_answered() {
 }
 
 #[test]
-fn a_hello_is_answered_and_voids_what_was_acknowledged_before() {
-    let mut node = between(Config::default());
-    let first = numbers(&node.request(broadcast(1)));
+fn a_hello_is_answered_and_invalidates_earlier_acks() {
+    let mut node = middle_node(Config::default());
+    let first = sent_seqs(&node.request(broadcast(1)));
     check(
         &expect![[r#"
         Send(n2, Welcome { disk: 9 })
@@ -267,23 +268,24 @@ fn a_hello_is_answered_and_voids_what_was_acknowledged_before() {
     for (peer, numbers) in first {
         node.message(peer, Message::Ack { numbers });
     }
-    let again = node.elapse(Span::from_secs(1));
-    assert!(matches!(again[..], [(Timer::Retry(NodeId(2)), _)]), "{again:?}");
+    let retry = node.elapse(Span::from_secs(1));
+    assert!(matches!(retry[..], [(Timer::Retry(NodeId(2)), _)]), "{retry:?}");
 }
 
 #[test]
-fn what_an_earlier_disk_sent_goes_back_to_the_new_one() {
-    let mut node = between(Config::default());
-    let to = |effects: &[_]| numbers(effects).into_iter().map(|(peer, _)| peer.0).collect::<Vec<_>>();
-    assert_eq!(to(&node.message(NodeId(2), from_disk(5, 1))), [0]);
+fn values_from_a_lost_disk_are_sent_back_to_their_sender() {
+    let mut node = middle_node(Config::default());
+    let receivers =
+        |effects: &[_]| sent_seqs(effects).into_iter().map(|(peer, _)| peer.0).collect::<Vec<_>>();
+    assert_eq!(receivers(&node.message(NodeId(2), tell_from_disk(5, 1))), [0]);
     node.message(NodeId(2), Message::Hello { disk: 6 });
-    assert_eq!(to(&node.message(NodeId(2), from_disk(5, 2))), [0, 2]);
-    assert_eq!(to(&node.message(NodeId(2), from_disk(6, 3))), [0]);
+    assert_eq!(receivers(&node.message(NodeId(2), tell_from_disk(5, 2))), [0, 2]);
+    assert_eq!(receivers(&node.message(NodeId(2), tell_from_disk(6, 3))), [0]);
 }
 
 #[test]
 fn statistics_count_tells_for_each_broadcast() {
-    let mut node = between(Config::default());
+    let mut node = middle_node(Config::default());
     node.request(broadcast(1));
     node.elapse(Span::from_secs(1));
     check(
@@ -295,31 +297,34 @@ fn statistics_count_tells_for_each_broadcast() {
 }
 
 #[test]
-fn overlays_stand_on_the_nodes_numbers() {
-    let near = |overlay, me| {
-        let mut node = Solo::<Flood>::new(Config { overlay, ..blind() }, NodeId(me), 9, 7);
+fn overlay_neighbours_follow_from_node_ids() {
+    let neighbours = |overlay, me| {
+        let mut node = Solo::<Flood>::new(Config { overlay, ..unreliable() }, NodeId(me), 9, 7);
         let sends = node.request(broadcast(1)).into_iter().filter_map(|effect| match effect {
             Effect::Send(to, _) => Some(to.0),
             _ => None,
         });
         sends.collect::<Vec<_>>()
     };
-    assert_eq!(near(Overlay::Given, 3), [0, 1, 2, 4, 5, 6, 7, 8]);
-    assert_eq!(near(Overlay::Star, 0), [1, 2, 3, 4, 5, 6, 7, 8]);
-    assert_eq!(near(Overlay::Star, 3), [0]);
-    let three = Overlay::Tree(NonZeroU32::new(3).unwrap());
-    assert_eq!((near(three, 0), near(three, 2), near(three, 8)), (vec![1, 2, 3], vec![0, 7, 8], vec![2]));
+    assert_eq!(neighbours(Overlay::Given, 3), [0, 1, 2, 4, 5, 6, 7, 8]);
+    assert_eq!(neighbours(Overlay::Star, 0), [1, 2, 3, 4, 5, 6, 7, 8]);
+    assert_eq!(neighbours(Overlay::Star, 3), [0]);
+    let tree = Overlay::Tree(NonZeroU32::new(3).unwrap());
+    assert_eq!(
+        (neighbours(tree, 0), neighbours(tree, 2), neighbours(tree, 8)),
+        (vec![1, 2, 3], vec![0, 7, 8], vec![2])
+    );
 }
 
 #[test]
-fn many_values_go_in_pieces_that_fit_on_a_line() {
-    let mut node = between(Config::default());
-    for number in 0..5 {
-        let text = format!("\"{number}{}\"", "x".repeat(400_000));
+fn large_batches_are_split_at_the_size_limit() {
+    let mut node = middle_node(Config::default());
+    for value in 0..5 {
+        let text = format!("\"{value}{}\"", "x".repeat(400_000));
         node.request(Request::Broadcast { message: Value::parse(&text).unwrap() });
     }
     let tells = |fired: Vec<(Timer, Vec<_>)>| {
-        fired.iter().map(|(_, effects)| numbers(effects).len()).collect::<Vec<_>>()
+        fired.iter().map(|(_, effects)| sent_seqs(effects).len()).collect::<Vec<_>>()
     };
     assert_eq!(
         tells(node.elapse(Span::from_secs(1))),
@@ -331,8 +336,8 @@ fn many_values_go_in_pieces_that_fit_on_a_line() {
 }
 
 #[test]
-fn strange_messages_do_no_harm() {
-    let mut node = between(Config::default());
+fn malformed_messages_do_no_harm() {
+    let mut node = middle_node(Config::default());
     for message in [
         Message::Tell { messages: vec![].into(), receipt: None },
         Message::Tell {

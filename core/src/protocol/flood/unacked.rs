@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use super::inline_list::Few;
+use super::inline_list::InlineList;
 use super::message::Told;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -13,9 +13,9 @@ use crate::base::time::Time;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct UnackedMessage {
     /// Sequence number, greater than those of all earlier messages.
-    pub(super) number: u64,
-    pub(super) sent: Time,
-    pub(super) messages: Few<Told>,
+    pub(super) seq: u64,
+    pub(super) sent_at: Time,
+    pub(super) messages: InlineList<Told>,
 }
 
 /// Unacknowledged messages by neighbour, in ascending order of sequence number.
@@ -25,50 +25,50 @@ pub(super) struct UnackedMessages(Vec<(NodeId, VecDeque<UnackedMessage>)>);
 impl UnackedMessages {
     /// Returns the neighbours with unacknowledged messages, in ascending order.
     pub(super) fn peers(&self) -> impl Iterator<Item = NodeId> {
-        self.0.iter().filter(|(_, flights)| !flights.is_empty()).map(|(peer, _)| *peer)
+        self.0.iter().filter(|(_, queue)| !queue.is_empty()).map(|(peer, _)| *peer)
     }
 
     /// Returns the unacknowledged messages to this neighbour.
-    pub(super) fn to(&mut self, peer: NodeId) -> &mut VecDeque<UnackedMessage> {
-        let at = self.0.binary_search_by_key(&peer, |(other, _)| *other).unwrap_or_else(|at| {
-            self.0.insert(at, (peer, VecDeque::new()));
-            at
+    pub(super) fn queue_for(&mut self, peer: NodeId) -> &mut VecDeque<UnackedMessage> {
+        let index = self.0.binary_search_by_key(&peer, |(other, _)| *other).unwrap_or_else(|index| {
+            self.0.insert(index, (peer, VecDeque::new()));
+            index
         });
-        &mut self.0[at].1
+        &mut self.0[index].1
     }
 
     /// Removes the messages that the neighbour has acknowledged.
-    pub(super) fn land(&mut self, peer: NodeId, numbers: &[u64]) -> RemainingMessages {
-        let Ok(at) = self.0.binary_search_by_key(&peer, |(other, _)| *other) else {
-            return RemainingMessages::Some;
+    pub(super) fn acknowledge(&mut self, peer: NodeId, seqs: &[u64]) -> AckOutcome {
+        let Ok(index) = self.0.binary_search_by_key(&peer, |(other, _)| *other) else {
+            return AckOutcome::NotEmptied;
         };
-        let flights = &mut self.0[at].1;
-        let before = flights.len();
-        for number in numbers {
-            if let Ok(at) = flights.binary_search_by_key(number, |flight| flight.number) {
-                flights.remove(at);
+        let queue = &mut self.0[index].1;
+        let before = queue.len();
+        for seq in seqs {
+            if let Ok(index) = queue.binary_search_by_key(seq, |message| message.seq) {
+                queue.remove(index);
             }
         }
-        if before > 0 && flights.is_empty() { RemainingMessages::Last } else { RemainingMessages::Some }
+        if before > 0 && queue.is_empty() { AckOutcome::Emptied } else { AckOutcome::NotEmptied }
     }
 
     /// Removes all messages to the neighbour. Returns `false` if there were none.
     pub(super) fn forget(&mut self, peer: NodeId) -> bool {
-        let flights = self.0.iter_mut().find(|(other, flights)| *other == peer && !flights.is_empty());
-        flights.map(|(_, flights)| flights.clear()).is_some()
+        let queue = self.0.iter_mut().find(|(other, queue)| *other == peer && !queue.is_empty());
+        queue.map(|(_, queue)| queue.clear()).is_some()
     }
 
-    /// Removes all messages to the neighbours for which `keeps` returns `false`.
-    pub(super) fn keep(&mut self, keeps: impl Fn(NodeId) -> bool) {
-        self.0.retain(|(peer, _)| keeps(*peer));
+    /// Removes all messages to the neighbours for which `keep` returns `false`.
+    pub(super) fn retain(&mut self, keep: impl Fn(NodeId) -> bool) {
+        self.0.retain(|(peer, _)| keep(*peer));
     }
 }
 
-/// Whether an acknowledgement completed all messages to a neighbour.
+/// Whether an acknowledgement emptied the queue of a neighbour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RemainingMessages {
+pub(super) enum AckOutcome {
     /// Some messages to the neighbour are still unacknowledged, or there were no unacknowledged messages before.
-    Some,
+    NotEmptied,
     /// The acknowledgement was for the last unacknowledged message to the neighbour.
-    Last,
+    Emptied,
 }

@@ -1,8 +1,8 @@
 //! HyParView: each node keeps a few neighbours, and a longer list of other nodes that can replace them (Leitão, Pereira and Rodrigues,
 //! "HyParView: a membership protocol for reliable gossip-based broadcast", 2007).
 //!
-//! The paper relies on TCP to notice failures. Here neighbours send each other a sign of life in each period, and a node that does not answer
-//! a request within a period counts as failed.
+//! The paper relies on TCP to notice failures. Here neighbours send each other a heartbeat in each period, and a node that does not answer a request
+//! within a period counts as failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -78,7 +78,7 @@ pub enum ViewMessage {
         /// Some nodes of the sender.
         nodes: Vec<NodeId>,
     },
-    /// A sign of life.
+    /// A heartbeat.
     Alive,
 }
 
@@ -88,23 +88,23 @@ const SHUFFLED_ACTIVE: usize = 3;
 /// Number of replacements in a shuffle (k_p in the paper).
 const SHUFFLED_PASSIVE: usize = 4;
 
-/// The lists of a node.
+/// The active view (neighbours) and the passive view (replacements) of a node.
 #[derive(Clone, Debug, Default)]
-pub(super) struct View {
-    /// The neighbours, each with the time at which it was heard last.
+pub(super) struct PartialView {
+    /// The neighbours, each with the arrival time of its last message.
     active: BTreeMap<NodeId, Time>,
     passive: BTreeSet<NodeId>,
     /// The nodes in this node's last shuffle. They make room for the nodes in the reply.
     shuffled: Vec<NodeId>,
     /// The nodes that were asked to become neighbours, and have not answered.
-    asked: BTreeSet<NodeId>,
-    /// Number of nodes that can still be asked in this period. If all of them have enough neighbours, there would be no end to it.
-    attempts: u32,
+    invited: BTreeSet<NodeId>,
+    /// Number of neighbour requests left in this period. Without a limit, they would never end if all candidates refuse.
+    attempts_left: u32,
 }
 
-/// What changed for the tree.
+/// A neighbour that was added or removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum NeighbourChange {
     Up(NodeId),
     Down(NodeId),
 }
@@ -117,7 +117,7 @@ fn send(ctx: Ctx<'_, '_>, to: NodeId, message: ViewMessage) {
     }
 }
 
-fn any(nodes: &[NodeId], rng: &mut Stream) -> Option<NodeId> {
+fn choose(nodes: &[NodeId], rng: &mut Stream) -> Option<NodeId> {
     (!nodes.is_empty()).then(|| nodes[rng.below(nodes.len() as u64) as usize])
 }
 
@@ -129,144 +129,144 @@ fn sample(nodes: impl Iterator<Item = NodeId>, count: usize, rng: &mut Stream) -
     nodes
 }
 
-impl View {
+impl PartialView {
     /// Contacts a random node, as a new node does. Other random nodes become replacements: if all nodes start at once and each knows only one
     /// other, they form several overlays.
-    pub(super) fn join(&mut self, views: &Views, ctx: Ctx<'_, '_>) {
-        let mut known = Vec::new();
-        ctx.pick_peers(views.passive.saturating_add(1) as usize, None, &mut known);
-        if let Some(contact) = known.pop() {
-            self.asked.insert(contact);
+    pub(super) fn join(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
+        let mut peers = Vec::new();
+        ctx.pick_peers(config.passive.saturating_add(1) as usize, None, &mut peers);
+        if let Some(contact) = peers.pop() {
+            self.invited.insert(contact);
             send(ctx, contact, ViewMessage::Join);
         }
-        self.passive = known.into_iter().collect();
+        self.passive = peers.into_iter().collect();
     }
 
-    fn add_active(&mut self, views: &Views, node: NodeId, ctx: Ctx<'_, '_>) -> Vec<Change> {
+    fn add_active(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) -> Vec<NeighbourChange> {
         if node == ctx.me() || self.active.contains_key(&node) {
             return Vec::new();
         }
         let mut changes = Vec::new();
-        while self.active.len() >= views.active as usize {
-            let all: Vec<NodeId> = self.active.keys().copied().collect();
-            let Some(out) = any(&all, ctx.rng()) else { break };
-            self.active.remove(&out);
-            self.add_passive(views, out, ctx);
-            send(ctx, out, ViewMessage::Disconnect);
-            changes.push(Change::Down(out));
+        while self.active.len() >= config.active as usize {
+            let candidates: Vec<NodeId> = self.active.keys().copied().collect();
+            let Some(evicted) = choose(&candidates, ctx.rng()) else { break };
+            self.active.remove(&evicted);
+            self.add_passive(config, evicted, ctx);
+            send(ctx, evicted, ViewMessage::Disconnect);
+            changes.push(NeighbourChange::Down(evicted));
         }
         self.passive.remove(&node);
         self.active.insert(node, ctx.now());
-        changes.push(Change::Up(node));
+        changes.push(NeighbourChange::Up(node));
         changes
     }
 
-    fn add_passive(&mut self, views: &Views, node: NodeId, ctx: Ctx<'_, '_>) {
+    fn add_passive(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) {
         if node == ctx.me() || self.active.contains_key(&node) || self.passive.contains(&node) {
             return;
         }
-        if self.passive.len() >= views.passive as usize {
-            let all: Vec<NodeId> = self.passive.iter().copied().collect();
-            any(&all, ctx.rng()).into_iter().for_each(|out| _ = self.passive.remove(&out));
+        if self.passive.len() >= config.passive as usize {
+            let candidates: Vec<NodeId> = self.passive.iter().copied().collect();
+            choose(&candidates, ctx.rng()).into_iter().for_each(|evicted| _ = self.passive.remove(&evicted));
         }
         self.passive.insert(node);
     }
 
     /// Adds the nodes of a shuffle to the replacements. If there is no room, the nodes in `sent`, which the other node now has, are removed
     /// first.
-    fn integrate(&mut self, views: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
+    fn merge_shuffle(&mut self, config: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
         for node in nodes {
             let is_new =
                 node != ctx.me() && !self.active.contains_key(&node) && !self.passive.contains(&node);
             while is_new
-                && self.passive.len() >= views.passive as usize
-                && let Some(known_there) = sent.pop()
+                && self.passive.len() >= config.passive as usize
+                && let Some(evicted) = sent.pop()
             {
-                self.passive.remove(&known_there);
+                self.passive.remove(&evicted);
             }
-            self.add_passive(views, node, ctx);
+            self.add_passive(config, node, ctx);
         }
     }
 
-    /// Notes that a node was heard, whatever it sent.
-    pub(super) fn heard(&mut self, from: NodeId, now: Time) {
-        self.active.entry(from).and_modify(|at| *at = now);
+    /// Records the arrival time of a neighbour's message.
+    pub(super) fn record_contact(&mut self, from: NodeId, now: Time) {
+        self.active.entry(from).and_modify(|seen_at| *seen_at = now);
     }
 
     pub(super) fn on_message(
         &mut self,
-        views: &Views,
+        config: &Views,
         from: NodeId,
         message: ViewMessage,
         ctx: Ctx<'_, '_>,
-    ) -> Vec<Change> {
+    ) -> Vec<NeighbourChange> {
         match message {
             ViewMessage::Join => {
-                let changes = self.add_active(views, from, ctx);
+                let changes = self.add_active(config, from, ctx);
                 send(ctx, from, ViewMessage::Answer { accepts: true });
                 for peer in self.active.keys().copied().filter(|peer| *peer != from).collect::<Vec<_>>() {
-                    send(ctx, peer, ViewMessage::Walk { node: from, steps: views.walk });
+                    send(ctx, peer, ViewMessage::Walk { node: from, steps: config.walk });
                 }
                 changes
             }
             ViewMessage::Walk { node, steps } if steps == 0 || self.active.len() <= 1 => {
-                let changes = self.add_active(views, node, ctx);
+                let changes = self.add_active(config, node, ctx);
                 if !changes.is_empty() {
                     send(ctx, node, ViewMessage::Answer { accepts: true });
                 }
                 changes
             }
             ViewMessage::Walk { node, steps } => {
-                if steps == views.passive_walk {
-                    self.add_passive(views, node, ctx);
+                if steps == config.passive_walk {
+                    self.add_passive(config, node, ctx);
                 }
                 let others: Vec<NodeId> =
                     self.active.keys().copied().filter(|peer| *peer != from && *peer != node).collect();
-                if let Some(next) = any(&others, ctx.rng()) {
+                if let Some(next) = choose(&others, ctx.rng()) {
                     send(ctx, next, ViewMessage::Walk { node, steps: steps - 1 });
                 }
                 Vec::new()
             }
             ViewMessage::Neighbour { is_urgent } => {
-                let accepts = is_urgent || self.active.len() < views.active as usize;
-                let changes = if accepts { self.add_active(views, from, ctx) } else { Vec::new() };
+                let accepts = is_urgent || self.active.len() < config.active as usize;
+                let changes = if accepts { self.add_active(config, from, ctx) } else { Vec::new() };
                 send(ctx, from, ViewMessage::Answer { accepts });
                 changes
             }
             ViewMessage::Answer { accepts } => {
-                self.asked.remove(&from);
+                self.invited.remove(&from);
                 if accepts {
-                    return self.add_active(views, from, ctx);
+                    return self.add_active(config, from, ctx);
                 }
-                self.refill(views, ctx);
+                self.refill(config, ctx);
                 Vec::new()
             }
             ViewMessage::Disconnect => {
                 if self.active.remove(&from).is_none() {
                     return Vec::new();
                 }
-                self.add_passive(views, from, ctx);
-                self.refill(views, ctx);
-                vec![Change::Down(from)]
+                self.add_passive(config, from, ctx);
+                self.refill(config, ctx);
+                vec![NeighbourChange::Down(from)]
             }
             ViewMessage::Shuffle { origin, steps, nodes } => {
                 let others: Vec<NodeId> = self.active.keys().copied().filter(|peer| *peer != from).collect();
-                match any(&others, ctx.rng()).filter(|_| steps > 1) {
+                match choose(&others, ctx.rng()).filter(|_| steps > 1) {
                     Some(next) => send(ctx, next, ViewMessage::Shuffle { origin, steps: steps - 1, nodes }),
                     None => {
-                        let own = sample(self.passive.iter().copied(), nodes.len(), ctx.rng());
-                        send(ctx, origin, ViewMessage::ShuffleReply { nodes: own.clone() });
-                        self.integrate(views, nodes, own, ctx);
+                        let reply = sample(self.passive.iter().copied(), nodes.len(), ctx.rng());
+                        send(ctx, origin, ViewMessage::ShuffleReply { nodes: reply.clone() });
+                        self.merge_shuffle(config, nodes, reply, ctx);
                     }
                 }
                 Vec::new()
             }
             ViewMessage::ShuffleReply { nodes } => {
                 let sent = std::mem::take(&mut self.shuffled);
-                self.integrate(views, nodes, sent, ctx);
+                self.merge_shuffle(config, nodes, sent, ctx);
                 Vec::new()
             }
-            // The sender takes this node for a neighbour, but is none: for example, because a message was lost.
+            // The link is one-sided, for example because a message was lost.
             ViewMessage::Alive if !self.active.contains_key(&from) => {
                 send(ctx, from, ViewMessage::Disconnect);
                 Vec::new()
@@ -275,44 +275,44 @@ impl View {
         }
     }
 
-    /// Sends signs of life, replaces silent neighbours, and exchanges replacements.
-    pub(super) fn on_period(&mut self, views: &Views, ctx: Ctx<'_, '_>) -> Vec<Change> {
+    /// Sends heartbeats, replaces silent neighbours, and starts a shuffle.
+    pub(super) fn on_period(&mut self, config: &Views, ctx: Ctx<'_, '_>) -> Vec<NeighbourChange> {
         let now = ctx.now();
-        let patience = Span::from_nanos(views.period.as_nanos() * 3);
-        let silent = self.active.iter().filter(|(_, at)| now.since(**at) > patience);
+        let timeout = Span::from_nanos(config.period.as_nanos() * 3);
+        let silent = self.active.iter().filter(|(_, seen_at)| now.since(**seen_at) > timeout);
         let silent: Vec<NodeId> = silent.map(|(node, _)| *node).collect();
         silent.iter().for_each(|node| _ = self.active.remove(node));
         // Nodes that did not answer in time are probably down.
-        for node in std::mem::take(&mut self.asked) {
+        for node in std::mem::take(&mut self.invited) {
             self.passive.remove(&node);
         }
-        self.attempts = 4 * views.active;
+        self.attempts_left = 4 * config.active;
         let neighbours: Vec<NodeId> = self.active.keys().copied().collect();
         neighbours.iter().for_each(|peer| send(ctx, *peer, ViewMessage::Alive));
-        let changes = silent.into_iter().map(Change::Down).collect();
-        self.refill(views, ctx);
-        if let Some(peer) = any(&neighbours, ctx.rng()) {
+        let changes = silent.into_iter().map(NeighbourChange::Down).collect();
+        self.refill(config, ctx);
+        if let Some(peer) = choose(&neighbours, ctx.rng()) {
             let mut nodes = sample(self.passive.iter().copied(), SHUFFLED_PASSIVE, ctx.rng());
             self.shuffled.clone_from(&nodes);
             let others = neighbours.iter().copied().filter(|node| *node != peer);
             nodes.extend(sample(others, SHUFFLED_ACTIVE, ctx.rng()));
             nodes.push(ctx.me());
-            send(ctx, peer, ViewMessage::Shuffle { origin: ctx.me(), steps: views.walk, nodes });
+            send(ctx, peer, ViewMessage::Shuffle { origin: ctx.me(), steps: config.walk, nodes });
         }
         changes
     }
 
-    /// Asks as many replacements as there are neighbours missing.
-    fn refill(&mut self, views: &Views, ctx: Ctx<'_, '_>) {
-        let mut others: Vec<NodeId> = self.passive.difference(&self.asked).copied().collect();
-        if self.active.is_empty() && others.is_empty() && self.asked.is_empty() {
-            return self.join(views, ctx);
+    /// Invites one node of the passive view for each missing neighbour.
+    fn refill(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
+        let mut others: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
+        if self.active.is_empty() && others.is_empty() && self.invited.is_empty() {
+            return self.join(config, ctx);
         }
-        while self.active.len() + self.asked.len() < views.active as usize && self.attempts > 0 {
-            let Some(node) = any(&others, ctx.rng()) else { return };
+        while self.active.len() + self.invited.len() < config.active as usize && self.attempts_left > 0 {
+            let Some(node) = choose(&others, ctx.rng()) else { return };
             others.retain(|other| *other != node);
-            self.attempts -= 1;
-            self.asked.insert(node);
+            self.attempts_left -= 1;
+            self.invited.insert(node);
             send(ctx, node, ViewMessage::Neighbour { is_urgent: self.active.is_empty() });
         }
     }
@@ -335,25 +335,25 @@ mod tests {
     #[test]
     fn ids_have_no_influence_on_the_replacements() {
         let cluster = overlay(300, 1);
-        let listed: Vec<u32> =
-            cluster.nodes().flat_map(|node| node.view.passive.iter().map(|it| it.0)).collect();
-        assert!(listed.len() > 300 * 20, "{} replacements", listed.len());
-        let mean = listed.iter().map(|id| f64::from(*id)).sum::<f64>() / listed.len() as f64;
+        let ids: Vec<u32> =
+            cluster.nodes().flat_map(|node| node.view.passive.iter().map(|peer| peer.0)).collect();
+        assert!(ids.len() > 300 * 20, "{} replacements", ids.len());
+        let mean = ids.iter().map(|id| f64::from(*id)).sum::<f64>() / ids.len() as f64;
         assert!((140.0..160.0).contains(&mean), "the mean id is {mean} instead of 149.5");
-        let known: BTreeSet<u32> = listed.into_iter().collect();
+        let known: BTreeSet<u32> = ids.into_iter().collect();
         assert!(known.len() > 290, "only {} nodes are known as replacements", known.len());
     }
 
     /// Returns the size of the largest group of live nodes that reach each other over neighbours.
-    fn largest_group(cluster: &Cluster<Plumtree>, live: &[u32]) -> usize {
-        let mut rest: BTreeSet<u32> = live.iter().copied().collect();
+    fn largest_component(cluster: &Cluster<Plumtree>, live: &[u32]) -> usize {
+        let mut unvisited: BTreeSet<u32> = live.iter().copied().collect();
         let mut largest = 0;
-        while let Some(first) = rest.pop_first() {
-            let (mut open, mut size) = (vec![first], 0);
-            while let Some(node) = open.pop() {
+        while let Some(first) = unvisited.pop_first() {
+            let (mut stack, mut size) = (vec![first], 0);
+            while let Some(node) = stack.pop() {
                 size += 1;
-                let near = cluster.node(node).view.active.keys().map(|it| it.0);
-                open.extend(near.filter(|near| rest.remove(near)));
+                let peers = cluster.node(node).view.active.keys().map(|peer| peer.0);
+                stack.extend(peers.filter(|peer| unvisited.remove(peer)));
             }
             largest = largest.max(size);
         }
@@ -363,11 +363,11 @@ mod tests {
     #[test]
     fn the_overlay_repairs_itself_after_nine_of_ten_nodes_have_failed() {
         let mut cluster = overlay(300, 2);
-        let mut all: Vec<u32> = (0..300).collect();
-        crate::base::rng::Key::new(2, "victims").stream().shuffle(&mut all);
-        let (victims, live) = all.split_at(270);
+        let mut nodes: Vec<u32> = (0..300).collect();
+        crate::base::rng::Key::new(2, "victims").stream().shuffle(&mut nodes);
+        let (victims, live) = nodes.split_at(270);
         victims.iter().for_each(|node| cluster.crash(*node));
         cluster.run_for(secs(20));
-        assert_eq!(largest_group(&cluster, live), 30);
+        assert_eq!(largest_component(&cluster, live), 30);
     }
 }

@@ -4,8 +4,8 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
-use super::stream::{Place, Roster, Stream, Streams, make_room};
-use super::vector::Vector;
+use super::stream::{Stream, StreamId, StreamInterner, StreamMap, ensure_capacity};
+use super::vector::VersionVector;
 use crate::base::value::{Value, ValueSet};
 
 /// The state that survives a crash.
@@ -14,10 +14,10 @@ pub struct Durable {
     /// The nonce that identifies the disk; `None` on a blank disk.
     pub(super) disk: Option<u64>,
     /// All known streams.
-    roster: Roster,
+    roster: StreamInterner,
     /// For each stream, how many of its values are on this disk. They are always the first values of the stream.
-    here: Vector,
-    chains: Chains,
+    here: VersionVector,
+    chains: WriteChains,
     /// All values in order of arrival, without duplicates.
     values: ValueSet,
 }
@@ -25,7 +25,7 @@ pub struct Durable {
 /// For each stream, the positions of its values in the list of all values. They are stored as linked lists from the last value to the
 /// first. A large cluster has very many short streams, and a separate list for each stream would take too much memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Chains {
+struct WriteChains {
     /// For each write, the previous write to the same stream.
     before: Vec<u32>,
     /// The last write to each stream, by stream index.
@@ -35,32 +35,32 @@ struct Chains {
 }
 
 /// Means that a stream has no earlier write.
-const FIRST: u32 = u32::MAX;
+const NO_WRITE: u32 = u32::MAX;
 
-impl Chains {
-    /// Appends the value at position `value` to the stream.
-    fn append(&mut self, place: Place, value: u32, novelty: Novelty) {
-        if place.index() >= self.last.len() {
-            make_room(&mut self.last, place.index() + 1);
-            self.last.resize(place.index() + 1, FIRST);
+impl WriteChains {
+    /// Appends the value at position `position` to the stream.
+    fn append(&mut self, id: StreamId, position: u32, novelty: Novelty) {
+        if id.index() >= self.last.len() {
+            ensure_capacity(&mut self.last, id.index() + 1);
+            self.last.resize(id.index() + 1, NO_WRITE);
         }
-        let now = u32::try_from(self.before.len()).expect("a disk holds fewer than 2^32 values");
-        make_room(&mut self.before, now as usize + 1);
-        self.before.push(std::mem::replace(&mut self.last[place.index()], now));
+        let write = u32::try_from(self.before.len()).expect("a disk holds fewer than 2^32 values");
+        ensure_capacity(&mut self.before, write as usize + 1);
+        self.before.push(std::mem::replace(&mut self.last[id.index()], write));
         if novelty == Novelty::Known {
-            self.again.push((now, value));
+            self.again.push((write, position));
         }
     }
 
     /// Returns the positions of a stream's values, from the last to the first.
-    fn of(&self, place: Place) -> impl Iterator<Item = u32> {
-        let some = |written: u32| (written != FIRST).then_some(written);
-        let last = self.last.get(place.index()).and_then(|last| some(*last));
-        let written = std::iter::successors(last, move |after| some(self.before[*after as usize]));
-        written.map(|written| match self.again.binary_search_by_key(&written, |(when, _)| *when) {
-            Ok(at) => self.again[at].1,
+    fn positions(&self, id: StreamId) -> impl Iterator<Item = u32> {
+        let existing = |write: u32| (write != NO_WRITE).then_some(write);
+        let last = self.last.get(id.index()).and_then(|last| existing(*last));
+        let writes = std::iter::successors(last, move |write| existing(self.before[*write as usize]));
+        writes.map(|write| match self.again.binary_search_by_key(&write, |(seq, _)| *seq) {
+            Ok(index) => self.again[index].1,
             // This write added a new value. The position of the value is the number of new values before it.
-            Err(again) => written - again as u32,
+            Err(duplicates) => write - duplicates as u32,
         })
     }
 }
@@ -78,39 +78,42 @@ impl Durable {
     }
 
     /// Returns the number of values of each stream.
-    pub(super) fn here(&self) -> &Vector {
+    pub(super) fn lengths(&self) -> &VersionVector {
         &self.here
     }
 
     /// Returns the index of a stream. A new stream gets the next free index.
-    pub(super) fn place(&mut self, stream: Stream) -> Place {
-        self.roster.place(stream)
+    pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
+        self.roster.intern(stream)
     }
 
     /// Returns all known streams in ascending order.
-    pub(super) fn streams(&self) -> impl Iterator<Item = (Stream, Place)> {
+    pub(super) fn streams(&self) -> impl Iterator<Item = (Stream, StreamId)> {
         self.roster.iter()
     }
 
     /// Sorts items by stream. Each item is given with the index of its stream.
-    pub(super) fn in_order<T>(&self, mut some: Vec<(Place, T)>) -> impl Iterator<Item = (Stream, Place, T)> {
-        some.sort_unstable_by_key(|(place, _)| self.roster.stream(*place));
-        some.into_iter().map(|(place, what)| (self.roster.stream(place), place, what))
+    pub(super) fn sort_by_stream<T>(
+        &self,
+        mut items: Vec<(StreamId, T)>,
+    ) -> impl Iterator<Item = (Stream, StreamId, T)> {
+        items.sort_unstable_by_key(|(id, _)| self.roster.stream(*id));
+        items.into_iter().map(|(id, item)| (self.roster.stream(id), id, item))
     }
 
     /// Returns the values of a stream from index `start` on.
-    pub(super) fn beyond(&self, start: u64, place: Place) -> impl Iterator<Item = &Value> {
-        let count = self.here.of(place).saturating_sub(start);
-        let last_first: Vec<u32> = self.chains.of(place).take(count as usize).collect();
-        last_first.into_iter().rev().filter_map(|at| self.values.nth(at))
+    pub(super) fn values_from(&self, start: u64, id: StreamId) -> impl Iterator<Item = &Value> {
+        let count = self.here.len_of(id).saturating_sub(start);
+        let reversed: Vec<u32> = self.chains.positions(id).take(count as usize).collect();
+        reversed.into_iter().rev().filter_map(|index| self.values.nth(index))
     }
 
     /// Appends a value to a stream.
-    pub(super) fn append(&mut self, place: Place, value: &Value) -> Novelty {
-        self.here.raise(place, self.here.of(place) + 1);
-        let (at, is_new) = self.values.learn(value);
+    pub(super) fn append(&mut self, id: StreamId, value: &Value) -> Novelty {
+        self.here.raise(id, self.here.len_of(id) + 1);
+        let (index, is_new) = self.values.learn(value);
         let novelty = if is_new { Novelty::New } else { Novelty::Known };
-        self.chains.append(place, at, novelty);
+        self.chains.append(id, index, novelty);
         novelty
     }
 }
@@ -119,7 +122,7 @@ impl Durable {
 impl Hash for Durable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.disk.hash(state);
-        let lengths = self.streams().map(|(stream, place)| (stream, self.here.of(place)));
+        let lengths = self.streams().map(|(stream, id)| (stream, self.here.len_of(id)));
         lengths.filter(|(_, length)| *length > 0).for_each(|length| length.hash(state));
         self.values.hash(state);
     }
@@ -128,17 +131,17 @@ impl Hash for Durable {
 /// Batches that arrived before earlier values of their streams.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OutOfOrderBatches {
-    batches: Streams<Vec<(u64, Vec<Value>)>>,
-    kept: usize,
+    batches: StreamMap<Vec<(u64, Vec<Value>)>>,
+    len: usize,
 }
 
 /// Maximum number of batches that wait for earlier values. Further batches are dropped, and their values are queried from a peer later.
-const MOST_EARLY: usize = 1_000;
+const MAX_OUT_OF_ORDER_BATCHES: usize = 1_000;
 
 impl OutOfOrderBatches {
-    pub(super) fn keep(&mut self, stream: Stream, start: u64, values: Vec<Value>) {
-        if self.kept < MOST_EARLY {
-            self.kept += 1;
+    pub(super) fn insert(&mut self, stream: Stream, start: u64, values: Vec<Value>) {
+        if self.len < MAX_OUT_OF_ORDER_BATCHES {
+            self.len += 1;
             self.batches.entry(stream).push((start, values));
         }
     }
@@ -147,9 +150,9 @@ impl OutOfOrderBatches {
     pub(super) fn take(&mut self, stream: Stream, length: u64) -> Option<(u64, Vec<Value>)> {
         self.batches.get(stream)?;
         let batches = self.batches.entry(stream);
-        let at = batches.iter().position(|(start, _)| *start <= length)?;
-        let batch = batches.swap_remove(at);
-        self.kept -= 1;
+        let index = batches.iter().position(|(start, _)| *start <= length)?;
+        let batch = batches.swap_remove(index);
+        self.len -= 1;
         if batches.is_empty() {
             self.batches.remove(stream);
         }
@@ -163,16 +166,16 @@ mod tests {
     use crate::base::id::NodeId;
 
     #[test]
-    fn a_value_that_two_streams_bring_is_in_both() {
+    fn a_value_in_two_streams_is_stored_once() {
         let mut disk = Durable::default();
-        let [one, other] = [1, 2].map(|node| disk.place(Stream { node: NodeId(node), disk: 7 }));
-        let written = [(one, 10), (other, 11), (other, 10), (one, 12), (one, 11), (other, 13)];
-        let novelties = written.map(|(place, value)| disk.append(place, &Value::from(value)));
+        let [a, b] = [1, 2].map(|node| disk.intern(Stream { node: NodeId(node), disk: 7 }));
+        let writes = [(a, 10), (b, 11), (b, 10), (a, 12), (a, 11), (b, 13)];
+        let novelties = writes.map(|(id, value)| disk.append(id, &Value::from(value)));
         let (new, known) = (Novelty::New, Novelty::Known);
         assert_eq!(novelties, [new, new, known, new, known, new]);
-        let of = |place, start| disk.beyond(start, place).cloned().collect::<Vec<Value>>();
-        assert_eq!(of(one, 0), [10, 12, 11].map(Value::from));
-        assert_eq!(of(other, 1), [10, 13].map(Value::from));
+        let values = |id, start| disk.values_from(start, id).cloned().collect::<Vec<Value>>();
+        assert_eq!(values(a, 0), [10, 12, 11].map(Value::from));
+        assert_eq!(values(b, 1), [10, 13].map(Value::from));
         assert_eq!(disk.values().len(), 4);
     }
 }

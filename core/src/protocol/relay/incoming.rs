@@ -2,135 +2,141 @@
 
 use super::disk::Novelty;
 use super::message::{Batch, Relayed};
-use super::outgoing::{Load, OUT_OF_TURN, Say};
+use super::outgoing::{FOLLOW_UP_FLUSH, Include, SendPlan};
 use super::peer::DiskChange;
-use super::stream::{Place, Stream};
-use super::{Relay, Safeguard, Timer, one_more};
+use super::stream::{Stream, StreamId};
+use super::{Relay, Safeguard, Timer, next_hop_count};
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 use crate::node::Context;
 use crate::workload::broadcast::Event;
 
 impl Relay {
-    pub(super) fn handle_message(&mut self, from: NodeId, heard: Relayed, ctx: &mut Context<'_, Relay>) {
+    pub(super) fn handle_message(&mut self, from: NodeId, message: Relayed, ctx: &mut Context<'_, Relay>) {
         self.restart_silence_timeout(from, ctx);
         // Look up each stream only once, because large clusters have many streams.
-        let places: Vec<Place> = heard.data.iter().map(|batch| self.durable.place(batch.stream())).collect();
+        let ids: Vec<StreamId> =
+            message.data.iter().map(|batch| self.durable.intern(batch.stream())).collect();
         let peer = self.peers.entry(from).or_default();
-        match peer.record_disk(heard.disk, heard.answer, self.next_number) {
+        match peer.record_disk(message.disk, message.answer, self.next_query_id) {
             DiskChange::Same => {}
-            DiskChange::Another => self.news = true,
-            DiskChange::Former => {
+            DiskChange::Replaced => self.needs_flush = true,
+            DiskChange::Lost => {
                 // The message names a disk that the peer seems to have lost, so only its values are still valid. Query the peer in case it
                 // still has this disk.
-                let asks = peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
-                places.into_iter().zip(heard.data).for_each(|(place, batch)| self.merge(place, batch, ctx));
-                if asks {
-                    self.send_message(from, Say { want: true, ..Say::of(Load::Digest) }, ctx);
+                let should_query =
+                    peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
+                ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge(id, batch, ctx));
+                if should_query {
+                    self.send_message(
+                        from,
+                        SendPlan { is_query: true, ..SendPlan::new(Include::Digest) },
+                        ctx,
+                    );
                 }
                 return;
             }
         }
-        let in_turn = heard.flush.filter(|period| from == self.hub && *period != OUT_OF_TURN);
-        if let Some(period) = in_turn {
-            self.pace.record_flush(ctx.now(), period, heard.rtt(ctx.now()));
+        let regular_flush = message.flush.filter(|period| from == self.hub && *period != FOLLOW_UP_FLUSH);
+        if let Some(period) = regular_flush {
+            self.schedule.record_flush(ctx.now(), period, message.rtt(ctx.now()));
         }
         // All values that the sender has according to this message: those that it reports, and those that it sends.
-        let have = heard.have.iter().filter(|(.., length)| *length > 0);
+        let have = message.have.iter().filter(|(.., length)| *length > 0);
         let have = have
-            .map(|(node, disk, length)| (self.durable.place(Stream { node: *node, disk: *disk }), *length));
-        let ends = heard.data.iter().map(Batch::end);
-        let claims: Vec<(Place, u64)> = have.chain(places.iter().copied().zip(ends)).collect();
-        self.note(from, &heard, (&places, &claims), ctx);
-        let is_brought = heard.flush.is_none() && heard.answer.is_none();
-        if is_brought {
-            places.iter().for_each(|place| self.pushed.insert(*place, ()));
+            .map(|(node, disk, length)| (self.durable.intern(Stream { node: *node, disk: *disk }), *length));
+        let ends = message.data.iter().map(Batch::end);
+        let claims: Vec<(StreamId, u64)> = have.chain(ids.iter().copied().zip(ends)).collect();
+        self.record_report(from, &message, (&ids, &claims), ctx);
+        let is_push = message.flush.is_none() && message.answer.is_none();
+        if is_push {
+            ids.iter().for_each(|id| self.forwarded.insert(*id, ()));
         }
-        let is_awaited = !heard.data.is_empty() && !is_brought;
-        places.into_iter().zip(heard.data).for_each(|(place, batch)| self.merge(place, batch, ctx));
-        if is_brought && self.news {
+        let expects_ack = !message.data.is_empty() && !is_push;
+        ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge(id, batch, ctx));
+        if is_push && self.needs_flush {
             self.schedule_follow_up(ctx);
         }
-        self.schedule_acknowledgement(from, &claims, is_awaited, ctx);
-        if heard.flush.is_some() {
+        self.schedule_acknowledgement(from, &claims, expects_ack, ctx);
+        if message.flush.is_some() {
             self.record_flushed_values(from);
         }
-        if in_turn.is_some() {
+        if regular_flush.is_some() {
             self.reschedule_message_to_hub(ctx);
         }
-        if let Some(number) = heard.want {
-            self.send_message(from, Say { answer: Some(number), ..Say::of(Load::All) }, ctx);
+        if let Some(query_id) = message.want {
+            self.send_message(from, SendPlan { answer: Some(query_id), ..SendPlan::new(Include::All) }, ctx);
         }
-        if heard.answer.is_some() {
-            self.found(from, ctx);
+        if message.answer.is_some() {
+            self.finish_pull(from, ctx);
         }
         self.plan_query(from, ctx);
         self.probe_early(from, ctx);
     }
 
     /// Records what the sender reports about itself.
-    fn note(
+    fn record_report(
         &mut self,
         from: NodeId,
-        heard: &Relayed,
-        (places, claims): (&[Place], &[(Place, u64)]),
+        message: &Relayed,
+        (ids, claims): (&[StreamId], &[(StreamId, u64)]),
         ctx: &mut Context<'_, Relay>,
     ) {
         let peer = self.peers.entry(from).or_default();
-        claims.iter().for_each(|(place, length)| peer.known.raise(*place, *length));
-        peer.count = peer.count.max(heard.count);
-        peer.follows = heard.hub == ctx.me();
-        if let Some(clock) = heard.clock {
-            peer.arrived = Some((clock, ctx.now()));
+        claims.iter().for_each(|(id, length)| peer.known.raise(*id, *length));
+        peer.count = peer.count.max(message.count);
+        peer.is_follower = message.hub == ctx.me();
+        if let Some(clock) = message.clock {
+            peer.last_clock = Some((clock, ctx.now()));
         }
-        for (place, batch) in places.iter().zip(&heard.data) {
+        for (id, batch) in ids.iter().zip(&message.data) {
             // The sender repeats values that this node has already acknowledged, so the acknowledgement was lost. Send the acknowledgement
             // again.
-            if batch.end() <= peer.reported.of(*place) {
-                peer.reported.lower(*place, batch.start);
+            if batch.end() <= peer.reported.len_of(*id) {
+                peer.reported.lower(*id, batch.start);
             }
         }
-        if peer.has_acknowledged_awaited() || !self.watches(from, ctx) {
+        if peer.has_acknowledged_awaited() || !self.expects_acks(from, ctx) {
             self.cancel_ack_timeout(from, ctx);
         }
         self.start_ack_timeout(from, ctx);
-        if let Some(number) = heard.answer {
-            self.clear_suspicion(from, number, ctx);
+        if let Some(query_id) = message.answer {
+            self.clear_suspicion(from, query_id, ctx);
         }
     }
 
     /// Adds a batch of values to its stream. Then adds the batches that arrived earlier and had to wait for these values.
-    fn merge(&mut self, place: Place, batch: Batch, ctx: &mut Context<'_, Relay>) {
+    fn merge(&mut self, id: StreamId, batch: Batch, ctx: &mut Context<'_, Relay>) {
         let (stream, hops) = (batch.stream(), batch.hops);
         let mut next = Some((batch.start, batch.messages));
         while let Some((start, values)) = next {
-            self.store_batch((stream, place), start, values, hops, ctx);
-            next = self.early.take(stream, self.durable.here().of(place));
+            self.store_batch((stream, id), start, values, hops, ctx);
+            next = self.out_of_order.take(stream, self.durable.lengths().len_of(id));
         }
     }
 
     fn store_batch(
         &mut self,
-        (stream, place): (Stream, Place),
+        (stream, id): (Stream, StreamId),
         start: u64,
         values: Vec<Value>,
         hops: Option<u32>,
         ctx: &mut Context<'_, Relay>,
     ) {
-        let length = self.durable.here().of(place);
+        let length = self.durable.lengths().len_of(id);
         if start > length {
-            self.early.keep(stream, start, values);
+            self.out_of_order.insert(stream, start, values);
             return;
         }
-        let known = usize::try_from(length - start).unwrap_or(usize::MAX).min(values.len());
+        let overlap = usize::try_from(length - start).unwrap_or(usize::MAX).min(values.len());
         let mut values = values.into_iter();
-        values.by_ref().take(known).for_each(|value| ctx.emit(Event::Redundant { value }));
+        values.by_ref().take(overlap).for_each(|value| ctx.emit(Event::Redundant { value }));
         if let Some(hops) = hops.filter(|_| values.len() > 0) {
-            self.hops.insert(place, one_more(hops));
+            self.hops.insert(id, next_hop_count(hops));
         }
         for value in values {
-            self.news = true;
-            ctx.emit(match (self.durable.append(place, &value), hops) {
+            self.needs_flush = true;
+            ctx.emit(match (self.durable.append(id, &value), hops) {
                 (Novelty::Known, _) => Event::Redundant { value },
                 (Novelty::New, Some(hops)) => Event::Delivered { value, hops },
                 (Novelty::New, None) => Event::Repaired { value },
@@ -144,22 +150,21 @@ impl Relay {
     fn schedule_acknowledgement(
         &mut self,
         from: NodeId,
-        claims: &[(Place, u64)],
-        is_awaited: bool,
+        claims: &[(StreamId, u64)],
+        expects_ack: bool,
         ctx: &mut Context<'_, Relay>,
     ) {
         let serves = self.serves(from, ctx);
-        if !serves && from != self.hub && !is_awaited {
+        if !serves && from != self.hub && !expects_ack {
             return;
         }
         let Some(peer) = self.peers.get_mut(&from) else { return };
-        if !claims.iter().any(|(place, _)| peer.owes_acknowledgement(*place, self.durable.here().of(*place)))
-        {
+        if !claims.iter().any(|(id, _)| peer.owes_acknowledgement(*id, self.durable.lengths().len_of(*id))) {
             return;
         }
         if serves {
-            self.news = true;
-        } else if !std::mem::replace(&mut peer.ack_set, true) {
+            self.needs_flush = true;
+        } else if !std::mem::replace(&mut peer.has_ack_timer, true) {
             ctx.set_timer(Timer::Ack(from), self.config.ack);
         }
     }
@@ -167,7 +172,7 @@ impl Relay {
     /// Records which values the sender of a flush has. They have probably reached all nodes.
     fn record_flushed_values(&mut self, from: NodeId) {
         if let Some(peer) = self.peers.get(&from) {
-            self.base.join(&peer.known);
+            self.disseminated.join(&peer.known);
         }
     }
 }

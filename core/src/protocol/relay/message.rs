@@ -82,14 +82,14 @@ impl Batch {
 impl Relayed {
     /// Returns the round-trip time, if the message returns a clock value of this node. `now` is the time of arrival.
     pub(super) fn rtt(&self, now: Time) -> Option<Span> {
-        let (sent, waited) = self.echo?;
-        let passed = now.as_nanos().checked_sub(sent.as_nanos())?;
-        passed.checked_sub(waited.as_nanos()).map(Span::from_nanos)
+        let (sent_at, peer_delay) = self.echo?;
+        let elapsed = now.as_nanos().checked_sub(sent_at.as_nanos())?;
+        elapsed.checked_sub(peer_delay.as_nanos()).map(Span::from_nanos)
     }
 }
 
 /// Maximum total size of the values in a message, in bytes. A single value that is larger is sent alone.
-pub(super) const MOST_TOLD: usize = 1 << 20;
+pub(super) const MAX_RELAYED_BYTES: usize = 1 << 20;
 
 /// Returns the approximate size of a value in a message, in bytes.
 pub(super) fn size(value: &Value) -> usize {

@@ -1,6 +1,6 @@
 //! Requests values that a relay node lacks and that its hub has not sent, by querying one peer after another.
 
-use super::outgoing::{Load, Say};
+use super::outgoing::{Include, SendPlan};
 use super::{Relay, Timer};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -10,73 +10,73 @@ use crate::node::Context;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Pull {
     peer: NodeId,
-    stage: Stage,
+    stage: PullStage,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum PullStage {
     /// The query is not sent yet, because the values may still arrive without it.
     Waiting,
-    Asked,
+    Queried,
 }
 
 /// How long a node waits for missing values before it queries a peer for them.
-const GRACE: Span = Span::from_millis(200);
+const PULL_DELAY: Span = Span::from_millis(200);
 
 /// Timeout for the answer to a query for missing values. After it, another peer is queried. If the queried peer becomes suspected earlier,
 /// another peer is queried at once.
-const PULL: Span = Span::from_secs(1);
+const PULL_TIMEOUT: Span = Span::from_secs(1);
 
 /// First timeout for a message from the hub, or from any node if there is no hub. It applies when the whole cluster starts. If a node
-/// starts later with a blank disk, [`BLANK_SILENCE`] applies.
-const FIRST_SILENCE: Span = Span::from_secs(3);
-const BLANK_SILENCE: Span = Span::from_secs(1);
+/// starts later with a blank disk, [`BLANK_DISK_TIMEOUT`] applies.
+const FIRST_SILENCE_TIMEOUT: Span = Span::from_secs(3);
+const BLANK_DISK_TIMEOUT: Span = Span::from_secs(1);
 
 /// Timeout for the next message from the hub (or from any node if there is no hub) after a message has arrived. While no message arrives,
-/// the timeout doubles, up to [`LONGEST_SILENCE`].
-const SILENCE: Span = Span::from_secs(10);
-const LONGEST_SILENCE: Span = Span::from_secs(30);
+/// the timeout doubles, up to [`MAX_SILENCE_TIMEOUT`].
+const SILENCE_TIMEOUT: Span = Span::from_secs(10);
+const MAX_SILENCE_TIMEOUT: Span = Span::from_secs(30);
 
 impl Relay {
     /// Schedules a query to the peer, if the peer has values that this node lacks.
     pub(super) fn plan_query(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if self.pull.is_none() && self.is_ahead(from) {
-            self.pull = Some(Pull { peer: from, stage: Stage::Waiting });
-            ctx.set_timer(Timer::Pull, GRACE);
+            self.pull = Some(Pull { peer: from, stage: PullStage::Waiting });
+            ctx.set_timer(Timer::Pull, PULL_DELAY);
         }
     }
 
     fn is_ahead(&self, node: NodeId) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.is_ahead(self.durable.here()))
+        self.peers.get(&node).is_some_and(|peer| peer.is_ahead(self.durable.lengths()))
     }
 
     /// Handles [`Timer::Pull`]: queries a peer that has the missing values. If a peer was queried before and has not answered, queries
     /// another peer.
     pub(super) fn pull(&mut self, ctx: &mut Context<'_, Relay>) {
         let Some(Pull { peer, stage }) = self.pull.take() else { return };
-        let ahead = |node: &NodeId| self.is_ahead(*node);
-        let mut others: Vec<NodeId> = self.peers.keys().copied().filter(ahead).collect();
-        if others.iter().any(|other| !self.suspects(*other)) {
-            others.retain(|other| !self.suspects(*other));
+        let is_ahead = |node: &NodeId| self.is_ahead(*node);
+        let mut candidates: Vec<NodeId> = self.peers.keys().copied().filter(is_ahead).collect();
+        if candidates.iter().any(|node| !self.suspects(*node)) {
+            candidates.retain(|node| !self.suspects(*node));
         }
-        let Some(mut next) = others.first().copied() else { return };
+        let Some(mut next) = candidates.first().copied() else { return };
         match stage {
-            Stage::Waiting if others.contains(&peer) => next = peer,
-            Stage::Waiting | Stage::Asked => {
-                others.retain(|other| *other != peer);
-                if !others.is_empty() {
-                    next = others[ctx.rng().below(others.len() as u64) as usize];
+            PullStage::Waiting if candidates.contains(&peer) => next = peer,
+            PullStage::Waiting | PullStage::Queried => {
+                candidates.retain(|node| *node != peer);
+                if !candidates.is_empty() {
+                    next = candidates[ctx.rng().below(candidates.len() as u64) as usize];
                 }
             }
         }
-        self.pull = Some(Pull { peer: next, stage: Stage::Asked });
-        ctx.set_timer(Timer::Pull, PULL);
-        self.send_message(next, Say { want: true, ..Say::of(Load::Digest) }, ctx);
+        self.pull = Some(Pull { peer: next, stage: PullStage::Queried });
+        ctx.set_timer(Timer::Pull, PULL_TIMEOUT);
+        self.send_message(next, SendPlan { is_query: true, ..SendPlan::new(Include::Digest) }, ctx);
     }
 
     /// Handles the answer to a query for missing values. If this node still lacks values, schedules a query to a peer that has them.
-    pub(super) fn found(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
-        if self.pull == Some(Pull { peer: from, stage: Stage::Asked }) {
+    pub(super) fn finish_pull(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
+        if self.pull == Some(Pull { peer: from, stage: PullStage::Queried }) {
             self.pull = None;
             ctx.cancel_timer(Timer::Pull);
             let ahead: Vec<NodeId> = self.peers.keys().copied().filter(|node| self.is_ahead(*node)).collect();
@@ -88,8 +88,8 @@ impl Relay {
     }
 
     /// Queries another peer for missing values, if `peer` was queried for them. Called when `peer` becomes suspected to be down.
-    pub(super) fn give_up(&mut self, peer: NodeId, ctx: &mut Context<'_, Relay>) {
-        if self.pull == Some(Pull { peer, stage: Stage::Asked }) {
+    pub(super) fn redirect_pull(&mut self, peer: NodeId, ctx: &mut Context<'_, Relay>) {
+        if self.pull == Some(Pull { peer, stage: PullStage::Queried }) {
             self.pull(ctx);
         }
     }
@@ -98,34 +98,35 @@ impl Relay {
     /// that the hub is reachable.
     pub(super) fn restart_silence_timeout(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if from == self.hub || self.is_root(ctx) {
-            self.silence = SILENCE + SILENCE;
-            ctx.set_timer(Timer::Heartbeat, SILENCE);
+            self.silence_timeout = SILENCE_TIMEOUT + SILENCE_TIMEOUT;
+            ctx.set_timer(Timer::Heartbeat, SILENCE_TIMEOUT);
         }
     }
 
     /// Handles [`Timer::Heartbeat`]: queries the hub, or a random peer if this node has no hub.
     pub(super) fn query_after_silence(&mut self, ctx: &mut Context<'_, Relay>) {
-        let mut whom = Vec::with_capacity(1);
+        let mut targets = Vec::with_capacity(1);
         match self.is_root(ctx) {
-            true => ctx.pick_peers(1, None, &mut whom),
-            false => whom.push(self.hub),
+            true => ctx.pick_peers(1, None, &mut targets),
+            false => targets.push(self.hub),
         }
-        ctx.set_timer(Timer::Heartbeat, self.silence);
-        self.silence = LONGEST_SILENCE.min(self.silence + self.silence);
-        whom.into_iter()
-            .for_each(|peer| self.send_message(peer, Say { want: true, ..Say::of(Load::Digest) }, ctx));
+        ctx.set_timer(Timer::Heartbeat, self.silence_timeout);
+        self.silence_timeout = MAX_SILENCE_TIMEOUT.min(self.silence_timeout + self.silence_timeout);
+        targets.into_iter().for_each(|peer| {
+            self.send_message(peer, SendPlan { is_query: true, ..SendPlan::new(Include::Digest) }, ctx)
+        });
     }
 
     /// Sets the first timeout for messages from the hub. A node that starts with values on disk may have missed many messages, so it sends
     /// a query at once. It uses a timer for that, because a host may allow messages only after the start. A blank disk after time zero may
     /// replace a lost disk, so the timeout is short then.
-    pub(super) fn begin(&mut self, ctx: &mut Context<'_, Relay>) {
-        self.silence = SILENCE;
-        let wait = match (self.durable.here().sum(), ctx.now()) {
-            (0, Time::ZERO) => FIRST_SILENCE,
-            (0, _) => BLANK_SILENCE,
+    pub(super) fn start_silence_timeout(&mut self, ctx: &mut Context<'_, Relay>) {
+        self.silence_timeout = SILENCE_TIMEOUT;
+        let timeout = match (self.durable.lengths().sum(), ctx.now()) {
+            (0, Time::ZERO) => FIRST_SILENCE_TIMEOUT,
+            (0, _) => BLANK_DISK_TIMEOUT,
             _ => Span::ZERO,
         };
-        ctx.set_timer(Timer::Heartbeat, wait);
+        ctx.set_timer(Timer::Heartbeat, timeout);
     }
 }

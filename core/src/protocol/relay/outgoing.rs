@@ -1,132 +1,132 @@
 //! Decides what a relay node sends, to which nodes, and when.
 
-use super::message::{Batch, MOST_TOLD, Message, Relayed, size};
-use super::peer::Peer;
-use super::schedule::Turn;
-use super::stream::{Place, Stream};
-use super::{Relay, Safeguard, Timer, Up};
+use super::message::{Batch, MAX_RELAYED_BYTES, Message, Relayed, size};
+use super::peer::RelayPeer;
+use super::schedule::SendTime;
+use super::stream::{Stream, StreamId};
+use super::{HubSendWait, Relay, Safeguard, Timer};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::Context;
 
 /// Marks a follow-up flush: an additional flush for late values, which does not change the time of the next flush.
-pub(super) const OUT_OF_TURN: Span = Span::ZERO;
+pub(super) const FOLLOW_UP_FLUSH: Span = Span::ZERO;
 
 /// Minimum time between two follow-up flushes (additional flushes for late values), in flush periods.
 const FOLLOW_UP_INTERVAL_IN_PERIODS: u64 = 4;
 
 /// Which values a message contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Load {
+pub(super) enum Include {
     /// No values. The acknowledgement in the message shows the peer which values this node has.
     Digest,
     /// The values that this node forwards to its hub: its own, those of its followers, and those that it received because another node's
     /// hub was late. If the hub lacks other values, it queries a node for them.
-    Pushed,
+    Forwarded,
     /// All values that the peer lacks.
     All,
 }
 
 /// The purpose of a message.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Say {
-    pub(super) load: Load,
+pub(super) struct SendPlan {
+    pub(super) include: Include,
     /// Whether the message is a query.
-    pub(super) want: bool,
+    pub(super) is_query: bool,
     /// The id of the query that the message answers.
     pub(super) answer: Option<u64>,
     /// For a flush, the minimum time until the next flush; `None` for other messages.
     pub(super) flush: Option<Span>,
 }
 
-impl Say {
-    pub(super) fn of(load: Load) -> Say {
-        Say { load, want: false, answer: None, flush: None }
+impl SendPlan {
+    pub(super) fn new(include: Include) -> SendPlan {
+        SendPlan { include, is_query: false, answer: None, flush: None }
     }
 }
 
 impl Relay {
     /// Sends a message and records what it contains.
-    pub(super) fn send_message(&mut self, to: NodeId, say: Say, ctx: &mut Context<'_, Relay>) {
+    pub(super) fn send_message(&mut self, to: NodeId, plan: SendPlan, ctx: &mut Context<'_, Relay>) {
         let (hub, now) = (self.hub, ctx.now());
-        let want = say.want.then_some(self.next_number);
-        self.next_number += u64::from(say.want);
+        let want = plan.is_query.then_some(self.next_query_id);
+        self.next_query_id += u64::from(plan.is_query);
         self.messages_sent += 1;
         let mut peer = std::mem::take(self.peers.entry(to).or_default());
-        if say.want || say.answer.is_some() {
+        if plan.is_query || plan.answer.is_some() {
             peer.reported.clear();
         }
-        if say.answer.is_some() && self.config.without != Some(Safeguard::SendAgain) {
+        if plan.answer.is_some() && self.config.without != Some(Safeguard::SendAgain) {
             // The query has shown which values the peer has. Send all others, even those that were sent before, because they may have been
             // lost.
             peer.sent.clear();
         }
-        let data = self.load(&mut peer, say);
+        let data = self.build_batches(&mut peer, plan);
         let have = self.digest(&mut peer);
-        if say.load == Load::Pushed || !peer.is_behind(self.durable.here()) {
+        if plan.include == Include::Forwarded || !peer.is_behind(self.durable.lengths()) {
             // Count all values as sent. If the peer lacks some of them, it sees that from the acknowledgement and sends a query.
-            peer.sent.join(self.durable.here());
+            peer.sent.join(self.durable.lengths());
         }
-        if std::mem::take(&mut peer.ack_set) {
+        if std::mem::take(&mut peer.has_ack_timer) {
             ctx.cancel_timer(Timer::Ack(to));
         }
-        let echo = if say.flush.is_some() { peer.arrived.take() } else { None };
+        let echo = if plan.flush.is_some() { peer.last_clock.take() } else { None };
         let message = Relayed {
             disk: self.disk,
             hub,
-            count: self.durable.here().sum(),
+            count: self.durable.lengths().sum(),
             have,
             data,
             want,
-            answer: say.answer,
-            flush: say.flush,
+            answer: plan.answer,
+            flush: plan.flush,
             clock: (to == hub).then_some(now),
-            echo: echo.map(|(theirs, mine)| (theirs, now.since(mine))),
+            echo: echo.map(|(sent_at, received_at)| (sent_at, now.since(received_at))),
         };
         ctx.send(to, Message::Relay(Box::new(message)));
         peer.open_query = want.or(peer.open_query);
         self.peers.insert(to, peer);
-        if say.want {
-            ctx.set_timer(Timer::Patience(to), self.patience_to_answer());
+        if plan.is_query {
+            ctx.set_timer(Timer::Patience(to), self.query_timeout());
         }
         self.start_ack_timeout(to, ctx);
         debug_assert!(
-            self.is_sound(to, ctx),
+            self.invariants_hold(to, ctx),
             "this node has all values that it reported to {to}, and has set a timeout for the values that it sent to this peer"
         );
     }
 
     /// Returns the values for a message, up to the maximum size.
-    fn load(&self, peer: &mut Peer, say: Say) -> Vec<Batch> {
-        let mut room = MOST_TOLD;
+    fn build_batches(&self, peer: &mut RelayPeer, plan: SendPlan) -> Vec<Batch> {
+        let mut bytes_left = MAX_RELAYED_BYTES;
         let mut data: Vec<Batch> = Vec::new();
-        if say.load == Load::Digest {
+        if plan.include == Include::Digest {
             return data;
         }
-        let lacking = self.durable.here().beyond([&peer.known, &peer.sent]).collect();
-        for (stream, place, _) in self.durable.in_order(lacking) {
-            if say.load == Load::Pushed && !self.is_pushed(place) {
+        let missing = self.durable.lengths().ahead_of([&peer.known, &peer.sent]).collect();
+        for (stream, id, _) in self.durable.sort_by_stream(missing) {
+            if plan.include == Include::Forwarded && !self.is_forwarded(id) {
                 continue;
             }
-            let start = peer.reach(place);
+            let start = peer.assumed_len(id);
             let mut fits = |value: &Value| {
                 let size = size(value);
-                let fits = room == MOST_TOLD || size <= room;
-                room = if fits { room.saturating_sub(size) } else { 0 };
+                let fits = bytes_left == MAX_RELAYED_BYTES || size <= bytes_left;
+                bytes_left = if fits { bytes_left.saturating_sub(size) } else { 0 };
                 fits
             };
             let messages: Vec<Value> =
-                self.durable.beyond(start, place).take_while(|value| fits(value)).cloned().collect();
+                self.durable.values_from(start, id).take_while(|value| fits(value)).cloned().collect();
             if messages.is_empty() {
                 break;
             }
             // Values in an answer count as repairs, which have no hop count.
-            let hops = self.hops.get(place).filter(|_| say.answer.is_none()).map(|hops| hops.get());
+            let hops = self.hops.get(id).filter(|_| plan.answer.is_none()).map(|hops| hops.get());
             let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages };
             // These values also tell the peer that this node has them.
-            peer.sent.raise(place, batch.end());
-            peer.reported.raise(place, batch.end());
+            peer.sent.raise(id, batch.end());
+            peer.reported.raise(id, batch.end());
             data.push(batch);
         }
         data
@@ -134,41 +134,41 @@ impl Relay {
 
     /// Returns how many values of each stream this node has. Leaves out the numbers that the peer knows or can infer from the values in the
     /// message.
-    fn digest(&self, peer: &mut Peer) -> Vec<(NodeId, u64, u64)> {
-        let here = self.durable.here();
-        let told = std::mem::replace(&mut peer.reported, here.clone());
-        let new = self.durable.in_order(here.beyond([&told]).collect());
-        new.map(|(Stream { node, disk }, _, length)| (node, disk, length)).collect()
+    fn digest(&self, peer: &mut RelayPeer) -> Vec<(NodeId, u64, u64)> {
+        let ours = self.durable.lengths();
+        let reported = std::mem::replace(&mut peer.reported, ours.clone());
+        let unreported = self.durable.sort_by_stream(ours.ahead_of([&reported]).collect());
+        unreported.map(|(Stream { node, disk }, _, length)| (node, disk, length)).collect()
     }
 
     /// Starts the timeout for the acknowledgement of the values sent to the peer.
     pub(super) fn start_ack_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
-        if !self.watches(node, ctx) {
+        if !self.expects_acks(node, ctx) {
             return;
         }
-        let (patience, is_hub) = (self.ack_timeout(node), node == self.hub);
+        let (timeout, is_hub) = (self.ack_timeout(node), node == self.hub);
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.awaiting_ack.is_empty()) else {
             return;
         };
-        peer.awaiting_ack = peer.under_way();
+        peer.awaiting_ack = peer.in_flight();
         if peer.awaiting_ack.is_empty() {
             return;
         }
         if peer.open_query.is_none() {
-            ctx.set_timer(Timer::Patience(node), patience);
+            ctx.set_timer(Timer::Patience(node), timeout);
         }
         if is_hub {
-            ctx.set_timer(Timer::Overdue, self.pace.overdue(ctx.now(), self.config.period));
+            ctx.set_timer(Timer::Overdue, self.schedule.ack_timeout(ctx.now(), self.config.period));
         }
     }
 
     /// Whether the unacknowledged values sent to the peer have a timeout, and this node has all values that it reported to the peer. Slow;
     /// for assertions only.
-    pub(super) fn is_sound(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
+    pub(super) fn invariants_hold(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
         self.peers.get(&node).is_none_or(|peer| {
-            let watched =
-                !self.watches(node, ctx) || peer.under_way().is_empty() || !peer.awaiting_ack.is_empty();
-            watched && self.durable.here().covers(&peer.reported)
+            let has_timeout =
+                !self.expects_acks(node, ctx) || peer.in_flight().is_empty() || !peer.awaiting_ack.is_empty();
+            has_timeout && self.durable.lengths().covers(&peer.reported)
         })
     }
 
@@ -193,37 +193,42 @@ impl Relay {
             return;
         }
         // Leave out the nodes that this node must send all new values to: they get these values anyway.
-        let may = |node: &NodeId| {
+        let is_eligible = |node: &NodeId| {
             ![self.hub, ctx.me()].contains(node) && !self.suspects(*node) && !self.serves(*node, ctx)
         };
-        let Some(second) = ctx.nodes().iter().find(may) else { return };
-        let sent = |place| self.peers.get(&second).map_or(0, |peer| peer.reach(place));
+        let Some(fallback) = ctx.nodes().iter().find(is_eligible) else { return };
+        let sent = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
         // Other nodes already have the values that were in a flush.
-        let here = self.durable.here();
+        let ours = self.durable.lengths();
         let is_missing =
-            |(_, place)| here.of(place) > self.base.of(place).max(sent(place)) && self.is_pushed(place);
+            |(_, id)| ours.len_of(id) > self.disseminated.len_of(id).max(sent(id)) && self.is_forwarded(id);
         if self.durable.streams().any(is_missing) {
-            self.peers.entry(second).or_default().sent.join(&self.base);
-            self.send_message(second, Say::of(Load::Pushed), ctx);
+            self.peers.entry(fallback).or_default().sent.join(&self.disseminated);
+            self.send_message(fallback, SendPlan::new(Include::Forwarded), ctx);
         }
     }
 
     /// Whether this node forwards the stream to its hub.
-    fn is_pushed(&self, place: Place) -> bool {
-        self.pushed.get(place).is_some()
+    fn is_forwarded(&self, id: StreamId) -> bool {
+        self.forwarded.get(id).is_some()
     }
 
     /// Sends a flush: each node that this node must send all new values to gets the values that it lacks, and an acknowledgement of the
     /// values that it has reported.
     pub(super) fn flush(&mut self, ctx: &mut Context<'_, Relay>) {
-        (self.news, self.flushed) = (false, ctx.now());
-        for node in self.served(ctx) {
+        (self.needs_flush, self.flushed_at) = (false, ctx.now());
+        for node in self.served_nodes(ctx) {
             let peer = self.peers.entry(node).or_default();
-            if peer.is_behind(self.durable.here()) || peer.needs_acknowledgement(self.durable.here()) {
-                self.send_message(node, Say { flush: Some(self.config.period), ..Say::of(Load::All) }, ctx);
+            if peer.is_behind(self.durable.lengths()) || peer.needs_acknowledgement(self.durable.lengths()) {
+                self.send_message(
+                    node,
+                    SendPlan { flush: Some(self.config.period), ..SendPlan::new(Include::All) },
+                    ctx,
+                );
                 self.is_within_period = true;
                 // If some values did not fit into the message, the next flush sends them.
-                self.news |= self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.here()));
+                self.needs_flush |=
+                    self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths()));
             }
         }
         if self.is_within_period {
@@ -236,36 +241,40 @@ impl Relay {
     /// for each follower, so it is limited to rare delays. It does not help if latencies always vary.
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
         let (now, period) = (ctx.now(), self.config.period.as_nanos());
-        let is_within = |since: Time, most: u64| since <= now && now.since(since).as_nanos() < most;
-        let is_rare = !is_within(self.followed_up, FOLLOW_UP_INTERVAL_IN_PERIODS * period);
-        if self.is_within_period && is_rare && is_within(self.flushed, period / 8) {
-            self.followed_up = now;
+        let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
+        let is_rare = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period);
+        if self.is_within_period && is_rare && is_within(self.flushed_at, period / 8) {
+            self.followed_up_at = now;
             ctx.set_timer(Timer::FollowUp, self.config.margin);
         }
     }
 
     /// Sends an additional flush with the values that arrived too late for the last flush. The next regular flush keeps its time.
     pub(super) fn follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
-        for node in self.served(ctx) {
-            if self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.here())) {
-                self.send_message(node, Say { flush: Some(OUT_OF_TURN), ..Say::of(Load::All) }, ctx);
+        for node in self.served_nodes(ctx) {
+            if self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths())) {
+                self.send_message(
+                    node,
+                    SendPlan { flush: Some(FOLLOW_UP_FLUSH), ..SendPlan::new(Include::All) },
+                    ctx,
+                );
             }
         }
     }
 
     /// Sends new values to the hub, or schedules them for the hub's next flush.
     pub(super) fn schedule_message_to_hub(&mut self, ctx: &mut Context<'_, Relay>) {
-        if self.up.is_some() || self.is_root(ctx) || !self.has_for_hub() {
+        if self.hub_send.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
             return;
         }
-        match self.pace.turn(ctx.now(), self.config.margin) {
-            Turn::Now => self.send_message(self.hub, Say::of(Load::Pushed), ctx),
-            Turn::InSlot(wait) => {
-                self.up = Some(Up::InSlot(ctx.now() + wait));
+        match self.schedule.send_time(ctx.now(), self.config.margin) {
+            SendTime::Now => self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx),
+            SendTime::InSlot(wait) => {
+                self.hub_send = Some(HubSendWait::InSlot(ctx.now() + wait));
                 ctx.set_timer(Timer::Up, wait);
             }
-            Turn::Late(wait) => {
-                self.up = Some(Up::Late);
+            SendTime::Late(wait) => {
+                self.hub_send = Some(HubSendWait::Late);
                 ctx.set_timer(Timer::Up, wait);
             }
         }
@@ -275,39 +284,39 @@ impl Relay {
     /// earlier. Otherwise, frequent flushes could postpone the message again and again.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {
         let now = ctx.now();
-        let sooner = |at: Time| match self.pace.turn(now, self.config.margin) {
-            Turn::Now => true,
-            Turn::InSlot(wait) => now + wait < at,
+        let has_earlier_slot = |planned: Time| match self.schedule.send_time(now, self.config.margin) {
+            SendTime::Now => true,
+            SendTime::InSlot(wait) => now + wait < planned,
             // Impossible here: a flush has just arrived, so a message can still reach the hub before the next flush.
-            Turn::Late(_) => false,
+            SendTime::Late(_) => false,
         };
-        self.up = self.up.filter(|up| match up {
-            Up::InSlot(at) => !sooner(*at),
-            Up::Late => false,
+        self.hub_send = self.hub_send.filter(|wait| match wait {
+            HubSendWait::InSlot(planned) => !has_earlier_slot(*planned),
+            HubSendWait::Late => false,
         });
     }
 
     /// Handles [`Timer::Up`]: sends new values to the hub.
     pub(super) fn send_to_hub(&mut self, ctx: &mut Context<'_, Relay>) {
-        self.up = None;
-        if !self.is_root(ctx) && self.has_for_hub() {
-            self.send_message(self.hub, Say::of(Load::Pushed), ctx);
+        self.hub_send = None;
+        if !self.is_root(ctx) && self.has_values_for_hub() {
+            self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx);
         }
     }
 
-    fn has_for_hub(&self) -> bool {
+    fn has_values_for_hub(&self) -> bool {
         match self.peers.get(&self.hub) {
-            Some(peer) => peer.is_behind(self.durable.here()),
-            None => self.durable.here().sum() > 0,
+            Some(peer) => peer.is_behind(self.durable.lengths()),
+            None => self.durable.lengths().sum() > 0,
         }
     }
 
     /// Sends an acknowledgement, unless another message has already carried it.
     pub(super) fn acknowledge(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        peer.ack_set = false;
-        if peer.needs_acknowledgement(self.durable.here()) {
-            self.send_message(node, Say::of(Load::Digest), ctx);
+        peer.has_ack_timer = false;
+        if peer.needs_acknowledgement(self.durable.lengths()) {
+            self.send_message(node, SendPlan::new(Include::Digest), ctx);
         }
     }
 }

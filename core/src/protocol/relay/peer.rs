@@ -2,37 +2,37 @@
 
 use std::collections::BTreeMap;
 
-use super::stream::Place;
-use super::vector::Vector;
+use super::stream::StreamId;
+use super::vector::VersionVector;
 use crate::base::time::{Span, Time};
 
 /// What is known and assumed about a peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Peer {
+pub(super) struct RelayPeer {
     /// The disk named in the peer's last message.
     disk: Option<u64>,
     /// Disks that the peer seems to have lost, each with the id of this node's first query after the loss was noticed. In a late message
     /// from such a disk only the values are valid. But if the message answers that query or a later one, the peer still has the disk.
-    former: BTreeMap<u64, u64>,
+    lost_disks: BTreeMap<u64, u64>,
     /// The values that the peer has reported.
-    pub(super) known: Vector,
+    pub(super) known: VersionVector,
     /// The values that this node has sent to the peer, or that the peer should get from another node. The messages may have been lost.
-    pub(super) sent: Vector,
+    pub(super) sent: VersionVector,
     /// The values that this node has reported to the peer. The messages may have been lost.
-    pub(super) reported: Vector,
+    pub(super) reported: VersionVector,
     /// The total number of values that the peer has reported.
     pub(super) count: u64,
     /// The values that the peer must acknowledge before a timeout; empty if there is no timeout.
-    pub(super) awaiting_ack: Vec<(Place, u64)>,
+    pub(super) awaiting_ack: Vec<(StreamId, u64)>,
     /// The id of the query that the peer has not answered.
     pub(super) open_query: Option<u64>,
-    pub(super) standing: PeerStatus,
+    pub(super) status: PeerStatus,
     /// Whether the peer has named this node as its hub.
-    pub(super) follows: bool,
+    pub(super) is_follower: bool,
     /// Whether the timer for an acknowledgement to the peer is set. Another message may carry the acknowledgement earlier.
-    pub(super) ack_set: bool,
+    pub(super) has_ack_timer: bool,
     /// The last clock value from the peer, and the time of its arrival by this node's clock.
-    pub(super) arrived: Option<(Time, Time)>,
+    pub(super) last_clock: Option<(Time, Time)>,
 }
 
 /// Whether a peer is assumed to be up and reachable.
@@ -51,33 +51,33 @@ pub(super) enum DiskChange {
     /// The same disk as in the last message, or the first disk.
     Same,
     /// Another disk than in the last message. Everything that was known or assumed about the peer is void.
-    Another,
+    Replaced,
     /// A disk that the peer seems to have lost.
-    Former,
+    Lost,
 }
 
-impl Peer {
+impl RelayPeer {
     pub(super) fn is_suspect(&self) -> bool {
-        matches!(self.standing, PeerStatus::Suspect { .. })
+        matches!(self.status, PeerStatus::Suspect { .. })
     }
 
-    /// Records the disk that a message of the peer names. `answer` is the id of the query that the message answers, and `next` the id of
+    /// Records the disk that a message of the peer names. `answer` is the id of the query that the message answers, and `next_query_id` the id of
     /// this node's next query.
     ///
     /// A nonce does not show which of two disks is newer, and a late message from the lost disk may arrive after messages from the new
     /// disk. But only a disk that still exists can answer a query that was sent after the change.
-    pub(super) fn record_disk(&mut self, disk: u64, answer: Option<u64>, next: u64) -> DiskChange {
-        let is_there = |since: &u64| answer.is_some_and(|number| (*since..next).contains(&number));
-        if self.former.get(&disk).is_some_and(|since| !is_there(since)) {
-            return DiskChange::Former;
+    pub(super) fn record_disk(&mut self, disk: u64, answer: Option<u64>, next_query_id: u64) -> DiskChange {
+        let answers_since = |since: &u64| answer.is_some_and(|id| (*since..next_query_id).contains(&id));
+        if self.lost_disks.get(&disk).is_some_and(|since| !answers_since(since)) {
+            return DiskChange::Lost;
         }
         match self.disk.replace(disk) {
-            Some(before) if before != disk => {
-                let Peer { mut former, standing, .. } = std::mem::take(self);
-                former.remove(&disk);
-                former.insert(before, next);
-                *self = Peer { disk: Some(disk), former, standing, ..Peer::default() };
-                DiskChange::Another
+            Some(old_disk) if old_disk != disk => {
+                let RelayPeer { mut lost_disks, status, .. } = std::mem::take(self);
+                lost_disks.remove(&disk);
+                lost_disks.insert(old_disk, next_query_id);
+                *self = RelayPeer { disk: Some(disk), lost_disks, status, ..RelayPeer::default() };
+                DiskChange::Replaced
             }
             _ => DiskChange::Same,
         }
@@ -90,39 +90,39 @@ impl Peer {
     }
 
     /// Returns how many values of a stream the peer has, assuming that all messages to it arrive.
-    pub(super) fn reach(&self, place: Place) -> u64 {
-        self.known.of(place).max(self.sent.of(place))
+    pub(super) fn assumed_len(&self, id: StreamId) -> u64 {
+        self.known.len_of(id).max(self.sent.len_of(id))
     }
 
     /// Whether this node has values that the peer has not reported and that were not sent to the peer.
-    pub(super) fn is_behind(&self, here: &Vector) -> bool {
-        here.beyond([&self.known, &self.sent]).next().is_some()
+    pub(super) fn is_behind(&self, ours: &VersionVector) -> bool {
+        ours.ahead_of([&self.known, &self.sent]).next().is_some()
     }
 
     /// Whether this node must still acknowledge values to the peer: both nodes have the values, but this node has not reported them to the
     /// peer.
-    pub(super) fn needs_acknowledgement(&self, here: &Vector) -> bool {
-        here.shares_beyond(&self.known, &self.reported)
+    pub(super) fn needs_acknowledgement(&self, ours: &VersionVector) -> bool {
+        ours.both_exceed(&self.known, &self.reported)
     }
 
     /// Whether this node must still acknowledge values of one stream to the peer. This node has `length` values of the stream.
-    pub(super) fn owes_acknowledgement(&self, place: Place, length: u64) -> bool {
-        length.min(self.known.of(place)) > self.reported.of(place)
+    pub(super) fn owes_acknowledgement(&self, id: StreamId, length: u64) -> bool {
+        length.min(self.known.len_of(id)) > self.reported.len_of(id)
     }
 
     /// Whether the peer has values that this node lacks, or its total number of values shows that one of its reports was lost.
-    pub(super) fn is_ahead(&self, here: &Vector) -> bool {
-        !here.covers(&self.known) || self.known.sum() < self.count
+    pub(super) fn is_ahead(&self, ours: &VersionVector) -> bool {
+        !ours.covers(&self.known) || self.known.sum() < self.count
     }
 
     /// Returns the values that were sent to the peer and that it has not acknowledged.
-    pub(super) fn under_way(&self) -> Vec<(Place, u64)> {
-        self.sent.beyond([&self.known]).collect()
+    pub(super) fn in_flight(&self) -> Vec<(StreamId, u64)> {
+        self.sent.ahead_of([&self.known]).collect()
     }
 
     /// Whether the peer has acknowledged all values that have a timeout.
     pub(super) fn has_acknowledged_awaited(&self) -> bool {
-        self.awaiting_ack.iter().all(|(place, length)| self.known.of(*place) >= *length)
+        self.awaiting_ack.iter().all(|(id, length)| self.known.len_of(*id) >= *length)
     }
 
     /// Assumes that no message to the peer has arrived.

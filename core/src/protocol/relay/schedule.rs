@@ -5,18 +5,18 @@ use crate::base::time::{Span, Time};
 
 /// The observed timing of the hub's flushes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Pace {
+pub(super) struct FlushSchedule {
     /// Arrival time of the last flush, and the minimum time until the hub sends the next one.
-    heard: Option<(Time, Span)>,
+    last_flush: Option<(Time, Span)>,
     /// Estimated round-trip time to the hub; `None` before the first measurement.
     rtt: Option<Span>,
     /// Recent difference between the measured and the estimated round-trip time.
-    varies: Span,
+    rtt_variation: Span,
 }
 
 /// When to send a message to the hub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Turn {
+pub(super) enum SendTime {
     Now,
     /// After this time, so that the message arrives just before a flush of the hub.
     InSlot(Span),
@@ -26,77 +26,77 @@ pub(super) enum Turn {
 }
 
 /// Assumed round-trip time before the first measurement.
-const GUESS: Span = Span::from_millis(250);
+const INITIAL_RTT: Span = Span::from_millis(250);
 
 /// For flush periods shorter than this, the assumed round-trip time is too inaccurate to schedule messages.
-const SHORT: Span = Span::from_secs(1);
+const SHORT_PERIOD: Span = Span::from_secs(1);
 
 /// Maximum plausible round-trip time. A longer measurement means that a clock was set back.
-const LONGEST: Span = Span::from_secs(5);
+const MAX_RTT: Span = Span::from_secs(5);
 
 /// How long after its expected arrival a flush is considered missing.
-const LATE: Span = Span::from_millis(40);
+const FLUSH_GRACE: Span = Span::from_millis(40);
 
-impl Pace {
+impl FlushSchedule {
     /// Records that a flush arrived at `now`. `period` is the minimum time until the next flush, and `rtt` the measured round-trip time, if
     /// there is one.
     pub(super) fn record_flush(&mut self, now: Time, period: Span, rtt: Option<Span>) {
-        self.heard = Some((now, period.max(Span::from_millis(1))));
-        if let Some(rtt) = rtt.filter(|rtt| *rtt <= LONGEST) {
+        self.last_flush = Some((now, period.max(Span::from_millis(1))));
+        if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
             // Raise the estimate at once, but lower it slowly: a message that arrives just after a flush waits for a whole period.
-            let smoothed = self.rtt.map_or(0, |before| before.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
-            let off = self.rtt.map_or(0, |before| before.as_nanos().abs_diff(rtt.as_nanos()));
-            self.varies = Span::from_nanos(off.max(self.varies.as_nanos() / 5 * 4));
+            let smoothed = self.rtt.map_or(0, |old| old.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
+            let deviation = self.rtt.map_or(0, |old| old.as_nanos().abs_diff(rtt.as_nanos()));
+            self.rtt_variation = Span::from_nanos(deviation.max(self.rtt_variation.as_nanos() / 5 * 4));
             self.rtt = Some(rtt.max(Span::from_nanos(smoothed)));
         }
     }
 
     /// Returns the estimated round-trip time. It tends to be too long rather than too short.
     pub(super) fn rtt(&self) -> Span {
-        self.rtt.unwrap_or(GUESS)
+        self.rtt.unwrap_or(INITIAL_RTT)
     }
 
     /// Returns the arrival time of the last flush and the time until the next one, or `None` if no flush has arrived or the clock was set
     /// back since then.
-    fn last(&self, now: Time) -> Option<(Time, Span)> {
-        self.heard.filter(|(heard, _)| *heard <= now)
+    fn last_flush(&self, now: Time) -> Option<(Time, Span)> {
+        self.last_flush.filter(|(flushed_at, _)| *flushed_at <= now)
     }
 
     /// Returns the timeout for the acknowledgement of a message that is sent to the hub now. The hub acknowledges the message in its first
     /// flush after the message has arrived. `period` is the assumed time between flushes if none has arrived yet.
-    pub(super) fn overdue(&self, now: Time, period: Span) -> Span {
+    pub(super) fn ack_timeout(&self, now: Time, period: Span) -> Span {
         let rtt = self.rtt();
-        let flush = match self.last(now) {
+        let until_flush = match self.last_flush(now) {
             None => period,
-            Some((heard, period)) => {
-                let too_late = (now.since(heard) + rtt).as_nanos() % period.as_nanos();
-                Span::from_nanos((period.as_nanos() - too_late) % period.as_nanos())
+            Some((flushed_at, period)) => {
+                let phase = (now.since(flushed_at) + rtt).as_nanos() % period.as_nanos();
+                Span::from_nanos((period.as_nanos() - phase) % period.as_nanos())
             }
         };
         // Allow four times the variation, like TCP's retransmission timeout (RFC 6298): if latencies vary much, most late flushes still
         // arrive.
-        let varies = Span::from_nanos(4 * self.varies.as_nanos());
-        rtt + flush + varies + LATE
+        let slack = Span::from_nanos(4 * self.rtt_variation.as_nanos());
+        rtt + until_flush + slack + FLUSH_GRACE
     }
 
     /// Returns when to send a message so that it arrives `margin` before a flush. If no flush is expected, the message is sent at once.
-    pub(super) fn turn(&self, now: Time, margin: Span) -> Turn {
-        let Some((heard, period)) = self.last(now) else { return Turn::Now };
-        let (passed, period) = (now.since(heard).as_nanos(), period.as_nanos());
-        let late = period + LATE.as_nanos();
-        if passed >= late {
-            return Turn::Now;
+    pub(super) fn send_time(&self, now: Time, margin: Span) -> SendTime {
+        let Some((flushed_at, period)) = self.last_flush(now) else { return SendTime::Now };
+        let (elapsed, period) = (now.since(flushed_at).as_nanos(), period.as_nanos());
+        let deadline = period + FLUSH_GRACE.as_nanos();
+        if elapsed >= deadline {
+            return SendTime::Now;
         }
         // With a short period, a wrong estimate costs more than the few extra messages before the first measurement.
-        if self.rtt.is_none() && period < SHORT.as_nanos() {
-            return Turn::Now;
+        if self.rtt.is_none() && period < SHORT_PERIOD.as_nanos() {
+            return SendTime::Now;
         }
-        let before = (self.rtt() + margin).as_nanos() % period;
-        let slot = period - before;
-        match slot.checked_sub(passed) {
-            Some(0) => Turn::Now,
-            Some(wait) => Turn::InSlot(Span::from_nanos(wait)),
-            None => Turn::Late(Span::from_nanos(late - passed)),
+        let lead_time = (self.rtt() + margin).as_nanos() % period;
+        let slot = period - lead_time;
+        match slot.checked_sub(elapsed) {
+            Some(0) => SendTime::Now,
+            Some(wait) => SendTime::InSlot(Span::from_nanos(wait)),
+            None => SendTime::Late(Span::from_nanos(deadline - elapsed)),
         }
     }
 }
@@ -111,83 +111,88 @@ mod tests {
         Time::ZERO + Span::from_millis(millis)
     }
 
-    fn millis(pace: &Pace, now: u64) -> u64 {
-        match pace.turn(at(now), MARGIN) {
-            Turn::Now => 0,
-            Turn::InSlot(wait) | Turn::Late(wait) => wait.as_millis(),
+    fn delay_ms(schedule: &FlushSchedule, now: u64) -> u64 {
+        match schedule.send_time(at(now), MARGIN) {
+            SendTime::Now => 0,
+            SendTime::InSlot(wait) | SendTime::Late(wait) => wait.as_millis(),
         }
     }
 
-    fn heard(period: u64, rtt: Option<u64>) -> Pace {
-        let mut pace = Pace::default();
-        pace.record_flush(at(1_000), Span::from_millis(period), rtt.map(Span::from_millis));
-        pace
+    fn after_flush(period: u64, rtt: Option<u64>) -> FlushSchedule {
+        let mut schedule = FlushSchedule::default();
+        schedule.record_flush(at(1_000), Span::from_millis(period), rtt.map(Span::from_millis));
+        schedule
     }
 
     #[test]
-    fn who_speaks_in_the_slot_is_heard_the_margin_before_the_next_flush() {
-        let pace = heard(440, Some(200));
-        assert_eq!([1_000, 1_100, 1_210].map(|now| millis(&pace, now)), [210, 110, 0]);
+    fn a_message_is_timed_to_arrive_one_margin_before_the_next_flush() {
+        let schedule = after_flush(440, Some(200));
+        assert_eq!([1_000, 1_100, 1_210].map(|now| delay_ms(&schedule, now)), [210, 110, 0]);
         assert_eq!(
-            [1_211, 1_400, 1_480, 9_000].map(|now| millis(&pace, now)),
+            [1_211, 1_400, 1_480, 9_000].map(|now| delay_ms(&schedule, now)),
             [269, 80, 0, 0],
             "too late for the next flush"
         );
-        assert_eq!(millis(&heard(440, None), 1_000), 0, "the round-trip time is not measured yet");
-        assert_eq!(millis(&heard(1_700, None), 1_000), 1_420, "the assumed round-trip time applies");
+        assert_eq!(delay_ms(&after_flush(440, None), 1_000), 0, "the round-trip time is not measured yet");
+        assert_eq!(delay_ms(&after_flush(1_700, None), 1_000), 1_420, "the assumed round-trip time applies");
         assert_eq!(
-            millis(&heard(200, Some(200)), 1_000),
+            delay_ms(&after_flush(200, Some(200)), 1_000),
             170,
             "the message is for the flush after the next one"
         );
         let wait = Span::from_millis;
         assert_eq!(
-            pace.turn(at(1_210), MARGIN),
-            Turn::Now,
+            schedule.send_time(at(1_210), MARGIN),
+            SendTime::Now,
             "a message sent now arrives just before the flush"
         );
-        assert_eq!(pace.turn(at(1_100), MARGIN), Turn::InSlot(wait(110)));
-        assert_eq!(pace.turn(at(1_400), MARGIN), Turn::Late(wait(80)));
+        assert_eq!(schedule.send_time(at(1_100), MARGIN), SendTime::InSlot(wait(110)));
+        assert_eq!(schedule.send_time(at(1_400), MARGIN), SendTime::Late(wait(80)));
     }
 
     #[test]
-    fn who_has_heard_no_flush_or_has_a_clock_that_was_put_back_speaks_at_once() {
-        assert_eq!(millis(&Pace::default(), 1_000), 0);
-        assert_eq!(millis(&heard(440, Some(200)), 999), 0);
-        assert_eq!(millis(&heard(0, Some(200)), 1_000), 1, "a period of 0 counts as 1 ms");
+    fn a_message_is_sent_at_once_without_a_flush_or_after_the_clock_is_set_back() {
+        assert_eq!(delay_ms(&FlushSchedule::default(), 1_000), 0);
+        assert_eq!(delay_ms(&after_flush(440, Some(200)), 999), 0);
+        assert_eq!(delay_ms(&after_flush(0, Some(200)), 1_000), 1, "a period of 0 counts as 1 ms");
     }
 
     #[test]
-    fn what_is_sent_is_overdue_when_the_first_flush_that_could_acknowledge_it_has_not_come() {
-        let overdue = |pace: &Pace, now| pace.overdue(at(now), Span::from_millis(440)).as_millis();
-        assert_eq!(overdue(&Pace::default(), 9), 250 + 440 + 40, "the assumed round-trip time applies");
-        let mut pace = heard(440, Some(200));
+    fn an_ack_times_out_after_the_first_flush_that_could_carry_it() {
+        let timeout =
+            |schedule: &FlushSchedule, now| schedule.ack_timeout(at(now), Span::from_millis(440)).as_millis();
         assert_eq!(
-            [1_000, 1_210, 1_240].map(|now| now + overdue(&pace, now)),
+            timeout(&FlushSchedule::default(), 9),
+            250 + 440 + 40,
+            "the assumed round-trip time applies"
+        );
+        let mut schedule = after_flush(440, Some(200));
+        assert_eq!(
+            [1_000, 1_210, 1_240].map(|now| now + timeout(&schedule, now)),
             [1_480; 3],
             "the next flush acknowledges the message"
         );
         assert_eq!(
-            [1_241, 1_680].map(|now| now + overdue(&pace, now)),
+            [1_241, 1_680].map(|now| now + timeout(&schedule, now)),
             [1_920; 2],
             "the second flush acknowledges the message"
         );
-        pace.record_flush(at(1_440), Span::from_millis(440), Some(Span::from_millis(225)));
+        schedule.record_flush(at(1_440), Span::from_millis(440), Some(Span::from_millis(225)));
         assert_eq!(
-            1_600 + overdue(&pace, 1_600),
+            1_600 + timeout(&schedule, 1_600),
             1_880 + 4 * 25 + 40,
             "the timeout includes four times the variation of the round-trip time"
         );
-        pace.record_flush(at(1_880), Span::from_millis(440), Some(Span::from_millis(225)));
-        assert_eq!(2_000 + overdue(&pace, 2_000), 2_320 + 4 * 20 + 40, "the variation decreases slowly");
+        schedule.record_flush(at(1_880), Span::from_millis(440), Some(Span::from_millis(225)));
+        assert_eq!(2_000 + timeout(&schedule, 2_000), 2_320 + 4 * 20 + 40, "the variation decreases slowly");
     }
 
     #[test]
-    fn the_way_and_back_is_longer_at_once_and_shorter_by_and_by() {
-        let mut pace = heard(440, Some(200));
-        for (measured, known) in [(300, 300), (200, 280), (200, 264), (9_000, 264), (270, 270)] {
-            pace.record_flush(at(2_000), Span::from_millis(440), Some(Span::from_millis(measured)));
-            assert_eq!(pace.rtt(), Span::from_millis(known), "{measured}");
+    fn the_rtt_estimate_rises_at_once_and_falls_slowly() {
+        let mut schedule = after_flush(440, Some(200));
+        for (measured, estimate) in [(300, 300), (200, 280), (200, 264), (9_000, 264), (270, 270)] {
+            schedule.record_flush(at(2_000), Span::from_millis(440), Some(Span::from_millis(measured)));
+            assert_eq!(schedule.rtt(), Span::from_millis(estimate), "{measured}");
         }
     }
 }

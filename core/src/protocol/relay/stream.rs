@@ -1,6 +1,6 @@
 //! Streams of values, and an index number for each.
 //!
-//! A node stores several stream lengths for each of its peers. To save memory, a [`Roster`] assigns an index (a [`Place`]) to each stream,
+//! A node stores several stream lengths for each of its peers. To save memory, a [`StreamInterner`] assigns an index (a [`StreamId`]) to each stream,
 //! and all other data refers to streams by this index.
 
 use serde::{Deserialize, Serialize};
@@ -18,32 +18,32 @@ pub struct Stream {
 
 /// A map from streams to items, as a sorted list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Streams<T>(Vec<(Stream, T)>);
+pub(super) struct StreamMap<T>(Vec<(Stream, T)>);
 
-impl<T> Default for Streams<T> {
-    fn default() -> Streams<T> {
-        Streams(Vec::new())
+impl<T> Default for StreamMap<T> {
+    fn default() -> StreamMap<T> {
+        StreamMap(Vec::new())
     }
 }
 
-impl<T> Streams<T> {
+impl<T> StreamMap<T> {
     fn find(&self, stream: Stream) -> Result<usize, usize> {
         self.0.binary_search_by_key(&stream, |(other, _)| *other)
     }
 
     pub(super) fn get(&self, stream: Stream) -> Option<&T> {
-        self.find(stream).ok().map(|at| &self.0[at].1)
+        self.find(stream).ok().map(|index| &self.0[index].1)
     }
 
     pub(super) fn entry(&mut self, stream: Stream) -> &mut T
     where
         T: Default,
     {
-        let at = self.find(stream).unwrap_or_else(|at| {
-            self.0.insert(at, (stream, T::default()));
-            at
+        let index = self.find(stream).unwrap_or_else(|index| {
+            self.0.insert(index, (stream, T::default()));
+            index
         });
-        &mut self.0[at].1
+        &mut self.0[index].1
     }
 
     pub(super) fn remove(&mut self, stream: Stream) {
@@ -53,7 +53,7 @@ impl<T> Streams<T> {
 
 /// Ensures capacity for `length` items. The capacity grows by an eighth: each node of a large cluster has many lists as long as the cluster
 /// is large, and doubling would leave up to half of their memory unused.
-pub(super) fn make_room<T>(list: &mut Vec<T>, length: usize) {
+pub(super) fn ensure_capacity<T>(list: &mut Vec<T>, length: usize) {
     if length > list.capacity() {
         list.reserve_exact(length + length / 8 + 3 - list.len());
     }
@@ -61,84 +61,84 @@ pub(super) fn make_room<T>(list: &mut Vec<T>, length: usize) {
 
 /// The index that a node assigns to a stream, to save memory. Lists with one entry for each stream are in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Place(u32);
+pub(super) struct StreamId(u32);
 
-impl Place {
+impl StreamId {
     pub(super) fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-impl From<usize> for Place {
-    fn from(index: usize) -> Place {
-        Place(u32::try_from(index).expect("a node knows fewer than 2^32 streams"))
+impl From<usize> for StreamId {
+    fn from(index: usize) -> StreamId {
+        StreamId(u32::try_from(index).expect("a node knows fewer than 2^32 streams"))
     }
 }
 
-/// All streams that a node knows, with an index for each ([`Place`]). The index of a stream never changes.
+/// All streams that a node knows, with an index for each ([`StreamId`]). The index of a stream never changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Roster {
+pub(super) struct StreamInterner {
     /// The node and the disk of each stream. Two lists take three quarters of the memory of one list of pairs, which would need padding.
     nodes: Vec<NodeId>,
     disks: Vec<u64>,
     /// The indices of all streams, sorted by stream.
-    order: Vec<Place>,
+    order: Vec<StreamId>,
 }
 
-impl Roster {
+impl StreamInterner {
     #[inline]
-    pub(super) fn stream(&self, place: Place) -> Stream {
-        Stream { node: self.nodes[place.index()], disk: self.disks[place.index()] }
+    pub(super) fn stream(&self, id: StreamId) -> Stream {
+        Stream { node: self.nodes[id.index()], disk: self.disks[id.index()] }
     }
 
     fn find(&self, stream: Stream) -> Result<usize, usize> {
-        self.order.binary_search_by_key(&stream, |place| self.stream(*place))
+        self.order.binary_search_by_key(&stream, |id| self.stream(*id))
     }
 
     /// Returns the index of a stream. A new stream gets the next free index.
-    pub(super) fn place(&mut self, stream: Stream) -> Place {
+    pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
         match self.find(stream) {
-            Ok(at) => self.order[at],
-            Err(at) => {
+            Ok(index) => self.order[index],
+            Err(index) => {
                 let count = self.nodes.len() + 1;
-                make_room(&mut self.nodes, count);
-                make_room(&mut self.disks, count);
-                make_room(&mut self.order, count);
+                ensure_capacity(&mut self.nodes, count);
+                ensure_capacity(&mut self.disks, count);
+                ensure_capacity(&mut self.order, count);
                 self.nodes.push(stream.node);
                 self.disks.push(stream.disk);
-                self.order.insert(at, Place::from(count - 1));
-                self.order[at]
+                self.order.insert(index, StreamId::from(count - 1));
+                self.order[index]
             }
         }
     }
 
     /// Returns all streams in ascending order.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (Stream, Place)> {
-        self.order.iter().map(|place| (self.stream(*place), *place))
+    pub(super) fn iter(&self) -> impl Iterator<Item = (Stream, StreamId)> {
+        self.order.iter().map(|id| (self.stream(*id), *id))
     }
 }
 
-/// A map from stream indices ([`Place`]) to items.
+/// A map from stream indices ([`StreamId`]) to items.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ByPlace<T>(Vec<Option<T>>);
+pub(super) struct ByStreamId<T>(Vec<Option<T>>);
 
-impl<T> Default for ByPlace<T> {
-    fn default() -> ByPlace<T> {
-        ByPlace(Vec::new())
+impl<T> Default for ByStreamId<T> {
+    fn default() -> ByStreamId<T> {
+        ByStreamId(Vec::new())
     }
 }
 
-impl<T> ByPlace<T> {
-    pub(super) fn get(&self, place: Place) -> Option<&T> {
-        self.0.get(place.index())?.as_ref()
+impl<T> ByStreamId<T> {
+    pub(super) fn get(&self, id: StreamId) -> Option<&T> {
+        self.0.get(id.index())?.as_ref()
     }
 
-    pub(super) fn insert(&mut self, place: Place, what: T) {
-        if place.index() >= self.0.len() {
-            make_room(&mut self.0, place.index() + 1);
-            self.0.resize_with(place.index() + 1, || None);
+    pub(super) fn insert(&mut self, id: StreamId, item: T) {
+        if id.index() >= self.0.len() {
+            ensure_capacity(&mut self.0, id.index() + 1);
+            self.0.resize_with(id.index() + 1, || None);
         }
-        self.0[place.index()] = Some(what);
+        self.0[id.index()] = Some(item);
     }
 }
 
@@ -151,10 +151,10 @@ mod tests {
     }
 
     #[test]
-    fn a_place_is_for_ever_and_streams_come_in_their_order() {
-        let mut roster = Roster::default();
-        let places = [3, 1, 2, 3].map(|node| roster.place(stream(node)));
-        assert_eq!(places.map(|place| place.0), [0, 1, 2, 0]);
-        assert!(roster.iter().eq([(stream(1), places[1]), (stream(2), places[2]), (stream(3), places[0])]));
+    fn ids_are_stable_and_streams_are_listed_in_order() {
+        let mut interner = StreamInterner::default();
+        let ids = [3, 1, 2, 3].map(|node| interner.intern(stream(node)));
+        assert_eq!(ids.map(|id| id.0), [0, 1, 2, 0]);
+        assert!(interner.iter().eq([(stream(1), ids[1]), (stream(2), ids[2]), (stream(3), ids[0])]));
     }
 }

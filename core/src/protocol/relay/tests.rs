@@ -19,12 +19,12 @@ fn node(me: u32) -> Solo<Relay> {
     Solo::new(Config::default(), NodeId(me), 5, 7)
 }
 
-fn broadcast(number: i64) -> Request {
-    Request::Broadcast { message: Value::from(number) }
+fn broadcast(value: i64) -> Request {
+    Request::Broadcast { message: Value::from(value) }
 }
 
-/// Returns a message of a peer that follows `hub` and has `count` values on disk 9.
-fn from_disk(disk: u64, hub: u32, count: u64) -> Relayed {
+/// Returns a message without values from a peer that follows `hub` and has `count` values on `disk`.
+fn disk_report(disk: u64, hub: u32, count: u64) -> Relayed {
     Relayed {
         disk,
         hub: NodeId(hub),
@@ -39,8 +39,8 @@ fn from_disk(disk: u64, hub: u32, count: u64) -> Relayed {
     }
 }
 
-fn says(hub: u32, count: u64) -> Relayed {
-    from_disk(9, hub, count)
+fn report(hub: u32, count: u64) -> Relayed {
+    disk_report(9, hub, count)
 }
 
 /// Returns values of the peer's own stream.
@@ -49,27 +49,27 @@ fn batch(peer: u32, start: u64, values: std::ops::Range<i64>) -> Batch {
     Batch { node: NodeId(peer), disk: 9, start, hops: Some(1), messages }
 }
 
-fn hears(node: &mut Solo<Relay>, from: u32, heard: Relayed) -> Vec<EffectOf<Relay>> {
-    node.message(NodeId(from), Message::Relay(Box::new(heard)))
+fn deliver(node: &mut Solo<Relay>, from: u32, message: Relayed) -> Vec<EffectOf<Relay>> {
+    node.message(NodeId(from), Message::Relay(Box::new(message)))
 }
 
 /// Returns the queries among these effects: the receiver and the id of each.
-fn wants(effects: &[EffectOf<Relay>]) -> Vec<(NodeId, u64)> {
-    let wants = effects.iter().filter_map(|effect| match effect {
-        Effect::Send(to, Message::Relay(said)) => said.want.map(|number| (*to, number)),
+fn queries(effects: &[EffectOf<Relay>]) -> Vec<(NodeId, u64)> {
+    let queries = effects.iter().filter_map(|effect| match effect {
+        Effect::Send(to, Message::Relay(message)) => message.want.map(|id| (*to, id)),
         _ => None,
     });
-    wants.collect()
+    queries.collect()
 }
 
 /// Formats one effect on each line, with messages as JSON. Leaves out the timer that every message restarts.
-fn told(effects: &[EffectOf<Relay>]) -> String {
+fn render(effects: &[EffectOf<Relay>]) -> String {
     let mut text = String::new();
     for effect in effects {
         _ = match effect {
             Effect::SetTimer(Timer::Heartbeat, _) => continue,
-            Effect::Send(to, Message::Relay(said)) => {
-                writeln!(text, "{to} <- {}", serde_json::to_string(said).unwrap())
+            Effect::Send(to, Message::Relay(message)) => {
+                writeln!(text, "{to} <- {}", serde_json::to_string(message).unwrap())
             }
             other => writeln!(text, "{other:?}"),
         };
@@ -78,13 +78,13 @@ fn told(effects: &[EffectOf<Relay>]) -> String {
 }
 
 fn check(expected: &Expect, effects: &[EffectOf<Relay>]) {
-    expected.assert_eq(&told(effects));
+    expected.assert_eq(&render(effects));
 }
 
 fn elapse(node: &mut Solo<Relay>, millis: u64) -> String {
     let mut text = String::new();
     for (timer, effects) in node.elapse(Span::from_millis(millis)) {
-        _ = write!(text, "{timer:?}\n{}", told(&effects));
+        _ = write!(text, "{timer:?}\n{}", render(&effects));
     }
     text
 }
@@ -92,7 +92,7 @@ fn elapse(node: &mut Solo<Relay>, millis: u64) -> String {
 // ---- without faults
 
 #[test]
-fn a_value_is_acknowledged_at_once_and_brought_to_the_hub_just_before_its_flush() {
+fn a_value_is_acknowledged_at_once_and_sent_to_the_hub_just_before_its_flush() {
     let mut leaf = node(2);
     check(&expect![[r#""#]], leaf.started());
     check(
@@ -111,7 +111,7 @@ fn a_value_is_acknowledged_at_once_and_brought_to_the_hub_just_before_its_flush(
         data: vec![batch(3, 0, 30..32)],
         flush: Some(Span::from_millis(440)),
         echo: Some((Time::ZERO, Span::ZERO)),
-        ..says(0, 3)
+        ..report(0, 3)
     };
     check(
         &expect![[r#"
@@ -121,7 +121,7 @@ fn a_value_is_acknowledged_at_once_and_brought_to_the_hub_just_before_its_flush(
             Emit(Delivered { value: 31, hops: 1 })
             SetTimer(Ack(n0), 2s)
         "#]],
-        &hears(&mut leaf, 0, flush),
+        &deliver(&mut leaf, 0, flush),
     );
     leaf.elapse(Span::from_millis(50));
     check(
@@ -143,9 +143,9 @@ fn a_value_is_acknowledged_at_once_and_brought_to_the_hub_just_before_its_flush(
 }
 
 #[test]
-fn a_hub_tells_each_what_it_lacks_at_once_when_idle_and_once_a_period_when_busy() {
+fn a_hub_flushes_at_once_when_idle_and_once_a_period_when_busy() {
     let mut hub = node(0);
-    let up = Relayed { data: vec![batch(2, 0, 20..21)], clock: Some(Time::ZERO), ..says(0, 1) };
+    let push = Relayed { data: vec![batch(2, 0, 20..21)], clock: Some(Time::ZERO), ..report(0, 1) };
     check(
         &expect![[r#"
             Emit(Delivered { value: 20, hops: 1 })
@@ -158,7 +158,7 @@ fn a_hub_tells_each_what_it_lacks_at_once_when_idle_and_once_a_period_when_busy(
             SetTimer(Patience(n4), 3.09s)
             SetTimer(Flush, 440ms)
         "#]],
-        &hears(&mut hub, 2, up),
+        &deliver(&mut hub, 2, push),
     );
     hub.elapse(Span::from_millis(40));
     check(
@@ -168,13 +168,13 @@ fn a_hub_tells_each_what_it_lacks_at_once_when_idle_and_once_a_period_when_busy(
     "#]],
         &hub.request(broadcast(1)),
     );
-    let up = Relayed { data: vec![batch(3, 0, 30..31)], clock: Some(Time::ZERO), ..says(0, 2) };
+    let push = Relayed { data: vec![batch(3, 0, 30..31)], clock: Some(Time::ZERO), ..report(0, 2) };
     check(
         &expect![[r#"
         Emit(Delivered { value: 30, hops: 1 })
         SetTimer(Pull, 200ms)
     "#]],
-        &hears(&mut hub, 3, up),
+        &deliver(&mut hub, 3, push),
     );
     expect![[r#"
         Pull
@@ -198,12 +198,12 @@ fn a_hub_tells_each_what_it_lacks_at_once_when_idle_and_once_a_period_when_busy(
 // ---- the rules of the protocol, one test for each
 
 #[test]
-fn rule_1_what_was_known_of_a_disk_is_not_known_of_the_next() {
+fn a_new_disk_resets_the_known_state_of_a_peer() {
     let mut hub = node(0);
-    hears(&mut hub, 2, Relayed { data: vec![batch(2, 0, 20..23)], ..says(0, 3) });
+    deliver(&mut hub, 2, Relayed { data: vec![batch(2, 0, 20..23)], ..report(0, 3) });
     let known = |hub: &Solo<Relay>| hub.node().peers[&NodeId(2)].known.sum();
     assert_eq!(known(&hub), 3);
-    hears(&mut hub, 2, from_disk(10, 0, 0));
+    deliver(&mut hub, 2, disk_report(10, 0, 0));
     assert_eq!(known(&hub), 0);
     expect![[r#"
         Flush
@@ -212,7 +212,7 @@ fn rule_1_what_was_known_of_a_disk_is_not_known_of_the_next() {
         SetTimer(Flush, 440ms)
     "#]].assert_eq(&elapse(&mut hub, 440));
     hub.elapse(Span::from_millis(440));
-    let late = Relayed { data: vec![batch(2, 3, 23..24)], want: Some(5), ..says(0, 4) };
+    let late = Relayed { data: vec![batch(2, 3, 23..24)], want: Some(5), ..report(0, 4) };
     check(
         &expect![[r#"
             Emit(Delivered { value: 23, hops: 1 })
@@ -224,40 +224,41 @@ fn rule_1_what_was_known_of_a_disk_is_not_known_of_the_next() {
             n4 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
             SetTimer(Flush, 440ms)
         "#]],
-        &hears(&mut hub, 2, late),
+        &deliver(&mut hub, 2, late),
     );
     assert_eq!(known(&hub), 0, "only the values in a late message from a lost disk are valid");
 }
 
 #[test]
-fn what_comes_late_from_a_lost_disk_does_not_pass_for_the_disk_that_took_its_place() {
+fn only_an_answer_to_a_later_query_proves_which_disk_is_current() {
     let mut hub = node(0);
-    let speaks_now_of = |hub: &Solo<Relay>, disk| hub.node().peers[&NodeId(2)].is_latest_disk(disk);
-    hears(&mut hub, 2, from_disk(10, 0, 0));
-    hears(&mut hub, 2, from_disk(9, 0, 0));
-    assert!(speaks_now_of(&hub, 9), "it is not known yet which of the two disks is newer");
-    let early = hub.node().next_number - 1;
-    let asked = wants(&hears(&mut hub, 2, Relayed { answer: Some(early), ..from_disk(10, 0, 0) }));
-    let [(NodeId(2), number)] = asked[..] else { panic!("{asked:?}") };
-    assert!(speaks_now_of(&hub, 9), "the disk may have received this query before it was lost");
-    assert_eq!(wants(&hears(&mut hub, 2, from_disk(10, 0, 0))), [], "a query to this peer is already open");
-    let far = Relayed { answer: Some(u64::MAX), ..from_disk(10, 0, 0) };
+    let is_latest = |hub: &Solo<Relay>, disk| hub.node().peers[&NodeId(2)].is_latest_disk(disk);
+    deliver(&mut hub, 2, disk_report(10, 0, 0));
+    deliver(&mut hub, 2, disk_report(9, 0, 0));
+    assert!(is_latest(&hub, 9), "it is not known yet which of the two disks is newer");
+    let old_id = hub.node().next_query_id - 1;
+    let sent = queries(&deliver(&mut hub, 2, Relayed { answer: Some(old_id), ..disk_report(10, 0, 0) }));
+    let [(NodeId(2), id)] = sent[..] else { panic!("{sent:?}") };
+    assert!(is_latest(&hub, 9), "the disk may have received this query before it was lost");
     assert_eq!(
-        (wants(&hears(&mut hub, 2, far)), speaks_now_of(&hub, 9)),
+        queries(&deliver(&mut hub, 2, disk_report(10, 0, 0))),
+        [],
+        "a query to this peer is already open"
+    );
+    let bogus = Relayed { answer: Some(u64::MAX), ..disk_report(10, 0, 0) };
+    assert_eq!(
+        (queries(&deliver(&mut hub, 2, bogus)), is_latest(&hub, 9)),
         (vec![], true),
         "no query had this id"
     );
-    hears(&mut hub, 2, Relayed { answer: Some(number), ..from_disk(10, 0, 0) });
-    assert!(
-        speaks_now_of(&hub, 10),
-        "only a disk that still exists can answer a query sent after the change"
-    );
-    hears(&mut hub, 2, Relayed { answer: Some(number), ..from_disk(9, 0, 0) });
-    assert!(speaks_now_of(&hub, 10));
+    deliver(&mut hub, 2, Relayed { answer: Some(id), ..disk_report(10, 0, 0) });
+    assert!(is_latest(&hub, 10), "only a disk that still exists can answer a query sent after the change");
+    deliver(&mut hub, 2, Relayed { answer: Some(id), ..disk_report(9, 0, 0) });
+    assert!(is_latest(&hub, 10));
 }
 
 #[test]
-fn rule_2_and_3_what_was_sent_is_awaited_until_it_is_known_to_be_there() {
+fn sent_values_have_a_timeout_until_they_are_acknowledged() {
     let mut leaf = node(2);
     let disk = leaf.node().disk;
     leaf.request(broadcast(1));
@@ -270,7 +271,7 @@ fn rule_2_and_3_what_was_sent_is_awaited_until_it_is_known_to_be_there() {
     "#]],
         &leaf.request(broadcast(2)),
     );
-    let covers = |length| Relayed { have: vec![(NodeId(2), disk, length)], ..says(0, length) };
+    let ack = |length| Relayed { have: vec![(NodeId(2), disk, length)], ..report(0, length) };
     check(
         &expect![[r#"
             CancelTimer(Patience(n0))
@@ -278,28 +279,28 @@ fn rule_2_and_3_what_was_sent_is_awaited_until_it_is_known_to_be_there() {
             SetTimer(Patience(n0), 1.09s)
             SetTimer(Overdue, 730ms)
         "#]],
-        &hears(&mut leaf, 0, covers(1)),
+        &deliver(&mut leaf, 0, ack(1)),
     );
     check(
         &expect![[r#"
             CancelTimer(Patience(n0))
             CancelTimer(Overdue)
         "#]],
-        &hears(&mut leaf, 0, covers(2)),
+        &deliver(&mut leaf, 0, ack(2)),
     );
 }
 
 #[test]
-fn rule_4_values_are_taken_in_once_and_in_order_whenever_they_come() {
+fn reordered_values_are_delivered_once_and_in_order() {
     let mut hub = node(0);
-    let up = |start, values| Relayed { data: vec![batch(2, start, values)], ..says(0, 3) };
+    let push = |start, values| Relayed { data: vec![batch(2, start, values)], ..report(0, 3) };
     check(
         &expect![[r#"
         SetTimer(Pull, 200ms)
     "#]],
-        &hears(&mut hub, 2, up(2, 22..23)),
+        &deliver(&mut hub, 2, push(2, 22..23)),
     );
-    check(&expect![[r#""#]], &hears(&mut hub, 2, up(1, 21..22)));
+    check(&expect![[r#""#]], &deliver(&mut hub, 2, push(1, 21..22)));
     check(
         &expect![[r#"
             Emit(Delivered { value: 20, hops: 1 })
@@ -314,19 +315,19 @@ fn rule_4_values_are_taken_in_once_and_in_order_whenever_they_come() {
             SetTimer(Patience(n4), 3.09s)
             SetTimer(Flush, 440ms)
         "#]],
-        &hears(&mut hub, 2, up(0, 20..21)),
+        &deliver(&mut hub, 2, push(0, 20..21)),
     );
     check(
         &expect![[r#"
         Emit(Redundant { value: 20 })
         Emit(Redundant { value: 21 })
     "#]],
-        &hears(&mut hub, 2, up(0, 20..22)),
+        &deliver(&mut hub, 2, push(0, 20..22)),
     );
 }
 
 #[test]
-fn rule_5_a_new_hub_is_brought_what_the_last_one_did_not_scatter_and_a_new_root_scatters() {
+fn unflushed_values_go_to_the_new_hub_or_are_flushed_by_a_new_root() {
     let mut leaf = node(2);
     let disk = leaf.node().disk;
     leaf.request(broadcast(1));
@@ -334,9 +335,9 @@ fn rule_5_a_new_hub_is_brought_what_the_last_one_did_not_scatter_and_a_new_root_
         have: vec![(NodeId(2), disk, 1)],
         data: vec![batch(3, 0, 30..32)],
         flush: Some(Span::from_millis(440)),
-        ..says(0, 3)
+        ..report(0, 3)
     };
-    hears(&mut leaf, 0, flush);
+    deliver(&mut leaf, 0, flush);
     leaf.request(broadcast(2));
     leaf.elapse(Span::from_millis(200));
     expect![[r#"
@@ -380,7 +381,7 @@ fn rule_5_a_new_hub_is_brought_what_the_last_one_did_not_scatter_and_a_new_root_
 }
 
 #[test]
-fn rule_6_a_followers_values_go_up_with_ones_own() {
+fn values_of_followers_are_forwarded_to_the_hub() {
     let mut middle = node(1);
     check(
         &expect![[r#"
@@ -391,28 +392,28 @@ fn rule_6_a_followers_values_go_up_with_ones_own() {
             SetTimer(Patience(n0), 1.09s)
             SetTimer(Overdue, 730ms)
         "#]],
-        &hears(&mut middle, 3, Relayed { data: vec![batch(3, 0, 30..31)], ..says(1, 1) }),
+        &deliver(&mut middle, 3, Relayed { data: vec![batch(3, 0, 30..31)], ..report(1, 1) }),
     );
     expect![""].assert_eq(&elapse(&mut middle, 1));
 }
 
 #[test]
-fn rule_7_a_flush_says_when_the_next_one_comes_and_how_long_the_way_is() {
+fn a_flush_of_the_hub_sets_the_schedule_and_the_rtt() {
     let mut leaf = node(2);
     leaf.elapse(Span::from_millis(500));
     let flush = Relayed {
         flush: Some(Span::from_millis(1_700)),
         echo: Some((Time::ZERO + Span::from_millis(200), Span::from_millis(60))),
-        ..says(0, 0)
+        ..report(0, 0)
     };
-    hears(&mut leaf, 0, flush.clone());
-    assert_eq!(leaf.node().pace.rtt(), Span::from_millis(240));
-    let wait = leaf.node().pace.turn(leaf.now(), leaf.node().config.margin);
-    assert_eq!(wait, schedule::Turn::InSlot(Span::from_millis(1_700 - 240 - 20)));
-    hears(&mut leaf, 1, Relayed { flush: Some(Span::from_secs(9)), ..flush });
+    deliver(&mut leaf, 0, flush.clone());
+    assert_eq!(leaf.node().schedule.rtt(), Span::from_millis(240));
+    let wait = leaf.node().schedule.send_time(leaf.now(), leaf.node().config.margin);
+    assert_eq!(wait, schedule::SendTime::InSlot(Span::from_millis(1_700 - 240 - 20)));
+    deliver(&mut leaf, 1, Relayed { flush: Some(Span::from_secs(9)), ..flush });
     assert_eq!(
         wait,
-        leaf.node().pace.turn(leaf.now(), leaf.node().config.margin),
+        leaf.node().schedule.send_time(leaf.now(), leaf.node().config.margin),
         "only flushes of the hub change the schedule"
     );
 }
@@ -420,30 +421,30 @@ fn rule_7_a_flush_says_when_the_next_one_comes_and_how_long_the_way_is() {
 /// With a round-trip time of 430 ms, a node that wants to reach the hub just before its next flush waits for 430 ms. Flushes sometimes
 /// arrive more often than that, and must not postpone the message.
 #[test]
-fn flushes_that_come_early_do_not_put_off_who_waits_for_a_slot() {
+fn early_flushes_do_not_postpone_a_scheduled_message() {
     let mut leaf = node(2);
-    let mut told = Vec::new();
-    let mut flush = |leaf: &mut Solo<Relay>, at: u64| {
-        let fired = leaf.elapse(Span::from_millis(at - leaf.now().as_nanos() / 1_000_000));
-        told.extend(fired.iter().filter(|(timer, _)| *timer == Timer::Up).map(|_| at));
-        let echo = Some((Time::ZERO + Span::from_millis(at - 430), Span::ZERO));
-        hears(leaf, 0, Relayed { flush: Some(Span::from_millis(440)), echo, ..says(0, 0) });
+    let mut sent_by = Vec::new();
+    let mut flush = |leaf: &mut Solo<Relay>, ms: u64| {
+        let fired = leaf.elapse(Span::from_millis(ms - leaf.now().as_nanos() / 1_000_000));
+        sent_by.extend(fired.iter().filter(|(timer, _)| *timer == Timer::Up).map(|_| ms));
+        let echo = Some((Time::ZERO + Span::from_millis(ms - 430), Span::ZERO));
+        deliver(leaf, 0, Relayed { flush: Some(Span::from_millis(440)), echo, ..report(0, 0) });
     };
     flush(&mut leaf, 1_000);
     leaf.request(broadcast(1));
-    [1_400, 1_800, 2_200].into_iter().for_each(|at| flush(&mut leaf, at));
-    assert_eq!(told, [1_800], "the message is sent between the flushes at 1400 and 1800 ms");
+    [1_400, 1_800, 2_200].into_iter().for_each(|ms| flush(&mut leaf, ms));
+    assert_eq!(sent_by, [1_800], "the message is sent between the flushes at 1400 and 1800 ms");
 }
 
 #[test]
-fn a_flush_that_makes_for_a_sooner_slot_gives_it() {
+fn a_flush_with_an_earlier_slot_reschedules_the_message() {
     let mut leaf = node(2);
     leaf.elapse(Span::from_secs(1));
     let echo = Some((Time::ZERO + Span::from_millis(800), Span::ZERO));
-    let flush = |period| Relayed { flush: Some(period), echo, ..says(0, 0) };
-    hears(&mut leaf, 0, flush(Span::from_secs(9)));
+    let flush = |period| Relayed { flush: Some(period), echo, ..report(0, 0) };
+    deliver(&mut leaf, 0, flush(Span::from_secs(9)));
     leaf.request(broadcast(1));
-    hears(&mut leaf, 0, flush(Span::from_millis(440)));
+    deliver(&mut leaf, 0, flush(Span::from_millis(440)));
     let fired = leaf.elapse(Span::from_millis(440));
     assert!(fired.iter().any(|(timer, _)| *timer == Timer::Up), "{fired:?}");
 }

@@ -68,29 +68,29 @@ impl Default for Config {
 }
 
 /// Lifeguard's longest suspicion, in multiples of the shortest.
-const LONGEST_SUSPICION: f64 = 6.0;
+const MAX_SUSPICION_FACTOR: f64 = 6.0;
 
 impl Config {
     /// Returns how long a node waits for a direct answer.
-    pub(super) fn patience(&self) -> Span {
+    pub(super) fn ping_timeout(&self) -> Span {
         self.timeout.min(Span::from_nanos(self.period.as_nanos() / 2))
     }
 
     /// Returns how long a suspicion lasts in a cluster of this size, if other nodes have confirmed it `confirmations` times.
-    pub(super) fn suspicion_lasts(&self, members: u32, confirmations: u32) -> Span {
+    pub(super) fn suspicion_timeout(&self, members: u32, confirmations: u32) -> Span {
         let shortest = self.period.as_nanos() * u64::from(self.suspicion) * u64::from(rounds(members));
         // In a small cluster there are not enough nodes to confirm a suspicion.
         let needed = self.confirmations.min(members.saturating_sub(3));
         if needed == 0 {
             return Span::from_nanos(shortest);
         }
-        let longest = shortest as f64 * LONGEST_SUSPICION;
+        let longest = shortest as f64 * MAX_SUSPICION_FACTOR;
         let share = libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed) + 1.0);
         Span::from_nanos(((longest - (longest - shortest as f64) * share) as u64).max(shortest))
     }
 
     /// Returns how often each node repeats a piece of news in a cluster of this size.
-    pub(super) fn repeats_in(&self, members: u32) -> u32 {
+    pub(super) fn retransmit_limit(&self, members: u32) -> u32 {
         self.repeats * rounds(members)
     }
 }
@@ -107,8 +107,8 @@ mod tests {
     #[test]
     fn confirmations_shorten_a_suspicion() {
         let config = Config { confirmations: 3, ..Config::default() };
-        let seconds = |confirmations| config.suspicion_lasts(100, confirmations).as_secs_f64().round();
+        let seconds = |confirmations| config.suspicion_timeout(100, confirmations).as_secs_f64().round();
         assert_eq!([0, 1, 2, 3, 9].map(seconds), [90.0, 53.0, 31.0, 15.0, 15.0]);
-        assert_eq!(Config::default().suspicion_lasts(100, 0), Span::from_secs(15));
+        assert_eq!(Config::default().suspicion_timeout(100, 0), Span::from_secs(15));
     }
 }

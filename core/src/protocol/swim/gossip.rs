@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use super::table::News;
 use crate::base::id::NodeId;
 
-/// The order in which news is sent: the number of times that it was sent, and the age.
+/// The sort key of an update: how often it was sent, then the order of insertion.
 type Rank = (u32, u64);
 
-/// The pieces of news that are not sent often enough yet. There is at most one for each member.
+/// The updates that have not reached the retransmit limit. There is at most one for each member.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Gossip {
+pub(super) struct PiggybackQueue {
     queue: BTreeMap<Rank, News>,
     rank_of: BTreeMap<NodeId, Rank>,
-    age: u64,
+    last_seq: u64,
 }
 
-impl Gossip {
+impl PiggybackQueue {
     /// Adds a piece of news. It replaces an earlier one about the same member.
     pub(super) fn add(&mut self, news: News) {
         if let Some(rank) = self.rank_of.remove(&news.node) {
@@ -25,28 +25,28 @@ impl Gossip {
         self.insert(0, news);
     }
 
-    fn insert(&mut self, sent: u32, news: News) {
-        self.age += 1;
-        let rank = (sent, self.age);
+    fn insert(&mut self, times_sent: u32, news: News) {
+        self.last_seq += 1;
+        let rank = (times_sent, self.last_seq);
         self.queue.insert(rank, news);
         self.rank_of.insert(news.node, rank);
     }
 
-    /// Returns up to `most` pieces for a message. Each is sent `repeats` times in total.
-    pub(super) fn take(&mut self, most: usize, repeats: u32) -> Vec<News> {
-        let mut taken = Vec::new();
-        while taken.len() < most
-            && let Some(((sent, _), news)) = self.queue.pop_first()
+    /// Returns up to `max_count` pieces for a message. Each is sent `repeats` times in total.
+    pub(super) fn take(&mut self, max_count: usize, repeats: u32) -> Vec<News> {
+        let mut batch = Vec::new();
+        while batch.len() < max_count
+            && let Some(((times_sent, _), news)) = self.queue.pop_first()
         {
             self.rank_of.remove(&news.node);
-            taken.push((sent, news));
+            batch.push((times_sent, news));
         }
-        for (sent, news) in &taken {
-            if sent + 1 < repeats {
-                self.insert(sent + 1, *news);
+        for (times_sent, news) in &batch {
+            if times_sent + 1 < repeats {
+                self.insert(times_sent + 1, *news);
             }
         }
-        taken.into_iter().map(|(_, news)| news).collect()
+        batch.into_iter().map(|(_, news)| news).collect()
     }
 }
 
@@ -63,7 +63,7 @@ mod tests {
             incarnation,
             by: NodeId(9),
         };
-        let mut gossip = Gossip::default();
+        let mut gossip = PiggybackQueue::default();
         gossip.add(news(1, 1));
         gossip.add(news(2, 1));
         assert_eq!(gossip.take(1, 2), [news(1, 1)]);

@@ -21,16 +21,16 @@ pub(super) struct Probe {
 /// A pass through all nodes in a random order, so that each member is probed once in each pass. The order is a walk with a fixed step, which
 /// needs no list.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Round {
-    place: u32,
+pub(super) struct ProbeRound {
+    index: u32,
     step: u32,
-    left: u32,
+    remaining: u32,
 }
 
-impl Round {
-    pub(super) fn new(ctx: &mut Context<'_, Swim>) -> Round {
+impl ProbeRound {
+    pub(super) fn new(ctx: &mut Context<'_, Swim>) -> ProbeRound {
         let nodes = ctx.nodes().count();
-        let place = ctx.rng().below(nodes.into()) as u32;
+        let index = ctx.rng().below(nodes.into()) as u32;
         // The walk visits every node if its step and the number of nodes have no common divisor.
         let step = loop {
             let step = 1 + ctx.rng().below(nodes.into()) as u32;
@@ -38,12 +38,12 @@ impl Round {
                 break step;
             }
         };
-        Round { place, step, left: nodes }
+        ProbeRound { index, step, remaining: nodes }
     }
 }
 
-const fn greatest_common_divisor(one: u32, other: u32) -> u32 {
-    if other == 0 { one } else { greatest_common_divisor(other, one % other) }
+const fn greatest_common_divisor(a: u32, b: u32) -> u32 {
+    if b == 0 { a } else { greatest_common_divisor(b, a % b) }
 }
 
 impl Swim {
@@ -52,13 +52,14 @@ impl Swim {
         self.end_probe(ctx);
         let config = ctx.config();
         // Lifeguard: a slow node gives others more time.
-        let slowly = |span: Span| Span::from_nanos(span.as_nanos() * u64::from(self.slowness + 1));
-        let (period, timeout) = (slowly(config.period), slowly(config.patience()));
+        let scale = |span: Span| Span::from_nanos(span.as_nanos() * u64::from(self.slowness + 1));
+        let (period, timeout) = (scale(config.period), scale(config.ping_timeout()));
         ctx.set_timer(Timer::Period, period);
         if let Some(member) = self.next_member(ctx) {
-            self.last += 1;
-            self.probe = Some(Probe { number: self.last, member, is_answered: false, missing_nacks: 0 });
-            self.ping(member, self.last, ctx);
+            self.last_probe += 1;
+            self.probe =
+                Some(Probe { number: self.last_probe, member, is_answered: false, missing_nacks: 0 });
+            self.ping(member, self.last_probe, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
         // A new node contacts each of the first nodes until it knows them. Otherwise two groups may form that do not know of each other.
@@ -74,14 +75,14 @@ impl Swim {
     /// Suspects the probed member if there was no answer.
     fn end_probe(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { member, is_answered, missing_nacks, .. }) = self.probe.take() else { return };
-        let most = ctx.config().slowdown;
+        let max = ctx.config().slowdown;
         self.probes.0 += 1;
         self.probes.1 += u64::from(!is_answered);
         if is_answered {
             self.slowness = self.slowness.saturating_sub(1);
             return;
         }
-        self.slowness = (self.slowness + if most > 0 { missing_nacks.max(1) } else { 0 }).min(most);
+        self.slowness = (self.slowness + if max > 0 { missing_nacks.max(1) } else { 0 }).min(max);
         let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
             return;
         };
@@ -92,7 +93,7 @@ impl Swim {
     /// Asks other nodes to probe the member that has not answered.
     pub(super) fn ask_helpers(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { number, member, is_answered: false, .. }) = self.probe else { return };
-        let helpers = self.pick(ctx.config().helpers as usize, Some(member), ctx);
+        let helpers = self.pick_members(ctx.config().helpers as usize, Some(member), ctx);
         if let Some(probe) = &mut self.probe {
             probe.missing_nacks = helpers.len() as u32;
         }
@@ -113,14 +114,14 @@ impl Swim {
     fn next_member(&mut self, ctx: &mut Context<'_, Self>) -> Option<NodeId> {
         let nodes = self.table.nodes;
         for _ in 0..2 * nodes {
-            if self.round.left == 0 {
-                self.round = Round::new(ctx);
+            if self.round.remaining == 0 {
+                self.round = ProbeRound::new(ctx);
             }
-            self.round.left -= 1;
-            self.round.place =
-                ((u64::from(self.round.place) + u64::from(self.round.step)) % u64::from(nodes)) as u32;
-            let node = NodeId(self.round.place);
-            if node != ctx.me() && self.table.lists(node) {
+            self.round.remaining -= 1;
+            self.round.index =
+                ((u64::from(self.round.index) + u64::from(self.round.step)) % u64::from(nodes)) as u32;
+            let node = NodeId(self.round.index);
+            if node != ctx.me() && self.table.is_member(node) {
                 return Some(node);
             }
         }
@@ -128,28 +129,28 @@ impl Swim {
     }
 
     /// Returns up to `count` random members, without `except`.
-    pub(super) fn pick(
+    pub(super) fn pick_members(
         &self,
         count: usize,
         except: Option<NodeId>,
         ctx: &mut Context<'_, Self>,
     ) -> Vec<NodeId> {
         let me = ctx.me();
-        let suits = |node: NodeId| node != me && Some(node) != except && self.table.lists(node);
-        let available =
-            self.table.listed() as usize - usize::from(except.is_some_and(|node| self.table.lists(node)));
+        let is_eligible = |node: NodeId| node != me && Some(node) != except && self.table.is_member(node);
+        let available = self.table.peer_count() as usize
+            - usize::from(except.is_some_and(|node| self.table.is_member(node)));
         let mut picked = Vec::new();
         // If many nodes are gone, a list of the others is faster than drawing again and again.
         if available <= 2 * count || available * 4 < self.table.nodes as usize {
-            let mut all: Vec<NodeId> =
-                (0..self.table.nodes).map(NodeId).filter(|node| suits(*node)).collect();
-            ctx.rng().shuffle(&mut all);
-            all.truncate(count);
-            return all;
+            let mut candidates: Vec<NodeId> =
+                (0..self.table.nodes).map(NodeId).filter(|node| is_eligible(*node)).collect();
+            ctx.rng().shuffle(&mut candidates);
+            candidates.truncate(count);
+            return candidates;
         }
         while picked.len() < count {
             let node = NodeId(ctx.rng().below(self.table.nodes.into()) as u32);
-            if suits(node) && !picked.contains(&node) {
+            if is_eligible(node) && !picked.contains(&node) {
                 picked.push(node);
             }
         }
@@ -162,23 +163,22 @@ impl Swim {
 pub(super) struct ForwardedProbes(BTreeMap<u64, (NodeId, u64)>);
 
 impl ForwardedProbes {
-    /// Records that the node `asker` asked for a probe, under its own number `asked`. Forgets the oldest probes, which nobody will answer.
-    pub(super) fn insert(&mut self, number: u64, asker: NodeId, asked: u64) {
-        /// Maximum number of probes.
-        const MOST: usize = 1_000;
-        self.0.insert(number, (asker, asked));
-        if self.0.len() > MOST {
+    /// Records that probe `seq` is for `requester`, which numbers it `their_seq`. Evicts the oldest probe if there are too many.
+    pub(super) fn insert(&mut self, seq: u64, requester: NodeId, their_seq: u64) {
+        const MAX_FORWARDED_PROBES: usize = 1_000;
+        self.0.insert(seq, (requester, their_seq));
+        if self.0.len() > MAX_FORWARDED_PROBES {
             self.0.pop_first();
         }
     }
 
-    /// Returns the node that asked for a probe, and its number there.
-    pub(super) fn get(&self, number: u64) -> Option<(NodeId, u64)> {
-        self.0.get(&number).copied()
+    /// Returns the requester of a probe and the requester's sequence number for it.
+    pub(super) fn get(&self, seq: u64) -> Option<(NodeId, u64)> {
+        self.0.get(&seq).copied()
     }
 
     /// Removes a probe that was answered, and returns the same as [`get`](ForwardedProbes::get).
-    pub(super) fn remove(&mut self, number: u64) -> Option<(NodeId, u64)> {
-        self.0.remove(&number)
+    pub(super) fn remove(&mut self, seq: u64) -> Option<(NodeId, u64)> {
+        self.0.remove(&seq)
     }
 }

@@ -37,66 +37,66 @@ pub struct News {
 
 /// The state of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Entry {
+pub(super) struct MemberEntry {
     pub(super) status: Status,
     pub(super) incarnation: u32,
 }
 
 /// The incarnation of a node that has started once.
-pub(super) const FIRST: u32 = 1;
+pub(super) const FIRST_INCARNATION: u32 = 1;
 
 /// The state of all members that a node knows.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Table {
+pub(super) struct MemberTable {
     /// Whether nodes without an entry are alive in their first incarnation. Otherwise they are unknown.
-    pub(super) everybody: bool,
+    pub(super) assumes_alive: bool,
     /// Number of nodes in the cluster, known or not.
     pub(super) nodes: u32,
-    entries: BTreeMap<NodeId, Entry>,
+    entries: BTreeMap<NodeId, MemberEntry>,
     /// Number of members that are alive or suspected, without this node.
-    listed: u32,
+    peer_count: u32,
     /// Members with the status [`Status::Dead`], in ascending order. Nodes ask for them much more often than a status changes.
     dead: Vec<NodeId>,
 }
 
-impl Table {
-    pub(super) fn new(nodes: u32, everybody: bool) -> Table {
-        let listed = if everybody { nodes - 1 } else { 0 };
-        Table { everybody, nodes, entries: BTreeMap::new(), listed, dead: Vec::new() }
+impl MemberTable {
+    pub(super) fn new(nodes: u32, assumes_alive: bool) -> MemberTable {
+        let peer_count = if assumes_alive { nodes - 1 } else { 0 };
+        MemberTable { assumes_alive, nodes, entries: BTreeMap::new(), peer_count, dead: Vec::new() }
     }
 
-    pub(super) fn get(&self, node: NodeId) -> Option<Entry> {
-        let first = Entry { status: Status::Alive, incarnation: FIRST };
-        self.entries.get(&node).copied().or(self.everybody.then_some(first))
+    pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
+        let initial = MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION };
+        self.entries.get(&node).copied().or(self.assumes_alive.then_some(initial))
     }
 
-    pub(super) fn set(&mut self, node: NodeId, entry: Entry) {
-        let before = self.lists(node);
+    pub(super) fn set(&mut self, node: NodeId, entry: MemberEntry) {
+        let was_member = self.is_member(node);
         self.entries.insert(node, entry);
         match (self.dead.binary_search(&node), entry.status == Status::Dead) {
             (Err(index), true) => self.dead.insert(index, node),
             (Ok(index), false) => _ = self.dead.remove(index),
             (Ok(_), true) | (Err(_), false) => {}
         }
-        match (before, self.lists(node)) {
-            (false, true) => self.listed += 1,
-            (true, false) => self.listed -= 1,
+        match (was_member, self.is_member(node)) {
+            (false, true) => self.peer_count += 1,
+            (true, false) => self.peer_count -= 1,
             _ => {}
         }
     }
 
     /// Returns whether the node is listed as alive or suspected.
-    pub(super) fn lists(&self, node: NodeId) -> bool {
+    pub(super) fn is_member(&self, node: NodeId) -> bool {
         self.get(node).is_some_and(|entry| entry.status <= Status::Suspect)
     }
 
     /// Returns the number of members that are alive or suspected, without this node.
-    pub(super) fn listed(&self) -> u32 {
-        self.listed
+    pub(super) fn peer_count(&self) -> u32 {
+        self.peer_count
     }
 
     /// Returns the entries that differ from the first state.
-    pub(super) fn entries(&self) -> impl Iterator<Item = (NodeId, Entry)> {
+    pub(super) fn entries(&self) -> impl Iterator<Item = (NodeId, MemberEntry)> {
         self.entries.iter().map(|(node, entry)| (*node, *entry))
     }
 
@@ -105,7 +105,7 @@ impl Table {
         let mut entries = self.entries.iter().peekable();
         let mut is_alive = move |node: NodeId| match entries.next_if(|(other, _)| **other == node) {
             Some((_, entry)) => entry.status == Status::Alive,
-            None => self.everybody,
+            None => self.assumes_alive,
         };
         (0..self.nodes).map(NodeId).filter(move |node| is_alive(*node) || *node == me)
     }

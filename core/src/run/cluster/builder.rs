@@ -127,22 +127,22 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
         let text = self.scenario.concise();
-        let checked = read(of::<N>(), "the cluster", &text).unwrap_or_else(|error| panic!("{error}"));
-        let scenario = explicit(of::<N>(), &checked);
+        let validated = read(of::<N>(), "the cluster", &text).unwrap_or_else(|error| panic!("{error}"));
+        let scenario = explicit(of::<N>(), &validated);
         let mut setup: Setup<N> = scenario.setup::<N>();
         setup.operations.retain(|operation| operation.phase == Phase::Storm);
         setup.when_busy = WhenBusy::StandIn;
-        let witness = N::Workload::witness(&setup.members);
-        let mut sim = Sim::new(setup, witness).on_the_wire();
+        let collector = N::Workload::witness(&setup.members);
+        let mut sim = Sim::new(setup, collector).on_the_wire();
         sim.start_nodes();
         Cluster {
             sim,
             scenario,
             now: Time::ZERO,
-            open: Vec::new(),
+            active_faults: Vec::new(),
             triggers: Vec::new(),
             invariants: N::invariants(),
-            fails: Cell::new(false),
+            run_failed: Cell::new(false),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Single messages and timers of a cluster.
 
-use super::{Cluster, NANOSECOND, one};
+use super::{Cluster, NANOSECOND, singleton};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::Node;
@@ -46,8 +46,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.sim.timers(NodeId(node))
     }
 
-    /// Runs the cluster until the next message from one node to another arrives. What else is due until then happens, too, so a random latency is
-    /// needed for messages to overtake each other.
+    /// Runs the cluster until the next message from one node to another arrives. All earlier events are processed too, so messages overtake each
+    /// other only if the latency is random.
     ///
     /// # Panics
     /// If no such message is in flight.
@@ -66,9 +66,9 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub fn lose(&mut self, from: u32, to: u32) {
         let due = self.next_arrival(from, to);
         self.run_while(Time::from_nanos(due.as_nanos() - 1), |_| true);
-        let fault = FaultKind::Cut { from: one(from), to: one(to) };
-        let number = self.sim.add_fault(due, fault);
-        self.sim.end_fault_at(number, due + NANOSECOND);
+        let fault = FaultKind::Cut { from: singleton(from), to: singleton(to) };
+        let index = self.sim.add_fault(due, fault);
+        self.sim.end_fault_at(index, due + NANOSECOND);
         self.run_while(due + NANOSECOND, |_| true);
     }
 

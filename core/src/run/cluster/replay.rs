@@ -1,4 +1,4 @@
-//! The scenario that repeats a run by hand, and what a failed test prints.
+//! Converts a manually driven run into a scenario, which is printed if the test fails.
 
 use std::fmt::Write as _;
 
@@ -9,12 +9,12 @@ use crate::run::panics::QuietPanics;
 use crate::run::shrink::{Reason, Shrinker, shrink};
 use crate::run::{Protocol, Summary, explicit, of, run_with_stories};
 use crate::scenario::document::Raw;
-use crate::scenario::draw::written_out;
+use crate::scenario::draw::explicit_operations;
 use crate::scenario::{Choice, Scenario};
 use crate::workload::{Verdict, Workload};
 
 /// Number of smaller scenarios that are tried after a test has failed.
-const MOST_CANDIDATES: u64 = 2_000;
+const MAX_SHRINK_CANDIDATES: u64 = 2_000;
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns a scenario that repeats the run so far, event by event. After the recorded events, the cluster settles, and the judge checks
@@ -22,7 +22,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub fn scenario(&self) -> Scenario {
         const MILLISECOND: u64 = 1_000_000;
         let end = Time::from_nanos((self.now.as_nanos() / MILLISECOND + 1) * MILLISECOND);
-        let time_limit = N::Workload::time_limit(&self.scenario.workload_knobs::<N::Workload>());
+        let time_limit = N::Workload::time_limit(&self.scenario.workload_config::<N::Workload>());
         let storm_end = Time::ZERO + self.scenario.warmup + time_limit;
         let end = end.max(storm_end);
         let mut load: serde_json::Value =
@@ -32,7 +32,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         Scenario {
             workload,
             warmup: Span::ZERO,
-            operations: Some(written_out(self.sim.operations())),
+            operations: Some(explicit_operations(self.sim.operations())),
             faults: self.sim.faults().to_vec(),
             ..self.scenario.clone()
         }
@@ -41,7 +41,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Runs [`scenario`](Cluster::scenario) to its end, and judges it.
     pub fn judge(&self) -> Summary {
         let summary = run_with_stories(of::<N>(), &self.scenario(), None);
-        self.fails.set(self.fails.get() || summary.verdict == Verdict::Fail);
+        self.run_failed.set(self.run_failed.get() || summary.verdict == Verdict::Fail);
         summary
     }
 }
@@ -51,28 +51,27 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let (scenario, fails) = (self.scenario(), self.fails.get());
-            // Nodes may panic again, which a thread that panics already cannot survive.
+            let (scenario, run_failed) = (self.scenario(), self.run_failed.get());
+            // The replay may panic again. That would abort on this thread, which is already unwinding.
             let report = std::thread::scope(|scope| {
-                scope.spawn(|| report_of_failure(of::<N>(), &scenario, fails)).join().unwrap_or_default()
+                scope.spawn(|| failure_report(of::<N>(), &scenario, run_failed)).join().unwrap_or_default()
             });
             eprintln!("{report}");
         }
     }
 }
 
-/// Returns a text with a scenario that repeats the run. If the run itself `fails`, and not only the test, this is the smallest scenario that
-/// fails for the same reason.
-fn report_of_failure(protocol: &'static dyn Protocol, scenario: &Scenario, fails: bool) -> String {
+/// Returns a report with a scenario that repeats the run. If the run itself failed, and not only the test, the scenario is shrunk first.
+fn failure_report(protocol: &'static dyn Protocol, scenario: &Scenario, run_failed: bool) -> String {
     let _quiet = QuietPanics::begin();
     let mut report = String::new();
-    let drawn = explicit(protocol, scenario);
-    let smallest = match fails.then(|| Reason::of(protocol, &drawn)).flatten() {
+    let original = explicit(protocol, scenario);
+    let smallest = match run_failed.then(|| Reason::of(protocol, &original)).flatten() {
         Some((reason, _)) => {
-            let mut shrinker = Shrinker::new(drawn);
-            let holds = |candidate: &Scenario| reason.holds(protocol, candidate);
-            while shrinker.decided() < MOST_CANDIDATES && shrinker.candidate().is_some() {
-                shrink(&mut shrinker, 1, holds, |_| true);
+            let mut shrinker = Shrinker::new(original);
+            let still_fails = |candidate: &Scenario| reason.holds(protocol, candidate);
+            while shrinker.decided() < MAX_SHRINK_CANDIDATES && shrinker.candidate().is_some() {
+                shrink(&mut shrinker, 1, still_fails, |_| true);
             }
             _ = writeln!(
                 report,
@@ -102,7 +101,7 @@ mod tests {
     use crate::workload::broadcast::{Broadcast, Request, Response};
     use crate::{NodeId, Value, ValueSet};
 
-    /// A newcomer's protocol: it forgets a value when it gets the third one.
+    /// A buggy protocol: it forgets its values when it gets the third one.
     struct Forgetful(ValueSet);
 
     impl Node for Forgetful {
@@ -130,30 +129,30 @@ mod tests {
             &self.0
         }
         fn invariants() -> Invariants<Self> {
-            let mut most = 0;
+            let mut max_count = 0;
             Invariants::<Self>::new().always("no value is forgotten", move |view| {
                 let count = view.nodes().map(|(_, node)| node.0.len()).sum();
-                most = most.max(count);
-                count == most
+                max_count = max_count.max(count);
+                count == max_count
             })
         }
     }
 
     #[test]
-    fn a_broken_invariant_in_a_test_ends_as_a_scenario_of_three_steps() {
-        let failing = std::panic::catch_unwind(|| {
+    fn a_broken_invariant_shrinks_to_at_most_three_steps() {
+        let result = std::panic::catch_unwind(|| {
             let mut cluster = Cluster::<Forgetful>::new(4).latency(ms(10)).load(5.0, secs(10)).start();
             cluster.partition([&[0][..], &[1, 2, 3]]);
             cluster.run_for(secs(20));
         });
-        assert!(failing.is_err(), "the invariant stops the test");
+        assert!(result.is_err(), "the invariant stops the test");
         let mut cluster = Cluster::<Forgetful>::new(4).latency(ms(10)).start();
         cluster.invariants = Invariants::new();
         cluster.partition([&[0][..], &[1, 2, 3]]);
         for value in 0..20 {
             cluster.call(value % 4, Request::Broadcast { message: Value::from(i64::from(value)) }).unwrap();
         }
-        let report = report_of_failure(of::<Forgetful>(), &cluster.scenario(), true);
+        let report = failure_report(of::<Forgetful>(), &cluster.scenario(), true);
         assert!(report.contains("no value is forgotten"), "{report}");
         let steps = report.matches("\"at\": ").count();
         assert!((1..=3).contains(&steps), "{report}");

@@ -13,47 +13,49 @@ use crate::sim::network::{Latency, LinkOverride, NetworkConfig};
 /// The network loses and duplicates no messages, and each link has a constant latency. There are no deviations yet. Nodes still draw
 /// random numbers from the seed.
 pub fn base(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-    let certain = Scenario {
-        network: network(&scenario.network),
-        regions: scenario.regions.as_ref().map(Regions::certain),
+    let baseline = Scenario {
+        network: deterministic_network(&scenario.network),
+        regions: scenario.regions.as_ref().map(Regions::to_deterministic),
         deviations: Vec::new(),
         ..scenario.clone()
     };
-    let Scenario { faults, .. } = explicit(protocol, &certain);
-    let faults = faults.into_iter().filter_map(fault).collect();
+    let Scenario { faults, .. } = explicit(protocol, &baseline);
+    let faults = faults.into_iter().filter_map(deterministic_fault).collect();
     // Draw the operations again, because they can depend on the faults.
-    explicit(protocol, &Scenario { faults, nemesis: None, ..certain })
+    explicit(protocol, &Scenario { faults, nemesis: None, ..baseline })
 }
 
-fn network(network: &NetworkConfig) -> NetworkConfig {
+fn deterministic_network(deterministic_network: &NetworkConfig) -> NetworkConfig {
     NetworkConfig {
-        latency: latency(network.latency),
-        client_latency: latency(network.client_latency),
+        latency: constant_latency(deterministic_network.latency),
+        client_latency: constant_latency(deterministic_network.client_latency),
         loss: Chance::NEVER,
         duplicate: Chance::NEVER,
-        order: network.order,
-        links: network.links.iter().filter_map(link).collect(),
-        bandwidth: network.bandwidth.clone(),
+        order: deterministic_network.order,
+        links: deterministic_network.links.iter().filter_map(deterministic_link).collect(),
+        bandwidth: deterministic_network.bandwidth.clone(),
         regions: None,
     }
 }
 
 /// Returns the override of a link without its randomness, or `None` if nothing is left.
-fn link(change: &LinkOverride) -> Option<LinkOverride> {
-    let latency = change.latency.map(latency)?;
+fn deterministic_link(change: &LinkOverride) -> Option<LinkOverride> {
+    let latency = change.latency.map(constant_latency)?;
     Some(LinkOverride { latency: Some(latency), loss: None, duplicate: None, ..change.clone() })
 }
 
-fn fault(fault: Fault) -> Option<Fault> {
-    match &fault.fault {
-        FaultKind::Link(change) => Some(Fault { fault: FaultKind::Link(link(change)?), ..fault }),
-        _ => Some(fault),
+fn deterministic_fault(deterministic_fault: Fault) -> Option<Fault> {
+    match &deterministic_fault.fault {
+        FaultKind::Link(change) => {
+            Some(Fault { fault: FaultKind::Link(deterministic_link(change)?), ..deterministic_fault })
+        }
+        _ => Some(deterministic_fault),
     }
 }
 
 /// Replaces a random latency by its mean or median.
-fn latency(latency: Latency) -> Latency {
-    Latency::Constant(match latency {
+fn constant_latency(constant_latency: Latency) -> Latency {
+    Latency::Constant(match constant_latency {
         Latency::Constant(span) => span,
         Latency::Uniform { min, max } => Span::from_nanos(min.as_nanos().midpoint(max.as_nanos())),
         Latency::Exponential { mean } => mean,

@@ -16,35 +16,35 @@ pub(super) fn enumerate_injections(
     bounds: &Bounds,
     storm_end: Time,
 ) -> Vec<Candidate> {
-    let quiet = delayed_deliveries(decisions);
-    let is_meant = |node: NodeId| bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node));
-    let mut all = Vec::new();
-    for (decision, quiet) in decisions.iter().zip(quiet) {
+    let late_times = delayed_deliveries(decisions);
+    let in_bounds = |node: NodeId| bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node));
+    let mut candidates = Vec::new();
+    for (decision, late_time) in decisions.iter().zip(late_times) {
         let InjectionPointId { at, what, nth } = decision.decided;
-        let mut add = |it| all.push(Candidate { it, changes_state: decision.bears });
+        let mut add = |deviation| candidates.push(Candidate { deviation, changes_state: decision.bears });
         match what {
-            InjectionTarget::Message { from, to } if is_meant(from) => {
+            InjectionTarget::Message { from, to } if in_bounds(from) => {
                 let late = |until| Late { from, to, at, nth, until };
                 // Deliver the message just after all other messages that are in flight at the same time, or at the end of the storm.
-                let lates = || quiet.into_iter().chain([storm_end]).filter(|until| *until > decision.due);
+                let times = || late_time.into_iter().chain([storm_end]).filter(|until| *until > decision.due);
                 for kind in &bounds.kinds {
                     match kind {
                         Kind::Lose => add(Deviation::Lose(Sent { from, to, at, nth })),
-                        Kind::Delay => lates().for_each(|until| add(Deviation::Delay(late(until)))),
-                        Kind::Duplicate => lates().for_each(|until| add(Deviation::Duplicate(late(until)))),
+                        Kind::Delay => times().for_each(|until| add(Deviation::Delay(late(until)))),
+                        Kind::Duplicate => times().for_each(|until| add(Deviation::Duplicate(late(until)))),
                         Kind::Crash | Kind::Wipe | Kind::Pause => {}
                     }
                 }
             }
-            InjectionTarget::Input { node, input } if is_meant(node) => {
-                let spell =
+            InjectionTarget::Input { node, input } if in_bounds(node) => {
+                let outage =
                     |side| NodeOutage { node, at, when: When { side, input }, nth, lasts: bounds.lasting };
                 for kind in &bounds.kinds {
                     match kind {
-                        Kind::Crash => SIDES.iter().for_each(|side| add(Deviation::Crash(spell(*side)))),
-                        Kind::Wipe => SIDES.iter().for_each(|side| add(Deviation::Wipe(spell(*side)))),
+                        Kind::Crash => SIDES.iter().for_each(|side| add(Deviation::Crash(outage(*side)))),
+                        Kind::Wipe => SIDES.iter().for_each(|side| add(Deviation::Wipe(outage(*side)))),
                         // There is no pause after an input, because it would equal a pause before the next input.
-                        Kind::Pause => add(Deviation::Pause(spell(Side::Before))),
+                        Kind::Pause => add(Deviation::Pause(outage(Side::Before))),
                         Kind::Lose | Kind::Delay | Kind::Duplicate => {}
                     }
                 }
@@ -52,7 +52,7 @@ pub(super) fn enumerate_injections(
             InjectionTarget::Message { .. } | InjectionTarget::Input { .. } => {}
         }
     }
-    all
+    candidates
 }
 
 /// Returns a delivery time for each delayed message: just after the last message of its group has arrived.
@@ -61,9 +61,9 @@ pub(super) fn enumerate_injections(
 /// because a delay would not change the order.
 fn delayed_deliveries(decisions: &[InjectionPoint]) -> Vec<Option<Time>> {
     let is_message =
-        |place: &usize| matches!(decisions[*place].decided.what, InjectionTarget::Message { .. });
+        |index: &usize| matches!(decisions[*index].decided.what, InjectionTarget::Message { .. });
     let messages: Vec<usize> = (0..decisions.len()).filter(is_message).collect();
-    let mut quiet = vec![None; decisions.len()];
+    let mut late_times = vec![None; decisions.len()];
     let mut first = 0;
     while first < messages.len() {
         let (mut end, mut next) = (first, first);
@@ -77,12 +77,12 @@ fn delayed_deliveries(decisions: &[InjectionPoint]) -> Vec<Option<Time>> {
             next += 1;
             end = next;
         }
-        let after = decisions[last].due + Span::from_nanos(1);
+        let late_time = decisions[last].due + Span::from_nanos(1);
         messages[first..end]
             .iter()
-            .filter(|place| **place != last)
-            .for_each(|place| quiet[*place] = Some(after));
+            .filter(|index| **index != last)
+            .for_each(|index| late_times[*index] = Some(late_time));
         first = end;
     }
-    quiet
+    late_times
 }

@@ -77,22 +77,28 @@ impl Part {
     pub(super) fn add(&mut self, failure: Option<Failure>) {
         self.runs += 1;
         if let Some(Failure { class, fingerprint, deviations }) = failure {
-            self.sort(FailureKind { class, fingerprint, count: 1, first: deviations, place: self.runs });
+            self.merge_failure(FailureKind {
+                class,
+                fingerprint,
+                count: 1,
+                first: deviations,
+                place: self.runs,
+            });
         }
     }
 
-    fn sort(&mut self, more: FailureKind) {
-        let mut same = self.failures.iter_mut();
-        match same.find(|it| (it.class, &it.fingerprint) == (more.class, &more.fingerprint)) {
-            Some(same) => same.count += more.count,
-            None => self.failures.push(more),
+    fn merge_failure(&mut self, new: FailureKind) {
+        let mut kinds = self.failures.iter_mut();
+        match kinds.find(|kind| (kind.class, &kind.fingerprint) == (new.class, &new.fingerprint)) {
+            Some(kind) => kind.count += new.count,
+            None => self.failures.push(new),
         }
     }
 
     /// Appends the results of the runs that follow.
     pub fn join(&mut self, next: Part) {
-        for sort in next.failures {
-            self.sort(FailureKind { place: self.runs + sort.place, ..sort });
+        for kind in next.failures {
+            self.merge_failure(FailureKind { place: self.runs + kind.place, ..kind });
         }
         self.runs += next.runs;
         self.cut_off |= next.cut_off;
@@ -100,12 +106,12 @@ impl Part {
 
     /// Returns the number of failing runs of this class.
     pub fn failing(&self, class: Class) -> u64 {
-        self.failures.iter().filter(|sort| sort.class == class).map(|sort| sort.count).sum()
+        self.failures.iter().filter(|kind| kind.class == class).map(|kind| kind.count).sum()
     }
 
     /// Returns the first failure of this class.
     pub fn first(&self, class: Class) -> Option<&FailureKind> {
-        self.failures.iter().filter(|sort| sort.class == class).min_by_key(|sort| sort.place)
+        self.failures.iter().filter(|kind| kind.class == class).min_by_key(|kind| kind.place)
     }
 }
 
@@ -149,23 +155,23 @@ impl Found {
     /// Returns the highest number of deviations up to which every run was made and none broke the protocol. `None` if the run without
     /// deviations breaks it or is missing.
     pub fn closed(&self) -> Option<u32> {
-        let closed =
+        let passed_levels =
             self.0.iter().take_while(|(_, level)| level.is_whole() && level.failing(Class::Broken) == 0);
-        closed.last().map(|(deviations, _)| *deviations)
+        passed_levels.last().map(|(deviations, _)| *deviations)
     }
 
     /// Removes the results that an unsharded exploration would not have. A shard does not see the failures of the other shards, so it can
     /// continue with more deviations than necessary.
     #[must_use]
     pub fn as_if_whole(self) -> Found {
-        let mut whole = Found::default();
+        let mut results = Found::default();
         for (deviations, level) in self.0 {
-            if whole.is_over() {
+            if results.is_over() {
                 break;
             }
-            whole.0.insert(deviations, level);
+            results.0.insert(deviations, level);
         }
-        whole
+        results
     }
 
     /// Returns whether the minimum number of deviations that break the protocol is known.
@@ -234,19 +240,19 @@ impl fmt::Display for OfShard<'_> {
 }
 
 impl Found {
-    fn write(&self, f: &mut fmt::Formatter<'_>, closed: &str, none: &str) -> fmt::Result {
+    fn write(&self, f: &mut fmt::Formatter<'_>, pass_label: &str, no_runs_text: &str) -> fmt::Result {
         for (deviations, level) in &self.0 {
             let label = match (level.failing(Class::Broken), level.cut_off) {
-                (0, false) => format!("{closed} {deviations}"),
+                (0, false) => format!("{pass_label} {deviations}"),
                 (0, true) => format!("cut off at {deviations}"),
                 _ => format!("at {deviations}"),
             };
-            writeln!(f, "{label:<15} {}", describe_level(level, none))?;
+            writeln!(f, "{label:<15} {}", describe_level(level, no_runs_text))?;
         }
         for (class, label) in [(Class::Broken, "fewest"), (Class::NoDiskLeft, "no disk left")] {
-            if let Some((deviations, sort)) = self.fewest(class) {
-                writeln!(f, "{label:<15} {deviations}: {}", sort.fingerprint)?;
-                for deviation in &sort.first {
+            if let Some((deviations, kind)) = self.fewest(class) {
+                writeln!(f, "{label:<15} {deviations}: {}", kind.fingerprint)?;
+                for deviation in &kind.first {
                     writeln!(f, "{:<15}   {deviation}", "")?;
                 }
             }
@@ -255,19 +261,19 @@ impl Found {
     }
 }
 
-fn describe_level(level: &Level, none: &str) -> String {
+fn describe_level(level: &Level, no_runs_text: &str) -> String {
     let runs = match (level.runs, level.cut_off) {
-        (0, false) => return none.to_owned(),
+        (0, false) => return no_runs_text.to_owned(),
         (1, _) => "1 run".to_owned(),
         (runs, _) => format!("{} runs", grouped(runs)),
     };
-    let sorts = level.failures.iter().map(|sort| {
-        let class = match sort.class {
+    let kinds = level.failures.iter().map(|kind| {
+        let class = match kind.class {
             Class::NoDiskLeft => " (no disk left)",
             Class::Broken | Class::Unknown => "",
         };
-        format!("{} x {}{class}", grouped(sort.count), sort.fingerprint)
+        format!("{} x {}{class}", grouped(kind.count), kind.fingerprint)
     });
-    let sorts: Vec<String> = sorts.collect();
-    if sorts.is_empty() { format!("{runs}, none fails") } else { format!("{runs}; {}", sorts.join("; ")) }
+    let kinds: Vec<String> = kinds.collect();
+    if kinds.is_empty() { format!("{runs}, none fails") } else { format!("{runs}; {}", kinds.join("; ")) }
 }

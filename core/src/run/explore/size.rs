@@ -18,7 +18,7 @@ const MAX_COUNTED_SETS: u64 = 300;
 const SAMPLED_PATHS: u64 = 100;
 /// 2^64 divided by the golden ratio. Multiples of it, modulo 2^64, spread the first branches of the paths evenly, whatever the number of
 /// paths.
-const GOLDEN: u64 = 0x9E37_79B9_7F4A_7C15;
+const GOLDEN_GAMMA: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// A number of runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,52 +44,52 @@ impl fmt::Display for Size {
 }
 
 impl Explorer<'_> {
-    /// Returns the number of runs with this number of deviations. `one_less` is the number of runs with one deviation less.
+    /// Returns the number of runs with this number of deviations. `parent_runs` is the number of runs with one deviation less.
     ///
-    /// Calls `goes_on` repeatedly, and returns `None` if it returns `false` before there is a result.
+    /// Returns `None` if `keep_going` returns `false` before there is a result.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`](crate::run::Protocol::run) does.
-    pub fn size(&self, deviations: u32, one_less: u64, goes_on: &dyn Fn() -> bool) -> Option<Size> {
-        let Some(behind_first) = deviations.checked_sub(1) else { return Some(Size::Exactly(1)) };
-        if behind_first == 0 || self.firsts.is_empty() {
+    pub fn size(&self, deviations: u32, parent_runs: u64, keep_going: &dyn Fn() -> bool) -> Option<Size> {
+        let Some(depth) = deviations.checked_sub(1) else { return Some(Size::Exactly(1)) };
+        if depth == 0 || self.roots.is_empty() {
             return Some(Size::Exactly(self.ways() as u64));
         }
         let mut trials = self.protocol.trials(self.scenario);
-        if one_less <= MAX_COUNTED_SETS {
-            let count = self.count(&mut *trials, &self.firsts, (&mut Vec::new(), behind_first), goes_on);
+        if parent_runs <= MAX_COUNTED_SETS {
+            let count = self.count_sets(&mut *trials, &self.roots, (&mut Vec::new(), depth), keep_going);
             return count.map(Size::Exactly);
         }
-        let (mut fewer, mut all) = (0.0, 0.0);
+        let (mut parents, mut leaves) = (0.0, 0.0);
         for products in (0..SAMPLED_PATHS)
-            .take_while(|_| goes_on())
-            .map(|way| self.sample_path(&mut *trials, way, behind_first))
+            .take_while(|_| keep_going())
+            .map(|sample| self.sample_path(&mut *trials, sample, depth))
         {
-            fewer += products[0];
-            all += products[1];
+            parents += products[0];
+            leaves += products[1];
         }
-        (all > 0.0).then(|| Size::About((one_less as f64 * all / fewer) as u64))
+        (leaves > 0.0).then(|| Size::About((parent_runs as f64 * leaves / parents) as u64))
     }
 
-    /// Counts the sets that extend `set` by one of the candidates in `next` and then by `more` further deviations.
-    fn count(
+    /// Counts the sets that extend `set` by one of the candidates in `next` and then by `depth` further deviations.
+    fn count_sets(
         &self,
         trials: &mut dyn RepeatedRuns,
         next: &[Candidate],
-        (set, more): (&mut Vec<Deviation>, u32),
-        goes_on: &dyn Fn() -> bool,
+        (set, depth): (&mut Vec<Deviation>, u32),
+        keep_going: &dyn Fn() -> bool,
     ) -> Option<u64> {
-        if more == 0 {
+        if depth == 0 {
             return Some(next.len() as u64);
         }
         let mut count = 0;
         for candidate in next {
-            if !goes_on() {
+            if !keep_going() {
                 return None;
             }
-            set.push(candidate.it);
-            let behind = self.candidates(trials, set);
-            count += self.count(trials, &behind, (set, more - 1), goes_on)?;
+            set.push(candidate.deviation);
+            let children = self.candidates(trials, set);
+            count += self.count_sets(trials, &children, (set, depth - 1), keep_going)?;
             set.pop();
         }
         Some(count)
@@ -97,17 +97,17 @@ impl Explorer<'_> {
 
     /// Follows one random path through the tree of deviation sets. Returns the product of the numbers of branches on the path: without the
     /// last level, and with the last level.
-    fn sample_path(&self, trials: &mut dyn RepeatedRuns, way: u64, behind_first: u32) -> [f64; 2] {
-        let place = |branches: usize, part: u64| ((branches as u128 * u128::from(part)) >> 64) as usize;
-        let mut chance = Key::new(way, "size").stream();
-        let first = &self.firsts[place(self.firsts.len(), way.wrapping_mul(GOLDEN))];
-        let (mut set, mut products) = (vec![first.it], [1.0, self.firsts.len() as f64]);
-        for step in 1..=behind_first {
+    fn sample_path(&self, trials: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
+        let pick = |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
+        let mut rng = Key::new(sample, "size").stream();
+        let first = &self.roots[pick(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
+        let (mut set, mut products) = (vec![first.deviation], [1.0, self.roots.len() as f64]);
+        for step in 1..=depth {
             let next = self.candidates(trials, &set);
             products = [products[1], products[1] * next.len() as f64];
-            match next.get(place(next.len(), chance.word())) {
-                Some(taken) => set.push(taken.it),
-                None if step < behind_first => return [0.0; 2],
+            match next.get(pick(next.len(), rng.word())) {
+                Some(candidate) => set.push(candidate.deviation),
+                None if step < depth => return [0.0; 2],
                 None => {}
             }
         }

@@ -9,7 +9,7 @@ use crate::workload::Metric;
 
 /// Maximum number of events of a candidate, as a multiple of the events in the original run. A run that does not end is a different
 /// failure, so there is no need to wait for it.
-const MORE_EVENTS: u64 = 4;
+const MAX_EVENTS_FACTOR: u64 = 4;
 
 /// Why a scenario fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct Reason {
     no_disk_left: bool,
     /// Whether all nodes can reach each other over neighbours.
     is_connected: bool,
-    most_events: u64,
+    max_events: u64,
 }
 
 /// Name of the figure in which all workloads count acknowledged requests.
@@ -35,14 +35,14 @@ impl Reason {
     pub fn of(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
         let summary = protocol.run(scenario, None, None);
         let fingerprint = summary.fingerprint(scenario)?;
-        let most_events = summary.counters.events.saturating_mul(MORE_EVENTS).saturating_add(10_000);
+        let max_events = summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000);
         let mut reason = Reason {
             fingerprint,
             needs_storm: false,
             has_acknowledgements: has_acknowledged(&summary),
             no_disk_left: has_no_disk_left(protocol, scenario, &summary),
             is_connected: is_connected(scenario),
-            most_events,
+            max_events,
         };
         reason.needs_storm = reason.passes_without_faults(protocol, scenario);
         Some((reason, summary))
@@ -50,22 +50,22 @@ impl Reason {
 
     /// Returns whether another scenario fails for the same reason.
     ///
-    /// If the original scenario passes without its faults and message loss, `other` must pass without them, too. Otherwise the
-    /// cause may be a topology that removed nodes have split. If the original run acknowledged a request, the run of `other` must
+    /// If the original scenario passes without its faults and message loss, `candidate` must pass without them, too. Otherwise the
+    /// cause may be a topology that removed nodes have split. If the original run acknowledged a request, the run of `candidate` must
     /// acknowledge one, too. Without an acknowledged request there is nothing to judge.
     ///
-    /// If the original fails even without faults, nothing shows that the nodes of `other` can reach each other. So their neighbours must
-    /// connect them, as in the original. The same holds if some links never work.
-    pub fn holds(&self, protocol: &dyn Protocol, other: &Scenario) -> bool {
-        let needs_connection = self.keeps_connected() || dead_links(other).next().is_some();
-        if self.is_connected && needs_connection && !is_connected(other) {
+    /// If the original fails even without faults, or if some links never work, that test cannot detect a split topology. Then `candidate` must be
+    /// connected if the original is.
+    pub fn holds(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
+        let needs_connection = self.keeps_connected() || dead_links(candidate).next().is_some();
+        if self.is_connected && needs_connection && !is_connected(candidate) {
             return false;
         }
-        let summary = self.run(protocol, other);
-        summary.fingerprint(other).as_ref() == Some(&self.fingerprint)
+        let summary = self.run(protocol, candidate);
+        summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
             && (!self.has_acknowledgements || has_acknowledged(&summary))
-            && self.no_disk_left == has_no_disk_left(protocol, other, &summary)
-            && (!self.needs_storm || self.passes_without_faults(protocol, other))
+            && self.no_disk_left == has_no_disk_left(protocol, candidate, &summary)
+            && (!self.needs_storm || self.passes_without_faults(protocol, candidate))
     }
 
     /// Returns whether the neighbours of a smaller scenario must connect all nodes.
@@ -84,7 +84,7 @@ impl Reason {
     }
 
     fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
-        let max_events = scenario.max_events.min(self.most_events);
+        let max_events = scenario.max_events.min(self.max_events);
         protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
     }
 }

@@ -27,8 +27,8 @@ impl<'a> Reference<'a> {
     /// Returns the protocol `name` with its default settings, unless it fails the original scenario, too.
     pub fn new(protocol: &'a dyn Protocol, name: &str, failing: &Scenario) -> Option<Reference<'a>> {
         let choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
-        let plain = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };
-        let choice = read(protocol, "the reference", &plain.concise()).ok()?.protocol;
+        let scenario = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };
+        let choice = read(protocol, "the reference", &scenario.concise()).ok()?.protocol;
         Some(Reference { protocol, choice }).filter(|reference| reference.passes(failing))
     }
 
@@ -48,7 +48,7 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         None => Adjacency::new(scenario.topology, &members),
     };
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
-    let is_open = |one, other| !dead.iter().any(|it| it.covers(one, other) || it.covers(other, one));
+    let is_open = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
     let mut reached = vec![false; members.count() as usize];
     let mut queue: Vec<NodeId> = members.iter().take(1).collect();
     let mut missing = members.present();
@@ -59,9 +59,9 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         missing -= 1;
         match neighbours.of(node) {
             None if dead.is_empty() => return true,
-            None => queue.extend(unreached(&members, &reached).filter(|other| is_open(node, *other))),
-            Some(near) => {
-                let next = near.iter().filter(|other| !reached[other.index()] && is_open(node, **other));
+            None => queue.extend(unreached(&members, &reached).filter(|peer| is_open(node, *peer))),
+            Some(peers) => {
+                let next = peers.iter().filter(|peer| !reached[peer.index()] && is_open(node, **peer));
                 queue.extend(next);
             }
         }
@@ -75,12 +75,12 @@ fn unreached<'a>(members: &'a Members, reached: &'a [bool]) -> impl Iterator<Ite
 
 /// Returns the changes that drop all messages of some links during the whole run, or from some time on.
 pub(super) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
-    let for_ever = scenario.faults.iter().filter(|fault| fault.lasts == Some(crate::base::time::Span::EVER));
-    let for_ever = for_ever.filter_map(|fault| match &fault.fault {
+    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(crate::base::time::Span::EVER));
+    let permanent = permanent.filter_map(|fault| match &fault.fault {
         FaultKind::Link(change) => Some(change),
         _ => None,
     });
-    scenario.network.links.iter().chain(for_ever).filter(|change| change.loss == Some(Chance::ALWAYS))
+    scenario.network.links.iter().chain(permanent).filter(|change| change.loss == Some(Chance::ALWAYS))
 }
 
 #[cfg(test)]
@@ -89,32 +89,32 @@ mod tests {
     use crate::protocol::gossip::Gossip;
     use crate::run::of;
 
-    fn scenario(more: &str) -> Scenario {
+    fn scenario(extra: &str) -> Scenario {
         let text = format!(
             r#"{{ "name": "x", "nodes": 4, "protocol": {{ "gossip": {{}} }}, "settle": "2s",
                 "workload": {{ "broadcast": {{ "time_limit": "4s" }} }},
-                "operations": [{{ "at": "1s", "node": "n0", "request": {{ "type": "broadcast", "message": 1 }} }}] {more} }}"#
+                "operations": [{{ "at": "1s", "node": "n0", "request": {{ "type": "broadcast", "message": 1 }} }}] {extra} }}"#
         );
         read(of::<Gossip>(), "a scenario", &text).unwrap_or_else(|error| panic!("{error}"))
     }
 
     #[test]
     fn nodes_are_connected_over_neighbours_with_working_links() {
-        let only = r#""network": { "links": [{ "loss": 1 }] }"#;
-        let dead = r#""network": { "links": [{ "between": [["n1"], ["n2"]], "loss": 1 }] }"#;
-        for (more, expected) in [
+        let all_dead = r#""network": { "links": [{ "loss": 1 }] }"#;
+        let one_dead = r#""network": { "links": [{ "between": [["n1"], ["n2"]], "loss": 1 }] }"#;
+        for (extra, expected) in [
             ("", true),
             (r#", "topology": "line""#, true),
             (r#", "topology": "line", "absent": ["n3"]"#, true),
             (r#", "topology": "line", "absent": ["n1"]"#, false),
             (r#", "topology": "total", "absent": ["n1"]"#, true),
             (r#", "edges": [["n0", "n1"], ["n2", "n3"]]"#, false),
-            (&format!(r#", "topology": "line", {dead}"#), false),
-            (&format!(r#", "topology": "ring", {dead}"#), true),
-            (&format!(r#", "topology": "total", {dead}"#), true),
-            (&format!(r#", "topology": "total", {only}"#), false),
+            (&format!(r#", "topology": "line", {one_dead}"#), false),
+            (&format!(r#", "topology": "ring", {one_dead}"#), true),
+            (&format!(r#", "topology": "total", {one_dead}"#), true),
+            (&format!(r#", "topology": "total", {all_dead}"#), false),
         ] {
-            assert_eq!(is_connected(&scenario(more)), expected, "{more}");
+            assert_eq!(is_connected(&scenario(extra)), expected, "{extra}");
         }
     }
 

@@ -13,54 +13,54 @@ use crate::base::rng::Reseed;
 struct Samples {
     waiting: Vec<Reseed>,
     running: usize,
-    ended: Vec<ReplayOutcome>,
+    outcomes: Vec<ReplayOutcome>,
     is_closed: bool,
 }
 
 /// The threads of a search.
 #[derive(Debug, Default)]
-pub(super) struct Threads {
+pub(super) struct ReplayPool {
     samples: Mutex<Samples>,
     changed: Condvar,
 }
 
 /// A run that a thread has taken. Dropping it reports the end of the run, even if the run panics.
-struct Running<'a>(&'a Threads, Option<ReplayOutcome>);
+struct ReplayGuard<'a>(&'a ReplayPool, Option<ReplayOutcome>);
 
-impl Drop for Running<'_> {
+impl Drop for ReplayGuard<'_> {
     fn drop(&mut self) {
         let mut samples = self.0.lock();
         samples.running -= 1;
-        samples.ended.extend(self.1);
+        samples.outcomes.extend(self.1);
         self.0.changed.notify_all();
     }
 }
 
-impl Threads {
+impl ReplayPool {
     fn lock(&self) -> MutexGuard<'_, Samples> {
         // A run that panics holds no lock.
         self.samples.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn take(&self, samples: &mut Samples) -> Option<(Reseed, Running<'_>)> {
+    fn take(&self, samples: &mut Samples) -> Option<(Reseed, ReplayGuard<'_>)> {
         let reseed = samples.waiting.pop()?;
         samples.running += 1;
-        Some((reseed, Running(self, None)))
+        Some((reseed, ReplayGuard(self, None)))
     }
 
     /// Performs runs until the search ends.
-    fn work(&self, mut future: impl FnMut(Reseed) -> ReplayOutcome) {
+    fn work(&self, mut replay: impl FnMut(Reseed) -> ReplayOutcome) {
         loop {
             let mut samples = self.lock();
-            let (reseed, mut running) = loop {
+            let (reseed, mut guard) = loop {
                 match self.take(&mut samples) {
-                    Some(taken) => break taken,
+                    Some(job) => break job,
                     None if samples.is_closed => return,
                     None => samples = self.changed.wait(samples).unwrap_or_else(PoisonError::into_inner),
                 }
             };
             drop(samples);
-            running.1 = Some(future(reseed));
+            guard.1 = Some(replay(reseed));
         }
     }
 
@@ -69,7 +69,7 @@ impl Threads {
         &self,
         runs: impl Iterator<Item = Reseed>,
         stop: &AtomicBool,
-        future: &mut impl FnMut(Reseed) -> ReplayOutcome,
+        replay: &mut impl FnMut(Reseed) -> ReplayOutcome,
     ) -> Option<Vec<ReplayOutcome>> {
         self.lock().waiting.extend(runs);
         self.changed.notify_all();
@@ -78,16 +78,16 @@ impl Threads {
             if stop.load(Ordering::Relaxed) {
                 samples.waiting.clear();
             }
-            if let Some((reseed, mut running)) = self.take(&mut samples) {
+            if let Some((reseed, mut guard)) = self.take(&mut samples) {
                 drop(samples);
-                running.1 = Some(future(reseed));
+                guard.1 = Some(replay(reseed));
                 continue;
             }
             while samples.running > 0 {
                 samples = self.changed.wait(samples).unwrap_or_else(PoisonError::into_inner);
             }
-            let ended = std::mem::take(&mut samples.ended);
-            return (!stop.load(Ordering::Relaxed)).then_some(ended);
+            let outcomes = std::mem::take(&mut samples.outcomes);
+            return (!stop.load(Ordering::Relaxed)).then_some(outcomes);
         }
     }
 
@@ -97,27 +97,27 @@ impl Threads {
     }
 }
 
-/// Calls `search` with threads for its runs, `jobs` including the calling one. `future` is called once on each thread, and creates the function
+/// Calls `search` with threads for its runs, `jobs` including the calling one. `new_replay` is called once on each thread, and creates the function
 /// that performs a run.
 ///
 /// # Panics
 /// If a run panics.
 pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
     jobs: usize,
-    future: impl Fn() -> F + Sync,
-    search: impl FnOnce(&Threads, F) -> T,
+    new_replay: impl Fn() -> F + Sync,
+    search: impl FnOnce(&ReplayPool, F) -> T,
 ) -> T {
-    let (threads, future) = (Threads::default(), &future);
+    let (pool, new_replay) = (ReplayPool::default(), &new_replay);
     std::thread::scope(|scope| {
         for _ in 1..jobs {
             // Without more threads the search only takes longer.
-            if Builder::new().spawn_scoped(scope, || threads.work(future())).is_err() {
+            if Builder::new().spawn_scoped(scope, || pool.work(new_replay())).is_err() {
                 break;
             }
         }
         // The other threads must end, or the scope would wait for them for ever.
-        let found = std::panic::catch_unwind(AssertUnwindSafe(|| search(&threads, future())));
-        threads.close();
-        found.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        let result = std::panic::catch_unwind(AssertUnwindSafe(|| search(&pool, new_replay())));
+        pool.close();
+        result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }

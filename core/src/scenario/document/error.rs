@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::de;
 
-use super::{Place, quoted};
+use super::{ItemOrigin, quoted};
 
 /// An invalid value: what is wrong, where, and what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -17,13 +17,13 @@ pub struct ScenarioError {
     pub allowed: Vec<String>,
     /// Position in the file, such as "scenarios/a.json:12:7".
     pub place: String,
-    pub(super) at: Option<Place>,
+    pub(super) at: Option<ItemOrigin>,
 }
 
 impl fmt::Display for ScenarioError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = if self.path.is_empty() { String::new() } else { format!("{}: ", self.path) };
-        write!(f, "{}: {at}{}", self.place, self.text)?;
+        let prefix = if self.path.is_empty() { String::new() } else { format!("{}: ", self.path) };
+        write!(f, "{}: {prefix}{}", self.place, self.text)?;
         if !self.allowed.is_empty() {
             write!(f, "\n  allowed: {}", self.allowed.join(", "))?;
         }
@@ -48,10 +48,10 @@ impl ScenarioError {
     }
 
     /// Returns an error for an unknown word. Suggests the most similar allowed word.
-    pub fn word(what: &str, word: &str, allowed: &[&str]) -> ScenarioError {
-        let near = nearest(word, allowed).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+    pub fn word(kind: &str, word: &str, allowed: &[&str]) -> ScenarioError {
+        let hint = nearest(word, allowed).map_or(String::new(), |hint| format!("; did you mean `{hint}`?"));
         let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
-        ScenarioError { allowed, ..ScenarioError::new(format!("unknown {what} `{word}`{near}")) }
+        ScenarioError { allowed, ..ScenarioError::new(format!("unknown {kind} `{word}`{hint}")) }
     }
 
     /// Adds a key in front of the path.
@@ -68,17 +68,19 @@ impl ScenarioError {
         self
     }
 
-    pub(super) fn placed(mut self, place: &Place) -> ScenarioError {
-        self.at.get_or_insert_with(|| place.clone());
+    /// Sets the origin, unless the error already has one.
+    pub(super) fn or_origin(mut self, origin: &ItemOrigin) -> ScenarioError {
+        self.at.get_or_insert_with(|| origin.clone());
         self
     }
 }
 
 /// Returns the allowed word that is most similar to a misspelt word, or `None` if no allowed word is similar enough.
 pub fn nearest<'a>(word: &str, allowed: &[&'a str]) -> Option<&'a str> {
-    let far = |other: &str| strsim::damerau_levenshtein(&word.to_lowercase(), &other.to_lowercase());
-    let near = allowed.iter().map(|other| (far(other), *other)).min()?;
-    (near.0 <= 1 + word.chars().count() / 3).then_some(near.1)
+    let distance =
+        |candidate: &str| strsim::damerau_levenshtein(&word.to_lowercase(), &candidate.to_lowercase());
+    let best = allowed.iter().map(|candidate| (distance(candidate), *candidate)).min()?;
+    (best.0 <= 1 + word.chars().count() / 3).then_some(best.1)
 }
 
 impl de::Error for ScenarioError {
@@ -91,11 +93,15 @@ impl de::Error for ScenarioError {
     fn unknown_variant(word: &str, allowed: &'static [&'static str]) -> ScenarioError {
         ScenarioError::word("word", word, allowed)
     }
-    fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
-        ScenarioError::new(format!("{}; write {}", shown(&found), describe_expected(&expected.to_string())))
+    fn invalid_type(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
+        ScenarioError::new(format!(
+            "{}; write {}",
+            describe_unexpected(&actual),
+            describe_expected(&expected.to_string())
+        ))
     }
-    fn invalid_value(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
-        ScenarioError::invalid_type(found, expected)
+    fn invalid_value(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
+        ScenarioError::invalid_type(actual, expected)
     }
     fn missing_field(key: &'static str) -> ScenarioError {
         ScenarioError::new(format!("the key `{key}` is missing"))
@@ -103,9 +109,9 @@ impl de::Error for ScenarioError {
 }
 
 /// Describes the value that was found.
-fn shown(found: &de::Unexpected<'_>) -> String {
-    match found {
-        de::Unexpected::Bool(truth) => format!("{truth} is not valid here"),
+fn describe_unexpected(actual: &de::Unexpected<'_>) -> String {
+    match actual {
+        de::Unexpected::Bool(value) => format!("{value} is not valid here"),
         de::Unexpected::Unsigned(number) => format!("{number} is not valid here"),
         de::Unexpected::Signed(number) => format!("{number} is not valid here"),
         de::Unexpected::Float(number) => format!("{number} is not valid here"),
@@ -113,7 +119,7 @@ fn shown(found: &de::Unexpected<'_>) -> String {
         de::Unexpected::Unit | de::Unexpected::Option => "null is not valid here".to_owned(),
         de::Unexpected::Seq => "a list is not valid here".to_owned(),
         de::Unexpected::Map => "an object is not valid here".to_owned(),
-        other => format!("{other} is not valid here"),
+        candidate => format!("{candidate} is not valid here"),
     }
 }
 
@@ -125,7 +131,7 @@ fn describe_expected(expected: &str) -> String {
         "f32" | "f64" => "a number".to_owned(),
         "a sequence" => "a list".to_owned(),
         "a map" => "an object".to_owned(),
-        other if other.starts_with("struct ") => "an object".to_owned(),
-        other => other.to_owned(),
+        candidate if candidate.starts_with("struct ") => "an object".to_owned(),
+        candidate => candidate.to_owned(),
     }
 }

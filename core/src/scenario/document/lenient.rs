@@ -6,74 +6,74 @@
 const QUOTES: [char; 5] = ['“', '”', '„', '‟', '″'];
 
 /// Returns the text as plain JSON with the same length in bytes. Other errors in the text stay.
-pub(super) fn plain(text: &str) -> String {
-    let mut plain = String::with_capacity(text.len());
+pub(super) fn to_strict_json(text: &str) -> String {
+    let mut json = String::with_capacity(text.len());
     // Position of the last comma, if only white space or comments have followed.
     let mut comma = None;
     let mut rest = text;
     while let Some(c) = rest.chars().next() {
         let length = match c {
-            '"' => string(rest),
-            _ if QUOTES.contains(&c) => quoted(rest),
-            '/' if rest.starts_with("//") => line(rest),
+            '"' => string_len(rest),
+            _ if QUOTES.contains(&c) => typographic_string_len(rest),
+            '/' if rest.starts_with("//") => line_len(rest),
             '/' if rest.starts_with("/*") => rest.find("*/").map_or(rest.len(), |end| end + 2),
-            '#' => line(rest),
+            '#' => line_len(rest),
             _ => c.len_utf8(),
         };
-        let (part, behind) = rest.split_at(length);
+        let (token, tail) = rest.split_at(length);
         match c {
-            '"' => plain.push_str(part),
+            '"' => json.push_str(token),
             _ if QUOTES.contains(&c) => {
-                let end =
-                    part.chars().next_back().filter(|_| length > c.len_utf8()).map_or(0, char::len_utf8);
-                if end == 0 {
-                    plain.push(c);
+                let closing_len =
+                    token.chars().next_back().filter(|_| length > c.len_utf8()).map_or(0, char::len_utf8);
+                if closing_len == 0 {
+                    json.push(c);
                 } else {
-                    plain.extend([" ".repeat(c.len_utf8() - 1).as_str(), "\""]);
-                    plain.push_str(&part[c.len_utf8()..length - end]);
-                    plain.extend(["\"", " ".repeat(end - 1).as_str()]);
+                    json.extend([" ".repeat(c.len_utf8() - 1).as_str(), "\""]);
+                    json.push_str(&token[c.len_utf8()..length - closing_len]);
+                    json.extend(["\"", " ".repeat(closing_len - 1).as_str()]);
                 }
             }
-            '#' => blank(part, &mut plain),
-            '/' if length > 1 => blank(part, &mut plain),
-            _ if c.is_whitespace() || c == '\u{feff}' || c == '\u{200b}' => blank(part, &mut plain),
+            '#' => push_spaces(token, &mut json),
+            '/' if length > 1 => push_spaces(token, &mut json),
+            _ if c.is_whitespace() || c == '\u{feff}' || c == '\u{200b}' => push_spaces(token, &mut json),
             '}' | ']' => {
-                if let Some(at) = comma {
-                    plain.replace_range(at..=at, " ");
+                if let Some(index) = comma {
+                    json.replace_range(index..=index, " ");
                 }
-                plain.push(c);
+                json.push(c);
             }
-            _ => plain.push(c),
+            _ => json.push(c),
         }
         comma = match c {
-            ',' => Some(plain.len() - 1),
+            ',' => Some(json.len() - 1),
             '#' => comma,
             '/' if length > 1 => comma,
             _ if c.is_whitespace() => comma,
             _ => None,
         };
-        rest = behind;
+        rest = tail;
     }
-    plain
+    json
 }
 
-/// Appends as many spaces to `plain` as `text` has bytes. Line breaks stay.
-fn blank(text: &str, plain: &mut String) {
-    plain.extend(text.bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }));
+/// Appends as many spaces to `json` as `text` has bytes. Line breaks stay.
+fn push_spaces(text: &str, json: &mut String) {
+    json.extend(text.bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }));
 }
 
 /// Returns the length of the first line in bytes, without its line break.
-fn line(text: &str) -> usize {
+fn line_len(text: &str) -> usize {
     text.find(['\n', '\r']).unwrap_or(text.len())
 }
 
 /// Returns the length in bytes of the JSON string at the start of a text, with its quotes, or 1 if the string does not end on its line.
-fn string(text: &str) -> usize {
+fn string_len(text: &str) -> usize {
     let mut is_escaped = false;
-    for (at, byte) in text.bytes().enumerate().skip(1) {
+    for (index, byte) in text.bytes().enumerate().skip(1) {
         match byte {
             b'\n' | b'\r' => return 1,
-            b'"' if !is_escaped => return at + 1,
+            b'"' if !is_escaped => return index + 1,
             _ => is_escaped = byte == b'\\' && !is_escaped,
         }
     }
@@ -82,18 +82,20 @@ fn string(text: &str) -> usize {
 
 /// Returns the length in bytes of the string in typographic quotes at the start of a text. If the string does not end on its line,
 /// returns the length of its first quote.
-fn quoted(text: &str) -> usize {
-    let first = text.chars().next().map_or(0, char::len_utf8);
-    let end = text[first..].find(|c| "\n\r\"".contains(c) || QUOTES.contains(&c)).map(|at| at + first);
-    match end.and_then(|at| Some((at, text[at..].chars().next()?))) {
-        Some((at, c)) if QUOTES.contains(&c) => at + c.len_utf8(),
-        _ => first,
+fn typographic_string_len(text: &str) -> usize {
+    let opening_len = text.chars().next().map_or(0, char::len_utf8);
+    let end = text[opening_len..]
+        .find(|c| "\n\r\"".contains(c) || QUOTES.contains(&c))
+        .map(|index| index + opening_len);
+    match end.and_then(|index| Some((index, text[index..].chars().next()?))) {
+        Some((index, c)) if QUOTES.contains(&c) => index + c.len_utf8(),
+        _ => opening_len,
     }
 }
 
 /// Returns the position and a description of a common syntax error. `offset` is where the parser stopped.
-pub(super) fn cause(text: &str, offset: usize) -> Option<(usize, &'static str)> {
-    let of_the_whole = match text.trim_start() {
+pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str)> {
+    let file_cause = match text.trim_start() {
         "" => Some("the file is empty"),
         start if start.starts_with('<') => Some("this is a web page; download the file itself"),
         start if start.starts_with("```") => {
@@ -105,7 +107,7 @@ pub(super) fn cause(text: &str, offset: usize) -> Option<(usize, &'static str)> 
         _ => None,
     };
     let before = text[..offset].trim_end();
-    let here = || match text[offset..].chars().next() {
+    let local_cause = || match text[offset..].chars().next() {
         None => Some("the text ends too early: a bracket or a quote is not closed"),
         Some('\'' | '‘' | '’' | '`') => Some("write strings in double quotes"),
         Some(c) if c.is_alphabetic() && before.ends_with(['{', ',']) => Some("write keys in double quotes"),
@@ -119,7 +121,7 @@ pub(super) fn cause(text: &str, offset: usize) -> Option<(usize, &'static str)> 
         Some('=') => Some("write a colon between a key and its value"),
         Some(_) => None,
     };
-    of_the_whole.map(|cause| (0, cause)).or_else(|| here().map(|cause| (offset, cause)))
+    file_cause.map(|cause| (0, cause)).or_else(|| local_cause().map(|cause| (offset, cause)))
 }
 
 /// Returns whether a text starts like YAML: with a document marker or with a key without quotes.
@@ -150,8 +152,8 @@ mod tests {
             ("[1,, 2]", "[1,, 2]"),
             ("{ \"a }\n", "{ \"a }\n"),
         ] {
-            let plain = plain(text);
-            assert_eq!((plain.as_str(), plain.len()), (expected, text.len()));
+            let json = to_strict_json(text);
+            assert_eq!((json.as_str(), json.len()), (expected, text.len()));
         }
     }
 }

@@ -10,7 +10,7 @@ use serde::de::{self, DeserializeSeed, IntoDeserializer, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser};
 use serde_json::value::RawValue;
 
-use super::{Item, Kind, Place, ScenarioError};
+use super::{Item, ItemKind, ItemOrigin, ScenarioError};
 
 /// JSON text whose type is not known yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,8 +20,8 @@ const RAW: &str = "$rumormill::raw";
 
 impl<'de> Deserialize<'de> for Raw {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Raw, D::Error> {
-        struct Text;
-        impl<'de> Visitor<'de> for Text {
+        struct RawVisitor;
+        impl<'de> Visitor<'de> for RawVisitor {
             type Value = Raw;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("a part of a document")
@@ -30,7 +30,7 @@ impl<'de> Deserialize<'de> for Raw {
                 Ok(Raw(json.to_owned()))
             }
         }
-        deserializer.deserialize_newtype_struct(RAW, Text)
+        deserializer.deserialize_newtype_struct(RAW, RawVisitor)
     }
 }
 
@@ -45,10 +45,10 @@ impl<'de> Deserializer<'de> for &Item {
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
         match &self.kind {
-            Kind::Null => visitor.visit_unit(),
-            Kind::Bool(truth) => visitor.visit_bool(*truth),
-            Kind::Text(text) => visitor.visit_str(text),
-            Kind::Number(text) => match (text.parse::<u64>(), text.parse::<i64>(), text.parse::<f64>()) {
+            ItemKind::Null => visitor.visit_unit(),
+            ItemKind::Bool(value) => visitor.visit_bool(*value),
+            ItemKind::Text(text) => visitor.visit_str(text),
+            ItemKind::Number(text) => match (text.parse::<u64>(), text.parse::<i64>(), text.parse::<f64>()) {
                 (Ok(number), _, _) => visitor.visit_u64(number),
                 (_, Ok(number), _) => visitor.visit_i64(number),
                 (_, _, Ok(number)) if number.is_finite() && text.contains(['.', 'e', 'E']) => {
@@ -56,17 +56,19 @@ impl<'de> Deserializer<'de> for &Item {
                 }
                 _ => Err(ScenarioError::new(format!("{text} is too large"))),
             },
-            Kind::List(items) => visitor.visit_seq(Items { items, next: 0 }),
-            Kind::Object(fields) => visitor.visit_map(FieldsOf { fields, next: 0 }),
+            ItemKind::List(items) => visitor.visit_seq(ListAccess { items, next: 0 }),
+            ItemKind::Object(fields) => visitor.visit_map(ObjectAccess { fields, next: 0 }),
         }
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
         match self.kind {
-            Kind::Null => visitor.visit_none(),
-            Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) | Kind::List(_) | Kind::Object(_) => {
-                visitor.visit_some(self)
-            }
+            ItemKind::Null => visitor.visit_none(),
+            ItemKind::Bool(_)
+            | ItemKind::Number(_)
+            | ItemKind::Text(_)
+            | ItemKind::List(_)
+            | ItemKind::Object(_) => visitor.visit_some(self),
         }
     }
 
@@ -84,13 +86,15 @@ impl<'de> Deserializer<'de> for &Item {
     /// Accepts `{}` for a type without fields.
     fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
         match &self.kind {
-            Kind::Object(fields) if fields.is_empty() => visitor.visit_unit(),
-            Kind::Object(fields) => Err(ScenarioError::word("key", &fields[0].0, &[])
+            ItemKind::Object(fields) if fields.is_empty() => visitor.visit_unit(),
+            ItemKind::Object(fields) => Err(ScenarioError::word("key", &fields[0].0, &[])
                 .below(&fields[0].0)
-                .placed(&fields[0].1.place)),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) | Kind::List(_) => {
-                self.deserialize_any(visitor)
-            }
+                .or_origin(&fields[0].1.origin)),
+            ItemKind::Null
+            | ItemKind::Bool(_)
+            | ItemKind::Number(_)
+            | ItemKind::Text(_)
+            | ItemKind::List(_) => self.deserialize_any(visitor),
         }
     }
 
@@ -109,17 +113,21 @@ impl<'de> Deserializer<'de> for &Item {
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         match &self.kind {
-            Kind::Text(tag) => visitor.visit_enum(Variant { tag, content: None, place: &self.place }),
-            Kind::Object(fields) if fields.len() == 1 => {
+            ItemKind::Text(tag) => visitor.visit_enum(Variant { tag, content: None, origin: &self.origin }),
+            ItemKind::Object(fields) if fields.len() == 1 => {
                 let (tag, content) = &fields[0];
-                visitor.visit_enum(Variant { tag, content: Some(content), place: &content.place })
+                visitor.visit_enum(Variant { tag, content: Some(content), origin: &content.origin })
             }
-            Kind::Object(fields) if fields.len() > 1 => {
+            ItemKind::Object(fields) if fields.len() > 1 => {
                 let text =
                     format!("both `{}` and `{}` are given; write only one of them", fields[0].0, fields[1].0);
-                Err(ScenarioError::new(text).placed(&fields[1].1.place))
+                Err(ScenarioError::new(text).or_origin(&fields[1].1.origin))
             }
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::List(_) | Kind::Object(_) => {
+            ItemKind::Null
+            | ItemKind::Bool(_)
+            | ItemKind::Number(_)
+            | ItemKind::List(_)
+            | ItemKind::Object(_) => {
                 let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
                 Err(ScenarioError {
                     allowed,
@@ -139,9 +147,9 @@ impl<'de> Deserializer<'de> for &Item {
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         match &self.kind {
-            Kind::Object(_) => self.deserialize_any(visitor),
-            Kind::List(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
-            Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) => {
+            ItemKind::Object(_) => self.deserialize_any(visitor),
+            ItemKind::List(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
                 Err(ScenarioError::new(format!("{} is not valid here; write an object", self.json())))
             }
         }
@@ -154,7 +162,7 @@ impl<'de> Deserializer<'de> for &Item {
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         match &self.kind {
-            Kind::List(items) if items.len() != length => {
+            ItemKind::List(items) if items.len() != length => {
                 Err(ScenarioError::new(format!("write a list of {length}, not of {}", items.len())))
             }
             _ => self.deserialize_any(visitor),
@@ -162,19 +170,19 @@ impl<'de> Deserializer<'de> for &Item {
     }
 
     fn deserialize_u8<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.whole(visitor)
+        self.deserialize_integer(visitor)
     }
 
     fn deserialize_u16<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.whole(visitor)
+        self.deserialize_integer(visitor)
     }
 
     fn deserialize_u32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.whole(visitor)
+        self.deserialize_integer(visitor)
     }
 
     fn deserialize_u64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.whole(visitor)
+        self.deserialize_integer(visitor)
     }
 
     serde::forward_to_deserialize_any! {
@@ -185,31 +193,31 @@ impl<'de> Deserializer<'de> for &Item {
 
 impl Item {
     /// Reads a whole number. Accepts 7.0 and 1e3, which spreadsheets and scripts may write.
-    fn whole<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value, ScenarioError> {
+    fn deserialize_integer<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value, ScenarioError> {
         /// Greatest number up to which every whole number has an exact `f64`.
-        const MOST: f64 = 9_007_199_254_740_992.0;
+        const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
         let number = match &self.kind {
-            Kind::Number(text) if text.contains(['.', 'e', 'E']) => text.parse::<f64>().ok(),
-            Kind::Number(_)
-            | Kind::Null
-            | Kind::Bool(_)
-            | Kind::Text(_)
-            | Kind::List(_)
-            | Kind::Object(_) => None,
+            ItemKind::Number(text) if text.contains(['.', 'e', 'E']) => text.parse::<f64>().ok(),
+            ItemKind::Number(_)
+            | ItemKind::Null
+            | ItemKind::Bool(_)
+            | ItemKind::Text(_)
+            | ItemKind::List(_)
+            | ItemKind::Object(_) => None,
         };
-        match number.filter(|number| number.fract() == 0.0 && (0.0..=MOST).contains(number)) {
+        match number.filter(|number| number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(number)) {
             Some(number) => visitor.visit_u64(number as u64),
             None => self.deserialize_any(visitor),
         }
     }
 }
 
-struct Items<'a> {
+struct ListAccess<'a> {
     items: &'a [Item],
     next: usize,
 }
 
-impl<'de> de::SeqAccess<'de> for Items<'_> {
+impl<'de> de::SeqAccess<'de> for ListAccess<'_> {
     type Error = ScenarioError;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(
@@ -219,35 +227,35 @@ impl<'de> de::SeqAccess<'de> for Items<'_> {
         let Some(item) = self.items.get(self.next) else { return Ok(None) };
         let key = self.next.to_string();
         self.next += 1;
-        seed.deserialize(item).map(Some).map_err(|misfit| misfit.placed(&item.place).below(&key))
+        seed.deserialize(item).map(Some).map_err(|error| error.or_origin(&item.origin).below(&key))
     }
 }
 
-struct FieldsOf<'a> {
+struct ObjectAccess<'a> {
     fields: &'a [(String, Item)],
     next: usize,
 }
 
-impl<'de> de::MapAccess<'de> for FieldsOf<'_> {
+impl<'de> de::MapAccess<'de> for ObjectAccess<'_> {
     type Error = ScenarioError;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, ScenarioError> {
         let Some((key, item)) = self.fields.get(self.next) else { return Ok(None) };
         let name: StrDeserializer<'_, ScenarioError> = key.as_str().into_deserializer();
-        seed.deserialize(name).map(Some).map_err(|misfit| misfit.placed(&item.place).below(key))
+        seed.deserialize(name).map(Some).map_err(|error| error.or_origin(&item.origin).below(key))
     }
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ScenarioError> {
         let (key, item) = &self.fields[self.next];
         self.next += 1;
-        seed.deserialize(item).map_err(|misfit| misfit.placed(&item.place).below(key))
+        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).below(key))
     }
 }
 
 struct Variant<'a> {
     tag: &'a str,
     content: Option<&'a Item>,
-    place: &'a Place,
+    origin: &'a ItemOrigin,
 }
 
 impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
@@ -259,9 +267,9 @@ impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
         seed: V,
     ) -> Result<(V::Value, Variant<'a>), ScenarioError> {
         let tag: StrDeserializer<'_, ScenarioError> = self.tag.into_deserializer();
-        let variant = seed.deserialize(tag).map_err(|misfit| {
-            let misfit = misfit.placed(self.place);
-            if self.content.is_some() { misfit.below(self.tag) } else { misfit }
+        let variant = seed.deserialize(tag).map_err(|error| {
+            let error = error.or_origin(self.origin);
+            if self.content.is_some() { error.below(self.tag) } else { error }
         })?;
         Ok((variant, self))
     }
@@ -287,12 +295,12 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ScenarioError> {
         let item = self.content()?;
-        seed.deserialize(item).map_err(|misfit| misfit.placed(&item.place).below(self.tag))
+        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).below(self.tag))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, ScenarioError> {
         let item = self.content()?;
-        item.deserialize_any(visitor).map_err(|misfit| misfit.placed(&item.place).below(self.tag))
+        item.deserialize_any(visitor).map_err(|error| error.or_origin(&item.origin).below(self.tag))
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -302,6 +310,6 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
     ) -> Result<V::Value, ScenarioError> {
         let item = self.content()?;
         item.deserialize_struct("", fields, visitor)
-            .map_err(|misfit| misfit.placed(&item.place).below(self.tag))
+            .map_err(|error| error.or_origin(&item.origin).below(self.tag))
     }
 }

@@ -9,14 +9,14 @@ use crate::base::id::{Members, NodeId};
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 
 /// Words in the headings of the two columns that contain nodes.
-const FROM: [&str; 4] = ["from", "source", "src", "start"];
-const TO: [&str; 6] = ["to", "target", "destination", "dest", "dst", "end"];
+const FROM_WORDS: [&str; 4] = ["from", "source", "src", "start"];
+const TO_WORDS: [&str; 6] = ["to", "target", "destination", "dest", "dst", "end"];
 
 /// Headings of a first column that identifies the row.
 const ROW_IDS: [&str; 9] = ["", "#", "id", "index", "nr", "no", "number", "row", "link"];
 
 /// A row that is not empty and no comment, with its line number from 1.
-type Row<'a> = (usize, &'a str);
+type NumberedRow<'a> = (usize, &'a str);
 
 /// What precedes the links in a table, and which columns contain the nodes.
 struct Layout {
@@ -41,10 +41,10 @@ enum Heading {
 ///
 /// # Errors
 /// The number of the first wrong line, from 1, and a description.
-pub fn parse_csv(text: &str, count: u32) -> Result<Links, (usize, String)> {
+pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
     let mut text = text.replace("\r\n", "\n").replace('\r', "\n");
     if text.matches('"').count() % 2 == 1 {
-        // A quote without its partner quotes nothing.
+        // Ignore all quotes if they are unbalanced.
         text = text.replace('"', " ");
     }
     let rows = rows(&text);
@@ -56,8 +56,8 @@ pub fn parse_csv(text: &str, count: u32) -> Result<Links, (usize, String)> {
         if layout.columns.iter().all(|column| cells.get(*column).is_some_and(String::is_empty)) {
             continue;
         }
-        let pair = layout.columns.map(|column| cells.get(column).and_then(|cell| node(cell)));
-        let [Some(one), Some(other)] = pair else {
+        let pair = layout.columns.map(|column| cells.get(column).and_then(|cell| parse_node(cell)));
+        let [Some(a), Some(b)] = pair else {
             return Err((*line, format!("`{row}` is no pair of nodes; write a line such as n0,n1")));
         };
         let width = cells.iter().filter(|cell| !cell.is_empty()).count();
@@ -67,8 +67,8 @@ pub fn parse_csv(text: &str, count: u32) -> Result<Links, (usize, String)> {
             );
             return Err((*line, text));
         }
-        let pair = Links(vec![[one, other]]);
-        if let Some((_, text)) = pair.problem(&Members::all(count)) {
+        let pair = Links(vec![[a, b]]);
+        if let Some((_, text)) = pair.problem(&Members::all(nodes)) {
             return Err((*line, text));
         }
         links.extend(pair.0);
@@ -80,16 +80,16 @@ pub fn parse_csv(text: &str, count: u32) -> Result<Links, (usize, String)> {
 }
 
 impl Layout {
-    fn detect(rows: &[Row<'_>]) -> Layout {
-        // Excel writes and reads such a first line.
+    fn detect(rows: &[NumberedRow<'_>]) -> Layout {
+        // Excel declares the delimiter in a first line such as `sep=;`.
         let separator = rows.first().and_then(|(_, row)| row.trim_matches('"').strip_prefix("sep="));
         let start = usize::from(separator.is_some());
         let delimiter = separator.and_then(|separator| separator.chars().next());
         let begins_with_node =
             |row: &str| cells(row, delimiter).iter().take(2).any(|cell| is_number_or_node(cell));
-        let before: Vec<&str> =
+        let preamble: Vec<&str> =
             rows[start..].iter().map(|(_, row)| *row).take_while(|row| !begins_with_node(row)).collect();
-        let named = before
+        let named = preamble
             .iter()
             .enumerate()
             .rev()
@@ -101,8 +101,8 @@ impl Layout {
         // A single cell is a title.
         let is_heading =
             |row: &&str| cells(row, delimiter).iter().filter(|cell| !cell.is_empty()).count() > 1;
-        let mut headings = before.iter().enumerate().filter(|(_, row)| is_heading(row));
-        let (heading, first) = match headings.next() {
+        let mut headings = preamble.iter().enumerate().filter(|(_, row)| is_heading(row));
+        let (heading, column) = match headings.next() {
             Some((_, row)) => {
                 let cells = cells(row, delimiter);
                 let has_row_ids = cells.len() > 2 && ROW_IDS.contains(&cells[0].to_lowercase().as_str());
@@ -111,20 +111,20 @@ impl Layout {
             None => (Heading::Missing, 0),
         };
         // A second heading is a link with misspelt nodes.
-        let skipped = start + headings.next().map_or(before.len(), |(index, _)| index);
-        Layout { delimiter, columns: [first, first + 1], heading, skipped }
+        let skipped = start + headings.next().map_or(preamble.len(), |(index, _)| index);
+        Layout { delimiter, columns: [column, column + 1], heading, skipped }
     }
 
     /// Whether a row may be a list of neighbours, or may contain its two nodes in other columns. `width` is the number of its cells that
     /// are not empty.
     fn is_ambiguous(&self, cells: &[String], width: usize, first_width: usize) -> bool {
-        let names = || (0..cells.len()).filter(|column| is_name(&cells[*column]));
+        let names = || (0..cells.len()).filter(|column| is_node_name(&cells[*column]));
         let has_names_elsewhere = || names().any(|column| !self.columns.contains(&column));
         match self.heading {
             Heading::NamesColumns => false,
             Heading::Unclear => has_names_elsewhere() && names().count() == 2,
             Heading::Missing => {
-                let has_only_nodes = cells.iter().all(|cell| cell.is_empty() || node(cell).is_some());
+                let has_only_nodes = cells.iter().all(|cell| cell.is_empty() || parse_node(cell).is_some());
                 has_names_elsewhere() || (width != first_width && width > 2 && has_only_nodes)
             }
         }
@@ -132,7 +132,7 @@ impl Layout {
 }
 
 /// Splits a table at line breaks outside quotes, and omits empty rows and comments.
-fn rows(text: &str) -> Vec<Row<'_>> {
+fn rows(text: &str) -> Vec<NumberedRow<'_>> {
     let (mut rows, mut line, mut start) = (Vec::new(), 1, 0);
     let breaks = unquoted(text).filter(|(_, c)| *c == '\n').map(|(offset, _)| offset);
     for end in breaks.chain([text.len()]) {
@@ -149,9 +149,9 @@ fn rows(text: &str) -> Vec<Row<'_>> {
 
 /// Whether a row begins with `#`, and not with an error of a spreadsheet such as `#REF!`.
 fn is_comment(row: &str) -> bool {
-    let is_of_error = |c: char| c.is_uppercase() || "/0!?".contains(c);
+    let is_error_char = |c: char| c.is_uppercase() || "/0!?".contains(c);
     row.strip_prefix('#').is_some_and(|rest| match rest.split_once(DELIMITERS) {
-        Some((first, _)) => first.is_empty() || !first.chars().all(is_of_error),
+        Some((first, _)) => first.is_empty() || !first.chars().all(is_error_char),
         None => true,
     })
 }
@@ -172,8 +172,8 @@ fn unquoted(text: &str) -> impl Iterator<Item = (usize, char)> {
 
 /// Splits a row into cells without quotes and white space around them. If the row lacks the expected delimiter, it may have another one.
 fn cells(row: &str, expected: Option<char>) -> Vec<String> {
-    let found = || unquoted(row).map(|(_, c)| c).find(|c| DELIMITERS.contains(c));
-    match expected.and_then(|delimiter| split(row, delimiter)).or_else(|| split(row, found()?)) {
+    let detect = || unquoted(row).map(|(_, c)| c).find(|c| DELIMITERS.contains(c));
+    match expected.and_then(|delimiter| split(row, delimiter)).or_else(|| split(row, detect()?)) {
         Some(cells) => cells,
         // Some programs quote whole rows.
         None if row.contains('"') && row.contains(DELIMITERS) => cells(&row.replace('"', ""), expected),
@@ -192,8 +192,8 @@ fn split(row: &str, delimiter: char) -> Option<Vec<String>> {
 }
 
 fn trimmed(cell: &str) -> String {
-    let is_around = |c: char| c.is_whitespace() || "\"'“”„\u{feff}\u{200b},;".contains(c);
-    cell.trim_matches(is_around).to_owned()
+    let is_padding = |c: char| c.is_whitespace() || "\"'“”„\u{feff}\u{200b},;".contains(c);
+    cell.trim_matches(is_padding).to_owned()
 }
 
 /// Returns the delimiter and the columns of the two nodes, if a heading names them.
@@ -207,27 +207,27 @@ fn named_columns(row: &str, delimiter: Option<char>) -> Option<(char, [usize; 2]
             };
             cells.iter().position(has_name)
         };
-        let columns = [column(&FROM)?, column(&TO)?];
+        let columns = [column(&FROM_WORDS)?, column(&TO_WORDS)?];
         (columns[0] != columns[1]).then_some((delimiter, columns))
     })
 }
 
 /// Parses the name of a node, or its number alone. Some programs write whole numbers as `3.0`.
-fn node(cell: &str) -> Option<NodeId> {
+fn parse_node(cell: &str) -> Option<NodeId> {
     let number = cell.strip_suffix(".0").unwrap_or(cell);
-    super::node(if is_name(cell) { &cell[1..] } else { number })
+    super::parse_node(if is_node_name(cell) { &cell[1..] } else { number })
 }
 
 /// Whether a cell has the form of a node's name, such as `n3`.
-fn is_name(cell: &str) -> bool {
+fn is_node_name(cell: &str) -> bool {
     cell.strip_prefix(['n', 'N'])
-        .is_some_and(|digits| super::node(digits).is_some() && !digits.starts_with('n'))
+        .is_some_and(|digits| super::parse_node(digits).is_some() && !digits.starts_with('n'))
 }
 
 fn is_number_or_node(cell: &str) -> bool {
     let is_number = cell.contains(|c: char| c.is_ascii_digit())
         && cell.chars().all(|c| c.is_ascii_digit() || " .,'".contains(c));
-    is_number || is_name(cell)
+    is_number || is_node_name(cell)
 }
 
 #[cfg(test)]
@@ -266,8 +266,8 @@ mod tests {
     }
 
     #[test]
-    fn a_table_that_cannot_be_understood_names_the_line() {
-        for (text, line, says) in [
+    fn parse_errors_name_the_line() {
+        for (text, line, expected) in [
             ("n0,n1\nn1\n", 2, "`n1` is no pair"),
             ("n0,n1\rn1,n9\r", 2, "there is no n9"),
             ("", 1, "no line has a pair"),
@@ -282,8 +282,8 @@ mod tests {
             ("1,n0,n1\n", 1, "more than two nodes"),
             ("from,to,note\nn0,n1,\"two\nlines\"\nn1,x\n", 4, "`n1,x` is no pair"),
         ] {
-            let (wrong, error) = parse_csv(text, 4).unwrap_err();
-            assert!(wrong == line && error.contains(says), "{text:?}: {wrong}: {error}");
+            let (error_line, error) = parse_csv(text, 4).unwrap_err();
+            assert!(error_line == line && error.contains(expected), "{text:?}: {error_line}: {error}");
         }
     }
 }

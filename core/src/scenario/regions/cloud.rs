@@ -4,9 +4,9 @@
 //! city.
 
 /// Latitude and longitude in degrees.
-pub(super) type Place = (f64, f64);
+pub(super) type LatLon = (f64, f64);
 
-const PLACES: [(&str, Place); 20] = [
+const LOCATIONS: [(&str, LatLon); 20] = [
     ("af-south-1", (-33.9, 18.4)),      // Cape Town
     ("ap-east-1", (22.3, 114.2)),       // Hong Kong
     ("ap-northeast-1", (35.7, 139.7)),  // Tokyo
@@ -29,25 +29,25 @@ const PLACES: [(&str, Place); 20] = [
     ("us-west-2", (45.8, -119.7)),      // Boardman, Oregon
 ];
 
-/// Returns the place of a region.
-pub(super) fn place(name: &str) -> Option<Place> {
-    PLACES.iter().find(|(other, _)| *other == name).map(|(_, place)| *place)
+/// Returns the coordinates of a region.
+pub(super) fn location(name: &str) -> Option<LatLon> {
+    LOCATIONS.iter().find(|(other, _)| *other == name).map(|(_, location)| *location)
 }
 
 /// Returns the names of all regions.
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    PLACES.iter().map(|(name, _)| *name)
+    LOCATIONS.iter().map(|(name, _)| *name)
 }
 
 /// Returns the distance on the surface of the earth (haversine formula).
-pub(super) fn kilometres((latitude, longitude): Place, other: Place) -> f64 {
-    let half = |degrees: f64| {
+pub(super) fn kilometres((latitude, longitude): LatLon, other: LatLon) -> f64 {
+    let haversine = |degrees: f64| {
         let sine = libm::sin(degrees.to_radians() / 2.0);
         sine * sine
     };
-    let across =
-        libm::cos(latitude.to_radians()) * libm::cos(other.0.to_radians()) * half(other.1 - longitude);
-    2.0 * 6_371.0 * libm::asin(libm::sqrt(half(other.0 - latitude) + across))
+    let longitude_term =
+        libm::cos(latitude.to_radians()) * libm::cos(other.0.to_radians()) * haversine(other.1 - longitude);
+    2.0 * 6_371.0 * libm::asin(libm::sqrt(haversine(other.0 - latitude) + longitude_term))
 }
 
 #[cfg(test)]
@@ -56,9 +56,9 @@ mod tests {
 
     #[test]
     fn distances_are_those_of_the_cities() {
-        let between = |one, other| kilometres(place(one).unwrap(), place(other).unwrap()).round();
+        let distance = |a, b| kilometres(location(a).unwrap(), location(b).unwrap()).round();
         // Dublin to Northern Virginia, and Tokyo to Sydney.
-        assert!((5_400.0..5_550.0).contains(&between("eu-west-1", "us-east-1")));
-        assert!((7_750.0..7_900.0).contains(&between("ap-northeast-1", "ap-southeast-2")));
+        assert!((5_400.0..5_550.0).contains(&distance("eu-west-1", "us-east-1")));
+        assert!((7_750.0..7_900.0).contains(&distance("ap-northeast-1", "ap-southeast-2")));
     }
 }

@@ -6,7 +6,7 @@ use crate::node::Data;
 impl<Q: Data, A: Data> Clients<Q, A> {
     /// Returns a copy, or `None` if clients have state.
     pub(in crate::sim) fn snapshot(&self) -> Option<Clients<Q, A>> {
-        let Clients { when_busy, key, index, first, stand_ins, late, .. } = *self;
+        let Clients { when_busy, key, history_index, first_client, stand_ins, late, .. } = *self;
         self.sessions.is_none().then(|| Clients {
             schedule: self.schedule.clone(),
             entries: self.entries.clone(),
@@ -16,8 +16,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             when_busy,
             sessions: None,
             key,
-            index,
-            first,
+            history_index,
+            first_client,
             nodes: self.nodes.clone(),
             pacing: self.pacing.clone(),
             stand_ins,

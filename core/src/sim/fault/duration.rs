@@ -7,10 +7,10 @@ use crate::base::time::Span;
 
 const EVER: &str = "ever";
 
-pub(super) fn serialize<S: Serializer>(lasts: &Option<Span>, serializer: S) -> Result<S::Ok, S::Error> {
-    match lasts {
+pub(super) fn serialize<S: Serializer>(duration: &Option<Span>, serializer: S) -> Result<S::Ok, S::Error> {
+    match duration {
         Some(Span::EVER) => serializer.serialize_str(EVER),
-        lasts => lasts.serialize(serializer),
+        duration => duration.serialize(serializer),
     }
 }
 

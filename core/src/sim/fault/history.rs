@@ -35,8 +35,8 @@ impl FaultLog for FaultHistory<'_> {
     }
 
     fn gone(&self) -> Vec<(NodeId, Time)> {
-        let gone = self.faults.iter().filter_map(|fault| Some((fault.gone()?, fault.at)));
-        gone.flat_map(|(nodes, at)| nodes.iter().map(move |node| (node, at))).collect()
+        let losses = self.faults.iter().filter_map(|fault| Some((fault.gone()?, fault.at)));
+        losses.flat_map(|(nodes, time)| nodes.iter().map(move |node| (node, time))).collect()
     }
 }
 

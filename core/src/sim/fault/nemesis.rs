@@ -94,10 +94,10 @@ pub enum NemesisKind {
 impl Nemesis {
     /// Returns the approximate number of faults in a run with this many nodes.
     pub fn expected_for(&self, time_limit: Span, nodes: u32) -> f64 {
-        let churns = self.kinds.contains(&NemesisKind::Churn);
+        let has_churn = self.kinds.contains(&NemesisKind::Churn);
         let Churn { session, absence, .. } = self.churn.unwrap_or_default();
-        let each = time_limit.as_secs_f64() / (session + absence).as_secs_f64().max(1e-9);
-        self.expected(time_limit) + if churns { f64::from(nodes) * each } else { 0.0 }
+        let per_node = time_limit.as_secs_f64() / (session + absence).as_secs_f64().max(1e-9);
+        self.expected(time_limit) + if has_churn { f64::from(nodes) * per_node } else { 0.0 }
     }
 
     /// Returns the approximate number of faults in a run, without those of the kind "churn".
@@ -131,8 +131,8 @@ impl Nemesis {
                 "the list is empty; name a kind of fault, or leave out `nemesis`".into(),
             ));
         }
-        let twice = (1..self.kinds.len()).find(|at| self.kinds[..*at].contains(&self.kinds[*at]));
-        twice.map(|at| (format!("kinds.{at}"), "the kind is named twice".into()))
+        let duplicate = (1..self.kinds.len()).find(|i| self.kinds[..*i].contains(&self.kinds[*i]));
+        duplicate.map(|i| (format!("kinds.{i}"), "the kind is named twice".into()))
     }
 
     /// Draws the faults of a run. Each kind has its own random stream, so removing a kind does not change the faults
@@ -143,27 +143,27 @@ impl Nemesis {
     pub fn draw(&self, seed: u64, time_limit: Span, members: &Members, profile: Profile) -> Vec<Fault> {
         let mut faults = Vec::new();
         let end = Time::ZERO + time_limit;
-        let longest = self.interval + self.interval;
-        let of_processes = [NemesisKind::Kill, NemesisKind::Suspend];
-        let share =
-            profile == Profile::Maelstrom && of_processes.iter().all(|kind| self.kinds.contains(kind));
-        if share {
+        let max_delay = self.interval + self.interval;
+        let process_kinds = [NemesisKind::Kill, NemesisKind::Suspend];
+        let is_shared =
+            profile == Profile::Maelstrom && process_kinds.iter().all(|kind| self.kinds.contains(kind));
+        if is_shared {
             let mut stream = Key::new(seed, "nemesis").with(NemesisKind::Kill as u64).stream();
-            faults.extend(draw_in_turn(of_processes, longest, end, members, &mut stream));
+            faults.extend(draw_shared_schedule(process_kinds, max_delay, end, members, &mut stream));
         }
-        for kind in self.kinds.iter().filter(|kind| !(share && of_processes.contains(kind))) {
+        for kind in self.kinds.iter().filter(|kind| !(is_shared && process_kinds.contains(kind))) {
             if *kind == NemesisKind::Churn {
                 let key = Key::new(seed, "nemesis").with(*kind as u64);
                 let churn = self.churn.unwrap_or_default();
-                let all = (0..members.count()).map(NodeId);
+                let nodes = (0..members.count()).map(NodeId);
                 faults.extend(
-                    all.flat_map(|node| churn.draw(node, end, &mut key.with(node.0.into()).stream())),
+                    nodes.flat_map(|node| churn.draw(node, end, &mut key.with(node.0.into()).stream())),
                 );
                 continue;
             }
             let mut stream = Key::new(seed, "nemesis").with(*kind as u64).stream();
-            let first = Time::ZERO + stream.span(Span::from_nanos(1), longest);
-            let at_once = match kind {
+            let random_start = Time::ZERO + stream.span(Span::from_nanos(1), max_delay);
+            let maelstrom_start = match kind {
                 NemesisKind::Partition => Some(Time::ZERO),
                 NemesisKind::Kill | NemesisKind::Suspend => Some(Time::from_nanos(1)),
                 NemesisKind::Crash
@@ -174,11 +174,11 @@ impl Nemesis {
                 | NemesisKind::Churn
                 | NemesisKind::Skew => None,
             };
-            let mut at = at_once.filter(|_| profile == Profile::Maelstrom).unwrap_or(first);
+            let mut at = maelstrom_start.filter(|_| profile == Profile::Maelstrom).unwrap_or(random_start);
             while at < end {
-                let lasts = stream.span(Span::from_nanos(1), longest);
+                let lasts = stream.span(Span::from_nanos(1), max_delay);
                 faults.push(Fault { at, lasts: Some(lasts), fault: draw_kind(*kind, members, &mut stream) });
-                at = at + lasts + stream.span(Span::from_nanos(1), longest);
+                at = at + lasts + stream.span(Span::from_nanos(1), max_delay);
             }
         }
         faults.sort_by_key(|fault| fault.at);
@@ -186,32 +186,32 @@ impl Nemesis {
     }
 }
 
-/// Draws faults of two kinds with one schedule, like the generator for processes in Jepsen's `nemesis/combined.clj`. At each time, a random one of
-/// the two kinds begins, or ends if it lasts.
-fn draw_in_turn(
+/// Draws faults of two kinds on one schedule, like the generator for processes in Jepsen's `nemesis/combined.clj`. Each step picks one of the two
+/// kinds at random, and ends its active fault or begins a new one.
+fn draw_shared_schedule(
     kinds: [NemesisKind; 2],
-    longest: Span,
+    max_delay: Span,
     end: Time,
     members: &Members,
     stream: &mut Stream,
 ) -> Vec<Fault> {
     let mut faults: Vec<Fault> = Vec::new();
-    // For each kind, the index of its fault that lasts.
-    let mut lasting = [None; 2];
+    // For each kind, the index of its active fault.
+    let mut active = [None; 2];
     let mut at = Time::from_nanos(1);
     while at < end {
         let kind = stream.below(2) as usize;
-        match lasting[kind].take() {
-            Some(fault) => {
-                let fault: &mut Fault = &mut faults[fault];
+        match active[kind].take() {
+            Some(index) => {
+                let fault: &mut Fault = &mut faults[index];
                 fault.lasts = Some(at.since(fault.at));
             }
             None => {
-                lasting[kind] = Some(faults.len());
+                active[kind] = Some(faults.len());
                 faults.push(Fault { at, lasts: None, fault: draw_kind(kinds[kind], members, stream) });
             }
         }
-        at = at + stream.span(Span::from_nanos(1), longest);
+        at = at + stream.span(Span::from_nanos(1), max_delay);
     }
     faults
 }
@@ -220,29 +220,29 @@ fn draw_in_turn(
 fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
     let count = u64::from(members.count());
     let majority = count / 2 + 1;
-    let any = 1 + stream.below(count);
-    let mut sizes = vec![any, 1, (count - 1) / 3, majority - 1, majority, count];
+    let random_size = 1 + stream.below(count);
+    let mut sizes = vec![random_size, 1, (count - 1) / 3, majority - 1, majority, count];
     // In small clusters, a third or a minority may be 0 nodes.
     sizes.retain(|size| *size > 0);
     let size = sizes[stream.below(sizes.len() as u64) as usize];
-    let mut order: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
-    stream.shuffle(&mut order);
-    order.truncate(size as usize);
-    order.sort_unstable();
-    NodeSet::of(order)
+    let mut nodes: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+    stream.shuffle(&mut nodes);
+    nodes.truncate(size as usize);
+    nodes.sort_unstable();
+    NodeSet::of(nodes)
 }
 
 /// Draws the details of a random fault.
 fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
-    let some = |stream: &mut Stream, most: u64| {
-        let mut order: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
-        stream.shuffle(&mut order);
-        order.truncate(1 + stream.below(most.max(1)) as usize);
-        order.sort_unstable();
-        NodeSet::of(order)
+    let pick_nodes = |stream: &mut Stream, max: u64| {
+        let mut nodes: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+        stream.shuffle(&mut nodes);
+        nodes.truncate(1 + stream.below(max.max(1)) as usize);
+        nodes.sort_unstable();
+        NodeSet::of(nodes)
     };
     let third = u64::from(members.count()) / 3;
-    let everywhere =
+    let all_links =
         LinkOverride { between: None, from: None, to: None, latency: None, loss: None, duplicate: None };
     match kind {
         NemesisKind::Partition => {
@@ -255,19 +255,19 @@ fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> Fault
             let kind = kinds[stream.below(kinds.len() as u64) as usize];
             FaultKind::Partition(draw_partition(kind, members, stream))
         }
-        NemesisKind::Crash => FaultKind::Crash(some(stream, third)),
-        NemesisKind::Wipe => FaultKind::Wipe(some(stream, 1)),
-        NemesisKind::Pause => FaultKind::Pause(some(stream, third)),
+        NemesisKind::Crash => FaultKind::Crash(pick_nodes(stream, third)),
+        NemesisKind::Wipe => FaultKind::Wipe(pick_nodes(stream, 1)),
+        NemesisKind::Pause => FaultKind::Pause(pick_nodes(stream, third)),
         NemesisKind::Flaky => {
             let (loss, duplicate) = (Chance::new(0.3), Chance::new(0.1));
-            FaultKind::Link(LinkOverride { loss, duplicate, ..everywhere })
+            FaultKind::Link(LinkOverride { loss, duplicate, ..all_links })
         }
         NemesisKind::Slow => {
             let latency = Some(Latency::Exponential { mean: Span::from_millis(500) });
-            FaultKind::Link(LinkOverride { latency, ..everywhere })
+            FaultKind::Link(LinkOverride { latency, ..all_links })
         }
         NemesisKind::Skew => {
-            let nodes = some(stream, third);
+            let nodes = pick_nodes(stream, third);
             let millis = stream.below(10_001) as i64 - 5_000;
             let rate =
                 Rate::new((50 + stream.below(151)) as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
@@ -285,7 +285,7 @@ mod tests {
 
     use super::*;
 
-    fn drawn(kinds: &[NemesisKind], nodes: u32, seed: u64) -> Vec<Fault> {
+    fn draw_faults(kinds: &[NemesisKind], nodes: u32, seed: u64) -> Vec<Fault> {
         let nemesis = Nemesis { kinds: kinds.to_vec(), interval: Span::from_secs(1), churn: None };
         nemesis.draw(seed, Span::from_secs(20), &Members::all(nodes), Profile::Ideal)
     }
@@ -294,7 +294,7 @@ mod tests {
     fn kills_and_suspensions_hit_any_number_of_nodes() {
         for kind in [NemesisKind::Kill, NemesisKind::Suspend] {
             for nodes in 1..=7 {
-                let faults = (0..20).flat_map(|seed| drawn(&[kind], nodes, seed));
+                let faults = (0..20).flat_map(|seed| draw_faults(&[kind], nodes, seed));
                 let sizes: BTreeSet<usize> =
                     faults.map(|fault| fault.hosts().map_or(0, |nodes| nodes.iter().count())).collect();
                 assert_eq!(sizes, (1..=nodes as usize).collect(), "{kind:?} of {nodes}");
@@ -304,7 +304,7 @@ mod tests {
 
     #[test]
     fn every_partition_of_two_nodes_separates_them() {
-        for fault in (0..20).flat_map(|seed| drawn(&[NemesisKind::Partition], 2, seed)) {
+        for fault in (0..20).flat_map(|seed| draw_faults(&[NemesisKind::Partition], 2, seed)) {
             let cut = fault.cut(&Members::all(2)).unwrap();
             assert!(cut.cuts(NodeId(0), NodeId(1)) && cut.cuts(NodeId(1), NodeId(0)), "{fault:?}");
         }
@@ -316,7 +316,8 @@ mod tests {
             let kinds = vec![NemesisKind::Partition, kind];
             let nemesis = Nemesis { kinds, interval: Span::from_secs(10), churn: None };
             let faults = nemesis.draw(7, Span::from_secs(1), &Members::all(5), Profile::Maelstrom);
-            let names: Vec<_> = faults.iter().map(|it| (it.at.as_nanos(), it.fault.name())).collect();
+            let names: Vec<_> =
+                faults.iter().map(|fault| (fault.at.as_nanos(), fault.fault.name())).collect();
             assert_eq!(names, [(0, "partition"), (1, name)]);
         }
     }
@@ -335,19 +336,19 @@ mod tests {
         assert!((900..1_100).contains(&draw(&both[..1], Profile::Maelstrom).len()));
         assert!((1_800..2_200).contains(&draw(&both, Profile::Ideal).len()));
         for name in ["kill", "suspend"] {
-            let ours: Vec<&Fault> = faults.iter().filter(|it| it.fault.name() == name).collect();
-            assert!((400..600).contains(&ours.len()), "{} of {name}", ours.len());
+            let same_kind: Vec<&Fault> = faults.iter().filter(|fault| fault.fault.name() == name).collect();
+            assert!((400..600).contains(&same_kind.len()), "{} of {name}", same_kind.len());
             let end = |fault: &Fault| fault.lasts.map_or(Time::MAX, |lasts| fault.at + lasts);
-            assert!(ours.windows(2).all(|pair| end(pair[0]) < pair[1].at), "{name} overlaps itself");
+            assert!(same_kind.windows(2).all(|pair| end(pair[0]) < pair[1].at), "{name} overlaps itself");
         }
-        assert_eq!((faults[0].at, faults.is_sorted_by_key(|it| it.at)), (Time::from_nanos(1), true));
+        assert_eq!((faults[0].at, faults.is_sorted_by_key(|fault| fault.at)), (Time::from_nanos(1), true));
     }
 
     #[test]
     fn a_kill_does_not_change_what_else_is_drawn() {
-        let alone = drawn(&[NemesisKind::Crash, NemesisKind::Pause], 5, 3);
-        let mut beside = drawn(&[NemesisKind::Kill, NemesisKind::Crash, NemesisKind::Pause], 5, 3);
-        beside.retain(|fault| !matches!(fault.fault, FaultKind::Kill(_)));
-        assert_eq!(alone, beside);
+        let without_kill = draw_faults(&[NemesisKind::Crash, NemesisKind::Pause], 5, 3);
+        let mut with_kill = draw_faults(&[NemesisKind::Kill, NemesisKind::Crash, NemesisKind::Pause], 5, 3);
+        with_kill.retain(|fault| !matches!(fault.fault, FaultKind::Kill(_)));
+        assert_eq!(without_kill, with_kill);
     }
 }

@@ -72,30 +72,30 @@ impl JsonSchema for Group {
 }
 
 /// A list of names, or a single name.
-struct Names(Vec<String>);
+struct NodeNameList(Vec<String>);
 
-impl<'de> Deserialize<'de> for Names {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Names, D::Error> {
-        struct Either;
-        impl<'de> de::Visitor<'de> for Either {
-            type Value = Names;
+impl<'de> Deserialize<'de> for NodeNameList {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<NodeNameList, D::Error> {
+        struct NodeNameListVisitor;
+        impl<'de> de::Visitor<'de> for NodeNameListVisitor {
+            type Value = NodeNameList;
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
                 f.write_str("a list of nodes, such as [\"n0..n2\"], or [\"rest\"]")
             }
-            fn visit_str<E: de::Error>(self, name: &str) -> Result<Names, E> {
-                Ok(Names(vec![name.to_owned()]))
+            fn visit_str<E: de::Error>(self, name: &str) -> Result<NodeNameList, E> {
+                Ok(NodeNameList(vec![name.to_owned()]))
             }
-            fn visit_seq<A: de::SeqAccess<'de>>(self, seq: A) -> Result<Names, A::Error> {
-                Vec::deserialize(de::value::SeqAccessDeserializer::new(seq)).map(Names)
+            fn visit_seq<A: de::SeqAccess<'de>>(self, seq: A) -> Result<NodeNameList, A::Error> {
+                Vec::deserialize(de::value::SeqAccessDeserializer::new(seq)).map(NodeNameList)
             }
         }
-        deserializer.deserialize_any(Either)
+        deserializer.deserialize_any(NodeNameListVisitor)
     }
 }
 
 impl<'de> Deserialize<'de> for Group {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Group, D::Error> {
-        let texts = Names::deserialize(deserializer)?.0;
+        let texts = NodeNameList::deserialize(deserializer)?.0;
         if texts == ["rest"] {
             return Ok(Group::Rest);
         }
@@ -124,10 +124,10 @@ impl<'de> Deserialize<'de> for Partition {
             fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Partition, A::Error> {
                 #[derive(Deserialize)]
                 #[serde(deny_unknown_fields)]
-                struct Order {
+                struct RingOrder {
                     ring: NodeSet,
                 }
-                let order = Order::deserialize(de::value::MapAccessDeserializer::new(map))?;
+                let order = RingOrder::deserialize(de::value::MapAccessDeserializer::new(map))?;
                 Ok(Partition::Ring { ring: order.ring })
             }
         }
@@ -137,26 +137,26 @@ impl<'de> Deserialize<'de> for Partition {
 
 /// Draws a partition. Absent nodes are included, so removing a node from the cluster does not move other nodes to another group.
 pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &mut Stream) -> Partition {
-    let mut order: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
-    stream.shuffle(&mut order);
-    let set = |nodes: &[NodeId]| {
+    let mut shuffled: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+    stream.shuffle(&mut shuffled);
+    let group = |nodes: &[NodeId]| {
         let mut nodes = nodes.to_vec();
         nodes.sort_unstable();
         Group::Nodes(NodeSet::of(nodes))
     };
-    let split = |at: usize| match at {
-        0 => Partition::Groups(vec![set(&order), Group::Rest]),
-        at => Partition::Groups(vec![set(&order[..at]), Group::Rest]),
+    let split = |size: usize| match size {
+        0 => Partition::Groups(vec![group(&shuffled), Group::Rest]),
+        size => Partition::Groups(vec![group(&shuffled[..size]), Group::Rest]),
     };
     match kind {
-        DrawnPartition::Halves => split(order.len() / 2),
+        DrawnPartition::Halves => split(shuffled.len() / 2),
         DrawnPartition::IsolateOne => split(1),
-        DrawnPartition::MinorityThird => split(order.len() / 3),
-        DrawnPartition::Ring => Partition::Ring { ring: NodeSet::of(order) },
-        DrawnPartition::Bridge if order.len() < 3 => split(order.len() / 2),
+        DrawnPartition::MinorityThird => split(shuffled.len() / 3),
+        DrawnPartition::Ring => Partition::Ring { ring: NodeSet::of(shuffled) },
+        DrawnPartition::Bridge if shuffled.len() < 3 => split(shuffled.len() / 2),
         DrawnPartition::Bridge => {
-            let half = (order.len() - 1) / 2;
-            Partition::Groups(vec![set(&order[1..=half]), set(&order[half + 1..])])
+            let half = (shuffled.len() - 1) / 2;
+            Partition::Groups(vec![group(&shuffled[1..=half]), group(&shuffled[half + 1..])])
         }
     }
 }

@@ -7,60 +7,66 @@ use crate::base::time::{Span, Time};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FaultTransition {
     pub at: Time,
-    pub side: Side,
+    pub side: TransitionKind,
     pub fault: usize,
 }
 
 /// Start or end of a fault. At one instant, starts are sorted first, so that two adjoining crashes act as one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Side {
+pub enum TransitionKind {
     Begin,
     /// The nodes of a fault [`Busy`](FaultKind::Busy) handle an input.
     Run,
-    /// They stop again. Only for real processes.
+    /// The busy nodes stop again. Only for real processes.
     Stop,
     End,
 }
 
-/// Returns the transition that follows this one while a fault [`Busy`](FaultKind::Busy) lasts. `runs_for` is the time that the nodes have for an
-/// input; in the simulator it takes no time.
-pub fn next_pulse(fault: &Fault, edge: FaultTransition, runs_for: Span) -> Option<FaultTransition> {
+/// Returns the next transition of a [`Busy`](FaultKind::Busy) fault, whose nodes run in short pulses. `run_time` is the length of a pulse, which is
+/// zero in the simulator.
+pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) -> Option<FaultTransition> {
     let FaultKind::Busy(busy) = &fault.fault else { return None };
-    let (after, side) = match edge.side {
-        Side::End => return None,
-        Side::Run if !runs_for.is_zero() => (runs_for, Side::Stop),
-        Side::Begin | Side::Run | Side::Stop => (busy.every, Side::Run),
+    let (delay, side) = match transition.side {
+        TransitionKind::End => return None,
+        TransitionKind::Run if !run_time.is_zero() => (run_time, TransitionKind::Stop),
+        TransitionKind::Begin | TransitionKind::Run | TransitionKind::Stop => {
+            (busy.every, TransitionKind::Run)
+        }
     };
-    Some(FaultTransition { at: edge.at + after, side, fault: edge.fault })
+    Some(FaultTransition { at: transition.at + delay, side, fault: transition.fault })
 }
 
-/// Removes the next stop or run of a fault that ends. Returns whether its nodes are stopped.
-pub fn end_pulses(edges: &mut Vec<FaultTransition>, fault: usize) -> bool {
-    let is_pulse =
-        |edge: &FaultTransition| edge.fault == fault && matches!(edge.side, Side::Stop | Side::Run);
-    let place = edges.iter().rposition(is_pulse);
-    place.map(|place| edges.remove(place)).is_some_and(|edge| edge.side == Side::Run)
+/// Removes the pending `Stop` or `Run` transition of a fault that ends. Returns whether its nodes are stopped.
+pub fn end_pulses(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool {
+    let is_pulse = |transition: &FaultTransition| {
+        transition.fault == fault && matches!(transition.side, TransitionKind::Stop | TransitionKind::Run)
+    };
+    let index = transitions.iter().rposition(is_pulse);
+    index
+        .map(|index| transitions.remove(index))
+        .is_some_and(|transition| transition.side == TransitionKind::Run)
 }
 
 /// Inserts a transition into a sorted list, which starts with the latest transition.
-pub fn add_edge(edges: &mut Vec<FaultTransition>, edge: FaultTransition) {
-    let order = |edge: &FaultTransition| (edge.at, edge.side, edge.fault);
-    let place = edges.partition_point(|other| order(other) > order(&edge));
-    edges.insert(place, edge);
+pub fn insert_transition(transitions: &mut Vec<FaultTransition>, transition: FaultTransition) {
+    let key = |transition: &FaultTransition| (transition.at, transition.side, transition.fault);
+    let index = transitions.partition_point(|other| key(other) > key(&transition));
+    transitions.insert(index, transition);
 }
 
 /// Returns the starts and ends of all faults, sorted by time, the latest first. A fault that lasts for ever has no end.
 pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTransition> {
-    let mut edges = Vec::with_capacity(2 * faults.len());
-    for (fault, it) in faults.iter().enumerate() {
-        let (begin, end) = it.period(storm_end);
+    let mut transitions = Vec::with_capacity(2 * faults.len());
+    for (fault, entry) in faults.iter().enumerate() {
+        let (begin, end) = entry.period(storm_end);
         if begin < end {
-            edges.push(FaultTransition { at: begin, side: Side::Begin, fault });
+            transitions.push(FaultTransition { at: begin, side: TransitionKind::Begin, fault });
         }
         if begin < end && end < Time::MAX {
-            edges.push(FaultTransition { at: end, side: Side::End, fault });
+            transitions.push(FaultTransition { at: end, side: TransitionKind::End, fault });
         }
     }
-    edges.sort_by_key(|edge| std::cmp::Reverse((edge.at, edge.side, edge.fault)));
-    edges
+    transitions
+        .sort_by_key(|transition| std::cmp::Reverse((transition.at, transition.side, transition.fault)));
+    transitions
 }

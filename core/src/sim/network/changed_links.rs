@@ -27,8 +27,8 @@ pub enum Cut {
     Groups(Vec<Option<u32>>),
     /// All links from the first set of nodes to the second set, in one direction.
     OneWay(NodeBits, NodeBits),
-    /// All links between nodes that are more than `reach` places apart on a ring of `places` nodes.
-    Ring { place: Vec<Option<u32>>, places: u32, reach: u32 },
+    /// All links between nodes that are more than `reach` places apart on a ring of `len` nodes.
+    Ring { place: Vec<Option<u32>>, len: u32, reach: u32 },
 }
 
 impl Cut {
@@ -39,10 +39,12 @@ impl Cut {
                 (Some(_) | None, _) => false,
             },
             Cut::OneWay(from, to) => from.contains(src) && to.contains(dst),
-            Cut::Ring { place, places, reach } => match (place[src.index()], place[dst.index()]) {
-                (Some(a), Some(b)) => a.abs_diff(b).min(places - a.abs_diff(b)) > *reach,
-                (Some(_) | None, _) => false,
-            },
+            Cut::Ring { place: positions, len, reach } => {
+                match (positions[src.index()], positions[dst.index()]) {
+                    (Some(a), Some(b)) => a.abs_diff(b).min(len - a.abs_diff(b)) > *reach,
+                    (Some(_) | None, _) => false,
+                }
+            }
         }
     }
 }
@@ -64,7 +66,7 @@ impl Override {
             |nodes: &Option<NodeSet>| nodes.as_ref().map(|nodes| NodeBits::of(nodes.iter(), members.count()));
         let group = |nodes: &NodeSet| NodeBits::of(nodes.iter(), members.count());
         Override {
-            between: change.between.as_ref().map(|[one, other]| [group(one), group(other)]),
+            between: change.between.as_ref().map(|[a, b]| [group(a), group(b)]),
             from: bits(&change.from),
             to: bits(&change.to),
             latency: change.latency,
@@ -75,8 +77,8 @@ impl Override {
 
     /// Returns whether the change applies to messages from `src` to `dst`.
     pub(crate) fn covers(&self, src: NodeId, dst: NodeId) -> bool {
-        if let Some([one, other]) = &self.between {
-            return (one.contains(src) && other.contains(dst)) || (one.contains(dst) && other.contains(src));
+        if let Some([a, b]) = &self.between {
+            return (a.contains(src) && b.contains(dst)) || (a.contains(dst) && b.contains(src));
         }
         self.from.as_ref().is_none_or(|from| from.contains(src))
             && self.to.as_ref().is_none_or(|to| to.contains(dst))

@@ -7,10 +7,10 @@ use std::ops::{Index, Range};
 use std::slice::SliceIndex;
 
 /// Number of items in a chunk.
-const CHUNK: usize = 16;
+const CHUNK_LEN: usize = 16;
 
 /// Initial capacity in items. With a capacity of 0, a short run would spend much of its time on growing the vector.
-const ROOM: usize = 4_096;
+const INITIAL_CAPACITY: usize = 4_096;
 
 /// Marks the end of a chain.
 const NONE: u32 = u32::MAX;
@@ -27,14 +27,14 @@ pub(super) struct Chunks<T> {
 
 /// A list of items. Its content is stored in [`Chunks`].
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Chain {
+pub(super) struct ChunkChain {
     first: u32,
     last: u32,
     len: u32,
 }
 
-impl Chain {
-    pub(super) const EMPTY: Chain = Chain { first: NONE, last: NONE, len: 0 };
+impl ChunkChain {
+    pub(super) const EMPTY: ChunkChain = ChunkChain { first: NONE, last: NONE, len: 0 };
 
     pub(super) const fn len(&self) -> usize {
         self.len as usize
@@ -43,25 +43,29 @@ impl Chain {
 
 impl<T: Copy> Chunks<T> {
     pub(super) fn new() -> Chunks<T> {
-        Chunks { items: Vec::with_capacity(ROOM), next: Vec::with_capacity(ROOM / CHUNK), free: NONE }
+        Chunks {
+            items: Vec::with_capacity(INITIAL_CAPACITY),
+            next: Vec::with_capacity(INITIAL_CAPACITY / CHUNK_LEN),
+            free: NONE,
+        }
     }
 
     /// Appends an item to a chain.
     #[inline]
-    pub(super) fn push(&mut self, chain: &mut Chain, item: T) {
-        let within = chain.len() % CHUNK;
-        if within == 0 {
-            self.lengthen(chain, item);
+    pub(super) fn push(&mut self, chain: &mut ChunkChain, item: T) {
+        let offset = chain.len() % CHUNK_LEN;
+        if offset == 0 {
+            self.add_chunk(chain, item);
         }
-        self.items[chain.last as usize * CHUNK + within] = item;
+        self.items[chain.last as usize * CHUNK_LEN + offset] = item;
         chain.len += 1;
     }
 
     /// Appends a chunk to a chain. A new chunk is filled with copies of `item`, because it must be initialized.
     #[inline(never)]
-    fn lengthen(&mut self, chain: &mut Chain, item: T) {
+    fn add_chunk(&mut self, chain: &mut ChunkChain, item: T) {
         let chunk = if self.free == NONE {
-            self.items.resize(self.items.len() + CHUNK, item);
+            self.items.resize(self.items.len() + CHUNK_LEN, item);
             self.next.push(NONE);
             u32::try_from(self.next.len() - 1).expect("fewer than 2^36 events are pending")
         } else {
@@ -78,28 +82,28 @@ impl<T: Copy> Chunks<T> {
     }
 
     /// Returns the positions of the first chunk of items and removes it from the chain. Returns `None` if the chain is empty. The chunk
-    /// is not free until [`give_back`](Chunks::give_back).
+    /// is not free until [`free_chain`](Chunks::free_chain).
     #[inline]
-    pub(super) fn pass(&self, chain: &mut Chain) -> Option<Range<usize>> {
+    pub(super) fn pop_chunk(&self, chain: &mut ChunkChain) -> Option<Range<usize>> {
         if chain.len == 0 {
             return None;
         }
-        let begin = chain.first as usize * CHUNK;
-        let count = chain.len().min(CHUNK);
+        let start = chain.first as usize * CHUNK_LEN;
+        let count = chain.len().min(CHUNK_LEN);
         chain.first = self.next[chain.first as usize];
         chain.len -= count as u32;
-        Some(begin..begin + count)
+        Some(start..start + count)
     }
 
     /// Returns the items of a chain.
-    pub(super) fn iter(&self, mut chain: Chain) -> impl Iterator<Item = T> {
-        std::iter::from_fn(move || self.pass(&mut chain))
-            .flat_map(|places| self.items[places].iter().copied())
+    pub(super) fn iter(&self, mut chain: ChunkChain) -> impl Iterator<Item = T> {
+        std::iter::from_fn(move || self.pop_chunk(&mut chain))
+            .flat_map(|range| self.items[range].iter().copied())
     }
 
     /// Frees all chunks of a chain that is not empty.
     #[inline]
-    pub(super) fn give_back(&mut self, chain: Chain) {
+    pub(super) fn free_chain(&mut self, chain: ChunkChain) {
         self.next[chain.last as usize] = self.free;
         self.free = chain.first;
     }
@@ -109,7 +113,7 @@ impl<T: Copy> Chunks<T> {
 impl<T, I: SliceIndex<[T]>> Index<I> for Chunks<T> {
     type Output = I::Output;
     #[inline]
-    fn index(&self, places: I) -> &I::Output {
-        &self.items[places]
+    fn index(&self, range: I) -> &I::Output {
+        &self.items[range]
     }
 }

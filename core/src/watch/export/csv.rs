@@ -6,14 +6,14 @@ use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
 use crate::watch::descriptions::fault;
 use crate::watch::recording::tag;
-use crate::watch::trace::{DROP_ANSWER, word, word_of};
+use crate::watch::trace::{DROP_ANSWER, cause_name, drop_cause_name};
 
 /// The header row.
-pub(super) const HEAD: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
+pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 
 /// The columns after the kind of the event.
 #[derive(Default)]
-struct Row {
+struct CsvRow {
     src: String,
     dst: String,
     sent: String,
@@ -22,72 +22,87 @@ struct Row {
     body: String,
 }
 
-impl Row {
-    fn between(src: impl ToString, dst: impl ToString) -> Row {
-        Row { src: src.to_string(), dst: dst.to_string(), ..Row::default() }
+impl CsvRow {
+    fn between(src: impl ToString, dst: impl ToString) -> CsvRow {
+        CsvRow { src: src.to_string(), dst: dst.to_string(), ..CsvRow::default() }
     }
 
-    fn of(node: impl ToString) -> Row {
-        Row { src: node.to_string(), ..Row::default() }
+    fn for_node(node: impl ToString) -> CsvRow {
+        CsvRow { src: node.to_string(), ..CsvRow::default() }
     }
 
-    fn with_body(self, payload: &dyn Payload) -> Row {
+    fn with_body(self, payload: &dyn Payload) -> CsvRow {
         let body = payload.body();
-        Row { tag: tag(&body).into_owned(), body, ..self }
+        CsvRow { tag: tag(&body).into_owned(), body, ..self }
     }
 
-    fn of_message(passage: &Envelope) -> Row {
-        Row { sent: passage.sent.as_nanos().to_string(), ..Row::between(passage.src, passage.dst) }
+    fn for_message(envelope: &Envelope) -> CsvRow {
+        CsvRow { sent: envelope.sent.as_nanos().to_string(), ..CsvRow::between(envelope.src, envelope.dst) }
     }
 }
 
 /// Returns the row of an event.
-pub(super) fn row(at: Time, record: &TraceEvent<'_>) -> String {
-    let (kind, row) = match record {
-        TraceEvent::Deviates(place, it) => {
-            ("deviation", Row { body: format!("deviation {place}, {it}"), ..Row::default() })
+pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
+    let (kind, row) = match event {
+        TraceEvent::Deviates(index, deviation) => {
+            ("deviation", CsvRow { body: format!("deviation {index}, {deviation}"), ..CsvRow::default() })
         }
-        TraceEvent::FaultBegins(place, it) => {
-            ("fault_begins", Row { body: fault(*place, it), ..Row::default() })
+        TraceEvent::FaultBegins(index, spec) => {
+            ("fault_begins", CsvRow { body: fault(*index, spec), ..CsvRow::default() })
         }
-        TraceEvent::FaultEnds(place, it) => ("fault_ends", Row { body: fault(*place, it), ..Row::default() }),
-        TraceEvent::Start(node, _) => ("start", Row::of(node)),
-        TraceEvent::Crash(node) => ("crash", Row::of(node)),
-        TraceEvent::Wipe(node) => ("wipe", Row::of(node)),
-        TraceEvent::Pause(node) => ("pause", Row::of(node)),
-        TraceEvent::Resume(node) => ("resume", Row::of(node)),
-        TraceEvent::PauseEnds(node) => ("resume", Row { why: word(Cause::Down).to_owned(), ..Row::of(node) }),
+        TraceEvent::FaultEnds(index, spec) => {
+            ("fault_ends", CsvRow { body: fault(*index, spec), ..CsvRow::default() })
+        }
+        TraceEvent::Start(node, _) => ("start", CsvRow::for_node(node)),
+        TraceEvent::Crash(node) => ("crash", CsvRow::for_node(node)),
+        TraceEvent::Wipe(node) => ("wipe", CsvRow::for_node(node)),
+        TraceEvent::Pause(node) => ("pause", CsvRow::for_node(node)),
+        TraceEvent::Resume(node) => ("resume", CsvRow::for_node(node)),
+        TraceEvent::PauseEnds(node) => {
+            ("resume", CsvRow { why: cause_name(Cause::Down).to_owned(), ..CsvRow::for_node(node) })
+        }
         TraceEvent::Invoke(_, client, node, request, _) => {
-            ("invoke", Row::between(client, node).with_body(*request))
+            ("invoke", CsvRow::between(client, node).with_body(*request))
         }
-        TraceEvent::Request(_, client, node) => ("request", Row::between(client, node)),
-        TraceEvent::RequestDropped(_, client, node) => ("drop_request", Row::between(client, node)),
+        TraceEvent::Request(_, client, node) => ("request", CsvRow::between(client, node)),
+        TraceEvent::RequestDropped(_, client, node) => ("drop_request", CsvRow::between(client, node)),
         TraceEvent::RequestUnread(_, client, node) => {
-            let row = Row::between(client, node);
-            ("drop_request", Row { why: word(Cause::Unread).to_owned(), ..row })
+            let row = CsvRow::between(client, node);
+            ("drop_request", CsvRow { why: cause_name(Cause::Unread).to_owned(), ..row })
         }
         TraceEvent::Response(_, client, node, Ok(answer)) => {
-            ("ok", Row::between(node, client).with_body(*answer))
+            ("ok", CsvRow::between(node, client).with_body(*answer))
         }
         TraceEvent::Response(_, client, node, Err(rejection)) => {
-            ("error", Row { body: rejection.describe(), ..Row::between(node, client) })
+            ("error", CsvRow { body: rejection.describe(), ..CsvRow::between(node, client) })
         }
-        TraceEvent::Late(_, client, node) => ("late", Row::between(node, client)),
-        TraceEvent::TimedOut(_, client, node) => ("timeout", Row::between(client, node)),
-        TraceEvent::Deliver(passage, message) => ("deliver", Row::of_message(passage).with_body(*message)),
-        TraceEvent::Drop(passage, cause, message) => (
+        TraceEvent::Late(_, client, node) => ("late", CsvRow::between(node, client)),
+        TraceEvent::TimedOut(_, client, node) => ("timeout", CsvRow::between(client, node)),
+        TraceEvent::Deliver(envelope, message) => {
+            ("deliver", CsvRow::for_message(envelope).with_body(*message))
+        }
+        TraceEvent::Drop(envelope, cause, message) => (
             "drop",
-            Row { why: word_of(*message, *cause).to_owned(), ..Row::of_message(passage).with_body(*message) },
+            CsvRow {
+                why: drop_cause_name(*message, *cause).to_owned(),
+                ..CsvRow::for_message(envelope).with_body(*message)
+            },
         ),
-        TraceEvent::Asks(node, service, request) => ("ask", Row::between(node, service).with_body(*request)),
-        TraceEvent::Told(node, service, answer) => ("answer", Row::between(service, node).with_body(*answer)),
-        TraceEvent::AnswerDropped(node, service, answer) => {
-            let row = Row::between(service, node).with_body(*answer);
-            (DROP_ANSWER, Row { why: word(Cause::Down).to_owned(), ..row })
+        TraceEvent::Asks(node, service, request) => {
+            ("ask", CsvRow::between(node, service).with_body(*request))
         }
-        TraceEvent::Timer(node, timer) => ("timer", Row { body: format!("{timer:?}"), ..Row::of(node) }),
-        TraceEvent::Event(node, event) => ("event", Row::of(node).with_body(*event)),
+        TraceEvent::Told(node, service, answer) => {
+            ("answer", CsvRow::between(service, node).with_body(*answer))
+        }
+        TraceEvent::AnswerDropped(node, service, answer) => {
+            let row = CsvRow::between(service, node).with_body(*answer);
+            (DROP_ANSWER, CsvRow { why: cause_name(Cause::Down).to_owned(), ..row })
+        }
+        TraceEvent::Timer(node, timer) => {
+            ("timer", CsvRow { body: format!("{timer:?}"), ..CsvRow::for_node(node) })
+        }
+        TraceEvent::Event(node, event) => ("event", CsvRow::for_node(node).with_body(*event)),
     };
-    let Row { src, dst, sent, why, tag, body } = row;
-    format!("{},{kind},{src},{dst},{sent},{why},{},{}\n", at.as_nanos(), csv_field(&tag), csv_field(&body))
+    let CsvRow { src, dst, sent, why, tag, body } = row;
+    format!("{},{kind},{src},{dst},{sent},{why},{},{}\n", now.as_nanos(), csv_field(&tag), csv_field(&body))
 }

@@ -9,9 +9,9 @@ use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{brief, describe_drop_of, fault, seconds};
 
 /// Maximum number of events in a diagram.
-pub(super) const MOST: usize = 300;
+pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 /// Maximum length of a payload's description in characters.
-const WIDEST: usize = 48;
+const MAX_CHARS: usize = 48;
 
 /// The lines of a diagram so far, and the nodes and clients that they name.
 #[derive(Debug, Default)]
@@ -23,103 +23,107 @@ pub(super) struct Diagram {
 }
 
 impl Diagram {
-    fn line(&mut self, line: String) {
+    fn push(&mut self, push: String) {
         self.count += 1;
-        if self.count <= MOST {
-            self.lines.push(line);
+        if self.count <= MAX_DIAGRAM_EVENTS {
+            self.lines.push(push);
         }
     }
 
-    fn note(&mut self, at: Time, node: NodeId, text: &str) {
+    fn note(&mut self, now: Time, node: NodeId, text: &str) {
         self.nodes.insert(node);
-        self.line(format!("Note over {node}: {} {text}", seconds(at)));
+        self.push(format!("Note over {node}: {} {text}", seconds(now)));
     }
 
-    fn add_message(&mut self, passage: &Envelope, arrow: &str, text: &str) {
-        self.nodes.extend([passage.src, passage.dst]);
-        self.line(format!("{}{arrow}{}: {}", passage.src, passage.dst, plain(text)));
+    fn add_message(&mut self, envelope: &Envelope, arrow: &str, text: &str) {
+        self.nodes.extend([envelope.src, envelope.dst]);
+        self.push(format!("{}{arrow}{}: {}", envelope.src, envelope.dst, escape(text)));
     }
 
-    fn client(&mut self, client: ClientId, node: NodeId) {
+    fn add_participants(&mut self, add_participants: ClientId, node: NodeId) {
         self.nodes.insert(node);
-        self.clients.insert(client);
+        self.clients.insert(add_participants);
     }
 
-    pub(super) fn add(&mut self, at: Time, record: &TraceEvent<'_>) {
-        match record {
-            TraceEvent::Deviates(place, it) => {
-                self.line(format!(
-                    "Note over ALL: {} deviation {place}: {}",
-                    seconds(at),
-                    plain(&it.to_string())
+    pub(super) fn add(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match event {
+            TraceEvent::Deviates(index, deviation) => {
+                self.push(format!(
+                    "Note over ALL: {} deviation {index}: {}",
+                    seconds(now),
+                    escape(&deviation.to_string())
                 ));
             }
-            TraceEvent::FaultBegins(place, it) => {
-                self.line(format!("Note over ALL: {} begins: {}", seconds(at), plain(&fault(*place, it))));
+            TraceEvent::FaultBegins(index, spec) => {
+                self.push(format!(
+                    "Note over ALL: {} begins: {}",
+                    seconds(now),
+                    escape(&fault(*index, spec))
+                ));
             }
-            TraceEvent::FaultEnds(place, it) => {
-                self.line(format!("Note over ALL: {} ends: {}", seconds(at), plain(&fault(*place, it))));
+            TraceEvent::FaultEnds(index, spec) => {
+                self.push(format!("Note over ALL: {} ends: {}", seconds(now), escape(&fault(*index, spec))));
             }
-            TraceEvent::Start(_, 0) if at == Time::ZERO => {}
-            TraceEvent::Start(node, _) => self.note(at, *node, "starts"),
-            TraceEvent::Crash(node) => self.note(at, *node, "crashes"),
-            TraceEvent::Wipe(node) => self.note(at, *node, "loses its disk"),
-            TraceEvent::Pause(node) => self.note(at, *node, "is paused"),
-            TraceEvent::Resume(node) => self.note(at, *node, "resumes"),
-            TraceEvent::PauseEnds(node) => self.note(at, *node, "is not paused any more, but is down"),
+            TraceEvent::Start(_, 0) if now == Time::ZERO => {}
+            TraceEvent::Start(node, _) => self.note(now, *node, "starts"),
+            TraceEvent::Crash(node) => self.note(now, *node, "crashes"),
+            TraceEvent::Wipe(node) => self.note(now, *node, "loses its disk"),
+            TraceEvent::Pause(node) => self.note(now, *node, "is paused"),
+            TraceEvent::Resume(node) => self.note(now, *node, "resumes"),
+            TraceEvent::PauseEnds(node) => self.note(now, *node, "is not paused any more, but is down"),
             TraceEvent::Invoke(_, client, node, request, _) => {
-                self.client(*client, *node);
-                self.line(format!("{client}->>{node}: {}", plain(&brief(*request, WIDEST))));
+                self.add_participants(*client, *node);
+                self.push(format!("{client}->>{node}: {}", escape(&brief(*request, MAX_CHARS))));
             }
             TraceEvent::Response(_, client, node, Ok(answer)) => {
-                self.client(*client, *node);
-                self.line(format!("{node}-->>{client}: {}", plain(&brief(*answer, WIDEST))));
+                self.add_participants(*client, *node);
+                self.push(format!("{node}-->>{client}: {}", escape(&brief(*answer, MAX_CHARS))));
             }
             TraceEvent::Response(_, client, node, Err(rejection)) => {
-                self.client(*client, *node);
-                self.line(format!("{node}-->>{client}: error {}", rejection.code_and_text().0));
+                self.add_participants(*client, *node);
+                self.push(format!("{node}-->>{client}: error {}", rejection.code_and_text().0));
             }
             TraceEvent::TimedOut(_, client, node) => {
-                self.client(*client, *node);
-                self.line(format!("{node}--x{client}: no answer in time"));
+                self.add_participants(*client, *node);
+                self.push(format!("{node}--x{client}: no answer in time"));
             }
             TraceEvent::RequestDropped(_, client, node) => {
-                self.client(*client, *node);
-                self.line(format!("{client}-x{node}: request dropped, {node} is down"));
+                self.add_participants(*client, *node);
+                self.push(format!("{client}-x{node}: request dropped, {node} is down"));
             }
             TraceEvent::RequestUnread(_, client, node) => {
-                self.client(*client, *node);
-                self.line(format!("{client}-x{node}: request dropped, {node} did not read it"));
+                self.add_participants(*client, *node);
+                self.push(format!("{client}-x{node}: request dropped, {node} did not read it"));
             }
             TraceEvent::Late(_, client, node) => {
-                self.client(*client, *node);
-                self.line(format!("{node}--x{client}: answer after the timeout"));
+                self.add_participants(*client, *node);
+                self.push(format!("{node}--x{client}: answer after the timeout"));
             }
-            TraceEvent::Deliver(passage, message) => {
-                self.add_message(passage, "->>", &brief(*message, WIDEST))
+            TraceEvent::Deliver(envelope, message) => {
+                self.add_message(envelope, "->>", &brief(*message, MAX_CHARS))
             }
-            TraceEvent::Drop(passage, cause, message) => {
+            TraceEvent::Drop(envelope, cause, message) => {
                 self.add_message(
-                    passage,
+                    envelope,
                     "-x",
-                    &format!("{} ({})", brief(*message, WIDEST), describe_drop_of(*message, *cause)),
+                    &format!("{} ({})", brief(*message, MAX_CHARS), describe_drop_of(*message, *cause)),
                 );
             }
             TraceEvent::Asks(node, service, request) => {
-                self.note(at, *node, &format!("asks {service}: {}", plain(&brief(*request, WIDEST))));
+                self.note(now, *node, &format!("asks {service}: {}", escape(&brief(*request, MAX_CHARS))));
             }
             TraceEvent::Told(node, service, answer) => {
                 self.note(
-                    at,
+                    now,
                     *node,
-                    &format!("gets an answer from {service}: {}", plain(&brief(*answer, WIDEST))),
+                    &format!("gets an answer from {service}: {}", escape(&brief(*answer, MAX_CHARS))),
                 );
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
                 self.note(
-                    at,
+                    now,
                     *node,
-                    &format!("is down, answer of {service} dropped: {}", plain(&brief(*answer, WIDEST))),
+                    &format!("is down, answer of {service} dropped: {}", escape(&brief(*answer, MAX_CHARS))),
                 );
             }
             // Timers and node events would be most of the diagram.
@@ -127,9 +131,9 @@ impl Diagram {
         }
     }
 
-    /// Returns the diagram, or the number of its lines if there are more than [`MOST`].
-    pub(super) fn text(&self) -> Result<String, usize> {
-        if self.count > MOST {
+    /// Returns the diagram, or the number of its lines if there are more than [`MAX_DIAGRAM_EVENTS`].
+    pub(super) fn render(&self) -> Result<String, usize> {
+        if self.count > MAX_DIAGRAM_EVENTS {
             return Err(self.count);
         }
         let mut text = String::from("sequenceDiagram\n");
@@ -137,26 +141,26 @@ impl Diagram {
             self.clients.iter().map(ClientId::to_string).chain(self.nodes.iter().map(NodeId::to_string));
         let names: Vec<String> = names.collect();
         names.iter().for_each(|name| _ = writeln!(text, "  participant {name}"));
-        let all = match (names.first(), names.last()) {
+        let span = match (names.first(), names.last()) {
             (Some(first), Some(last)) if first != last => format!("{first},{last}"),
-            (Some(one), _) => one.clone(),
+            (Some(name), _) => name.clone(),
             (None, _) => return Ok(text + "  participant no_events\n"),
         };
         self.lines
             .iter()
-            .for_each(|line| _ = writeln!(text, "  {}", line.replace("over ALL:", &format!("over {all}:"))));
+            .for_each(|line| _ = writeln!(text, "  {}", line.replace("over ALL:", &format!("over {span}:"))));
         Ok(text)
     }
 }
 
 /// Escapes characters that have a special meaning in Mermaid.
-fn plain(text: &str) -> String {
-    let mut plain = String::new();
+fn escape(text: &str) -> String {
+    let mut escaped = String::new();
     for c in text.chars() {
         match c {
-            '#' | ';' | '<' | '>' | '%' | '&' | '`' | '$' | '\\' => _ = write!(plain, "#{};", u32::from(c)),
-            c => plain.push(c),
+            '#' | ';' | '<' | '>' | '%' | '&' | '`' | '$' | '\\' => _ = write!(escaped, "#{};", u32::from(c)),
+            c => escaped.push(c),
         }
     }
-    plain
+    escaped
 }

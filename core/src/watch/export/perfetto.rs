@@ -13,7 +13,7 @@ use crate::watch::descriptions::{describe_drop, describe_drop_of, fault};
 use crate::watch::recording::tag;
 
 /// The beginning of the file.
-pub(super) const HEAD: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
+pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
 
 /// Process ids of the trace: each one is a group of tracks.
 const NODES: u32 = 1;
@@ -22,125 +22,127 @@ const FAULTS: u32 = 3;
 
 /// The state of an export: slices that have not ended, and the tracks that are in use.
 #[derive(Debug, Default)]
-pub(super) struct Events {
+pub(super) struct PerfettoEncoder {
     tracks: BTreeSet<(u32, u64)>,
     /// Open operations: send time, client, name and request.
-    asked: BTreeMap<usize, (Time, u64, String, String)>,
+    pending: BTreeMap<usize, (Time, u64, String, String)>,
     faults: BTreeMap<usize, (Time, String)>,
     /// The time since which each node is down, and the time since which each node is paused.
     down: BTreeMap<NodeId, Time>,
-    held: BTreeMap<NodeId, Time>,
+    paused: BTreeMap<NodeId, Time>,
     arrows: u64,
-    last: Time,
+    last_time: Time,
 }
 
-fn micros(at: Time) -> f64 {
-    at.as_nanos() as f64 / 1e3
+fn micros(time: Time) -> f64 {
+    time.as_nanos() as f64 / 1e3
 }
 
 fn line(event: &Json) -> String {
     format!("{event},\n")
 }
 
-impl Events {
+impl PerfettoEncoder {
     /// Returns a slice: an event with a duration.
     fn slice(&mut self, group: u32, track: u64, name: &str, [from, until]: [Time; 2], args: Json) -> String {
         self.tracks.insert((group, track));
-        let lasts = micros(until) - micros(from);
+        let duration = micros(until) - micros(from);
         line(&json!({
-            "ph": "X", "pid": group, "tid": track, "name": name, "ts": micros(from), "dur": lasts.max(0.001), "args": args
+            "ph": "X", "pid": group, "tid": track, "name": name, "ts": micros(from), "dur": duration.max(0.001), "args": args
         }))
     }
 
     /// Returns a message: a slice at the sender, a slice at the receiver, and an arrow between them.
-    fn message(&mut self, at: Time, passage: &Envelope, name: &str, body: &str) -> String {
+    fn message(&mut self, now: Time, envelope: &Envelope, name: &str, body: &str) -> String {
         self.arrows += 1;
-        let Envelope { src, dst, sent } = *passage;
+        let Envelope { src, dst, sent } = *envelope;
         let (from, to) = (u64::from(src.0), u64::from(dst.0));
-        let end = |ph: &str, track: u64, at: Time| {
+        let flow_event = |ph: &str, track: u64, time: Time| {
             line(&json!({
                 "ph": ph, "bp": "e", "pid": NODES, "tid": track, "name": "message", "cat": "message", "id": self.arrows,
-                "ts": micros(at)
+                "ts": micros(time)
             }))
         };
-        let arrow = end("s", from, sent) + &end("f", to, at);
-        let sends =
+        let arrow = flow_event("s", from, sent) + &flow_event("f", to, now);
+        let send =
             self.slice(NODES, from, &format!("sends {name}"), [sent, sent], json!({ "to": dst.to_string() }));
-        let gets = self.slice(NODES, to, name, [at, at], json!({ "from": src.to_string(), "body": body }));
-        sends + &gets + &arrow
+        let receive =
+            self.slice(NODES, to, name, [now, now], json!({ "from": src.to_string(), "body": body }));
+        send + &receive + &arrow
     }
 
-    fn answered(&mut self, at: Time, operation: usize, how: &str, answer: &str) -> String {
-        let Some((asked, client, name, request)) = self.asked.remove(&operation) else {
+    fn finish_op(&mut self, now: Time, operation: usize, outcome: &str, answer: &str) -> String {
+        let Some((invoked_at, client, name, request)) = self.pending.remove(&operation) else {
             return String::new();
         };
-        let args = json!({ "request": request, "how it ended": how, "answer": answer });
-        self.slice(CLIENTS, client, &name, [asked, at], args)
+        let args = json!({ "request": request, "how it ended": outcome, "answer": answer });
+        self.slice(CLIENTS, client, &name, [invoked_at, now], args)
     }
 
-    fn finish_slice(&mut self, at: Time, node: NodeId, since: Option<Time>, what: &str) -> String {
-        since.map_or(String::new(), |since| self.slice(NODES, node.0.into(), what, [since, at], json!({})))
+    fn finish_slice(&mut self, now: Time, node: NodeId, since: Option<Time>, name: &str) -> String {
+        since.map_or(String::new(), |since| self.slice(NODES, node.0.into(), name, [since, now], json!({})))
     }
 
     /// Returns the lines of an event. An event that begins a slice has none, because a slice is written when it ends.
-    pub(super) fn of(&mut self, at: Time, record: &TraceEvent<'_>) -> String {
-        self.last = self.last.max(at);
-        match record {
-            TraceEvent::Deviates(place, it) => {
-                let name = format!("deviation {place}, {it}");
-                let node = it.nodes().next().map_or(0, |node| u64::from(node.0));
-                self.slice(NODES, node, &name, [at, at], json!({}))
+    pub(super) fn encode(&mut self, now: Time, event: &TraceEvent<'_>) -> String {
+        self.last_time = self.last_time.max(now);
+        match event {
+            TraceEvent::Deviates(index, deviation) => {
+                let name = format!("deviation {index}, {deviation}");
+                let node = deviation.nodes().next().map_or(0, |node| u64::from(node.0));
+                self.slice(NODES, node, &name, [now, now], json!({}))
             }
-            TraceEvent::FaultBegins(place, it) => {
-                self.faults.insert(*place, (at, fault(*place, it)));
+            TraceEvent::FaultBegins(index, spec) => {
+                self.faults.insert(*index, (now, fault(*index, spec)));
                 String::new()
             }
-            TraceEvent::FaultEnds(place, _) => match self.faults.remove(place) {
-                Some((from, name)) => self.slice(FAULTS, *place as u64, &name, [from, at], json!({})),
+            TraceEvent::FaultEnds(index, _) => match self.faults.remove(index) {
+                Some((from, name)) => self.slice(FAULTS, *index as u64, &name, [from, now], json!({})),
                 None => String::new(),
             },
             TraceEvent::Crash(node) | TraceEvent::Wipe(node) => {
-                self.down.entry(*node).or_insert(at);
+                self.down.entry(*node).or_insert(now);
                 // A crash ends a pause, because slices of one track must not overlap.
-                let since = self.held.remove(node);
-                self.finish_slice(at, *node, since, "paused")
+                let since = self.paused.remove(node);
+                self.finish_slice(now, *node, since, "paused")
             }
             TraceEvent::Start(node, _) => {
                 // If the node was paused while it was down, the pause is split: a part while the node was down, and the rest.
-                let held = self.held.get_mut(node).map(|since| std::mem::replace(since, at));
+                let paused = self.paused.get_mut(node).map(|since| std::mem::replace(since, now));
                 let since = self.down.remove(node);
-                self.finish_slice(at, *node, held, "paused") + &self.finish_slice(at, *node, since, "down")
+                self.finish_slice(now, *node, paused, "paused")
+                    + &self.finish_slice(now, *node, since, "down")
             }
             TraceEvent::Pause(node) => {
-                self.held.entry(*node).or_insert(at);
+                self.paused.entry(*node).or_insert(now);
                 String::new()
             }
             TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => {
-                let since = self.held.remove(node);
-                self.finish_slice(at, *node, since, "paused")
+                let since = self.paused.remove(node);
+                self.finish_slice(now, *node, since, "paused")
             }
             TraceEvent::Invoke(operation, client, node, request, _) => {
                 let body = request.body();
                 let name = format!("{} {node}", tag(&body));
-                self.asked.insert(*operation, (at, client.0.into(), name, body));
+                self.pending.insert(*operation, (now, client.0.into(), name, body));
                 String::new()
             }
             TraceEvent::Response(operation, _, _, Ok(answer)) => {
-                self.answered(at, *operation, "ok", &answer.body())
+                self.finish_op(now, *operation, "ok", &answer.body())
             }
             TraceEvent::Response(operation, _, _, Err(rejection)) => {
-                self.answered(at, *operation, "refused", &rejection.text)
+                self.finish_op(now, *operation, "refused", &rejection.text)
             }
-            TraceEvent::TimedOut(operation, ..) => self.answered(at, *operation, "no answer in time", ""),
-            TraceEvent::Deliver(passage, message) => {
+            TraceEvent::TimedOut(operation, ..) => self.finish_op(now, *operation, "no answer in time", ""),
+            TraceEvent::Deliver(envelope, message) => {
                 let body = message.body();
-                self.message(at, passage, &tag(&body), &body)
+                self.message(now, envelope, &tag(&body), &body)
             }
-            TraceEvent::Drop(passage, cause, message) => {
-                let (src, body) = (u64::from(passage.src.0), message.body());
+            TraceEvent::Drop(envelope, cause, message) => {
+                let (src, body) = (u64::from(envelope.src.0), message.body());
                 let name =
-                    format!("{} to {}: {}", tag(&body), passage.dst, describe_drop_of(*message, *cause));
-                self.slice(NODES, src, &name, [passage.sent, passage.sent], json!({ "body": body }))
+                    format!("{} to {}: {}", tag(&body), envelope.dst, describe_drop_of(*message, *cause));
+                self.slice(NODES, src, &name, [envelope.sent, envelope.sent], json!({ "body": body }))
             }
             TraceEvent::Asks(node, service, request) => {
                 let body = request.body();
@@ -148,7 +150,7 @@ impl Events {
                     NODES,
                     node.0.into(),
                     &format!("{} {service}", tag(&body)),
-                    [at, at],
+                    [now, now],
                     json!({ "body": body }),
                 )
             }
@@ -158,49 +160,49 @@ impl Events {
                     NODES,
                     node.0.into(),
                     &format!("{service}: {}", tag(&body)),
-                    [at, at],
+                    [now, now],
                     json!({ "body": body }),
                 )
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
                 let body = answer.body();
                 let name = format!("{service}: {}, {}", tag(&body), describe_drop(Cause::Down));
-                self.slice(NODES, node.0.into(), &name, [at, at], json!({ "body": body }))
+                self.slice(NODES, node.0.into(), &name, [now, now], json!({ "body": body }))
             }
             TraceEvent::RequestDropped(_, client, node) => {
                 let name = format!("request of {client}: {}", describe_drop(Cause::Down));
-                self.slice(NODES, node.0.into(), &name, [at, at], json!({}))
+                self.slice(NODES, node.0.into(), &name, [now, now], json!({}))
             }
             TraceEvent::RequestUnread(_, client, node) => {
                 let name = format!("request of {client}: {}", describe_drop(Cause::Unread));
-                self.slice(NODES, node.0.into(), &name, [at, at], json!({}))
+                self.slice(NODES, node.0.into(), &name, [now, now], json!({}))
             }
             TraceEvent::Late(_, client, node) => {
-                self.slice(CLIENTS, client.0.into(), &format!("late answer of {node}"), [at, at], json!({}))
+                self.slice(CLIENTS, client.0.into(), &format!("late answer of {node}"), [now, now], json!({}))
             }
             TraceEvent::Timer(node, timer) => {
-                self.slice(NODES, node.0.into(), &format!("timer {timer:?}"), [at, at], json!({}))
+                self.slice(NODES, node.0.into(), &format!("timer {timer:?}"), [now, now], json!({}))
             }
             TraceEvent::Request(..) | TraceEvent::Event(..) => String::new(),
         }
     }
 
     /// Returns all slices that have not ended, the names of all tracks, and the end of the file.
-    pub(super) fn end(&mut self) -> String {
-        let last = self.last;
+    pub(super) fn finish(&mut self) -> String {
+        let end = self.last_time;
         let mut text = String::new();
-        let open: Vec<usize> = self.asked.keys().copied().collect();
+        let open: Vec<usize> = self.pending.keys().copied().collect();
         open.into_iter().for_each(|operation| {
-            text += &self.answered(last, operation, "no answer by the end of the run", "")
+            text += &self.finish_op(end, operation, "no answer by the end of the run", "")
         });
-        for (place, (from, name)) in std::mem::take(&mut self.faults) {
-            text += &self.slice(FAULTS, place as u64, &name, [from, last], json!({}));
+        for (index, (from, name)) in std::mem::take(&mut self.faults) {
+            text += &self.slice(FAULTS, index as u64, &name, [from, end], json!({}));
         }
-        for (nodes, what) in
-            [(std::mem::take(&mut self.down), "down"), (std::mem::take(&mut self.held), "paused")]
+        for (nodes, name) in
+            [(std::mem::take(&mut self.down), "down"), (std::mem::take(&mut self.paused), "paused")]
         {
             for (node, since) in nodes {
-                text += &self.finish_slice(last, node, Some(since), what);
+                text += &self.finish_slice(end, node, Some(since), name);
             }
         }
         let groups = [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
@@ -212,8 +214,8 @@ impl Events {
             text += &line(&sort);
         }
         for (group, track) in &self.tracks {
-            let (.., letter) = groups[*group as usize - 1];
-            let name = format!("{letter}{track}");
+            let (.., prefix) = groups[*group as usize - 1];
+            let name = format!("{prefix}{track}");
             text += &line(
                 &json!({ "ph": "M", "pid": group, "tid": track, "name": "thread_name", "args": { "name": name } }),
             );

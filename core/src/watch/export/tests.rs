@@ -17,10 +17,10 @@ const STORM: &str = r#"{
              { "at": "600ms", "for": "300ms", "fault": { "crash": ["n1"] } }]
 }"#;
 
-fn written(format: Format, part: Part) -> Result<String, String> {
+fn export(format: Format, filter: Part) -> Result<String, String> {
     let scenario = read(of::<Gossip>(), "storm", STORM).unwrap();
     let mut text = Vec::new();
-    let mut exporter = Exporter::new(&mut text, format, part);
+    let mut exporter = Exporter::new(&mut text, format, filter);
     of::<Gossip>().run(&scenario, None, Some(&mut exporter));
     exporter.finish().map_err(|error| error.to_string())?;
     Ok(String::from_utf8(text).unwrap())
@@ -30,8 +30,8 @@ const ALL: Part = Part { window: Window::ALL, value: None };
 
 #[test]
 fn a_table_has_a_field_for_each_column_in_every_row() {
-    let text = written(Format::Csv, ALL).unwrap();
-    let fields = |line: &str| {
+    let text = export(Format::Csv, ALL).unwrap();
+    let count_fields = |line: &str| {
         let mut is_quoted = false;
         1 + line
             .chars()
@@ -41,14 +41,14 @@ fn a_table_has_a_field_for_each_column_in_every_row() {
             })
             .count()
     };
-    assert!(text.lines().count() > 50 && text.lines().all(|line| fields(line) == 8), "{text}");
+    assert!(text.lines().count() > 50 && text.lines().all(|line| count_fields(line) == 8), "{text}");
     assert!(text.contains(",drop,n"), "{text}");
 }
 
 /// Checks the fields that the "Trace Event Format" requires for each kind of event.
 #[test]
 fn trace_events_have_the_required_fields() {
-    let text = written(Format::Perfetto, ALL).unwrap();
+    let text = export(Format::Perfetto, ALL).unwrap();
     let file: Json = serde_json::from_str(&text).unwrap();
     let events = file["traceEvents"].as_array().unwrap();
     let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
@@ -76,8 +76,8 @@ fn trace_events_have_the_required_fields() {
 
 #[test]
 fn a_sequence_diagram_can_follow_a_value_and_has_a_limit() {
-    let part = Part { window: Window::ALL, value: Some(Value::from(0)) };
-    let text = written(Format::Mermaid, part).unwrap();
+    let filter = Part { window: Window::ALL, value: Some(Value::from(0)) };
+    let text = export(Format::Mermaid, filter).unwrap();
     assert!(text.starts_with("sequenceDiagram\n  participant c"), "{text}");
     assert!(text.contains(": broadcast 0\n") && text.contains("->>n") && text.contains("-xn"), "{text}");
     assert!(text.contains("begins: fault 0, partition n0 | the rest"), "{text}");
@@ -106,8 +106,8 @@ fn a_crash_ends_a_pause() {
     let slices = file["traceEvents"].as_array().unwrap().iter().filter(|event| event["ph"] == "X");
     let mut states: Vec<(u64, u64, u64, &str)> = Vec::new();
     for event in slices.filter(|event| event["name"] == "down" || event["name"] == "paused") {
-        let [from, lasts] = ["ts", "dur"].map(|key| event[key].as_f64().unwrap().round() as u64 / 1_000);
-        states.push((event["tid"].as_u64().unwrap(), from, from + lasts, event["name"].as_str().unwrap()));
+        let [from, duration] = ["ts", "dur"].map(|key| event[key].as_f64().unwrap().round() as u64 / 1_000);
+        states.push((event["tid"].as_u64().unwrap(), from, from + duration, event["name"].as_str().unwrap()));
     }
     states.sort_unstable();
     let expected =

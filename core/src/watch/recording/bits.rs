@@ -4,9 +4,9 @@ use crate::base::id::NodeId;
 
 /// A set of nodes with one bit for each.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Bits(Vec<u64>);
+pub(super) struct NodeBitSet(Vec<u64>);
 
-impl Bits {
+impl NodeBitSet {
     pub(super) fn contains(&self, node: NodeId) -> bool {
         self.0.get(node.index() / 64).is_some_and(|word| word & (1 << (node.0 % 64)) != 0)
     }
@@ -21,10 +21,10 @@ impl Bits {
 
     /// Removes a node. Returns whether it was in the set.
     pub(super) fn remove(&mut self, node: NodeId) -> bool {
-        let was_in = self.contains(node);
-        if was_in {
+        let was_present = self.contains(node);
+        if was_present {
             self.0[node.index() / 64] &= !(1 << (node.0 % 64));
         }
-        was_in
+        was_present
     }
 }

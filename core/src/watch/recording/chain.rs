@@ -13,29 +13,29 @@ const REPLY_GAP_DIVISOR: u64 = 4;
 
 /// Returns whether any chain of messages after `since` is longer than what results if each node forwards a message once.
 pub fn has_endless_chain(run: &Recording, since: Time, nodes: u32) -> bool {
-    let longest = 2 * nodes + 20;
-    let mut idle: Vec<usize> =
-        (0..run.messages.len()).filter(|place| run.messages[*place].passage.sent > since).collect();
+    let max_length = 2 * nodes + 20;
+    let mut indices: Vec<usize> =
+        (0..run.messages.len()).filter(|index| run.messages[*index].passage.sent > since).collect();
     // Messages that were delivered to each node, in order of time.
-    let mut arrived: Vec<Vec<usize>> = Vec::new();
-    for place in idle.iter().copied().filter(|place| run.messages[*place].dropped.is_none()) {
-        let dst = run.messages[place].passage.dst.index();
-        arrived.resize(arrived.len().max(dst + 1), Vec::new());
-        arrived[dst].push(place);
+    let mut inboxes: Vec<Vec<usize>> = Vec::new();
+    for index in indices.iter().copied().filter(|index| run.messages[*index].dropped.is_none()) {
+        let dst = run.messages[index].passage.dst.index();
+        inboxes.resize(inboxes.len().max(dst + 1), Vec::new());
+        inboxes[dst].push(index);
     }
-    idle.sort_by_key(|place| run.messages[*place].passage.sent);
-    let mut chains = vec![0; run.messages.len()];
-    idle.into_iter().any(|place| {
-        let passage = run.messages[place].passage;
-        let before = arrived.get(passage.src.index()).map_or(&[][..], Vec::as_slice);
-        let gap = run.ended.since(since).as_nanos() / (before.len() as u64 + 1);
-        let until = before.partition_point(|other| run.messages[*other].at <= passage.sent);
-        let is_cause = |other: &&usize| {
-            passage.sent.since(run.messages[**other].at) < Span::from_nanos(gap / REPLY_GAP_DIVISOR)
+    indices.sort_by_key(|index| run.messages[*index].passage.sent);
+    let mut lengths = vec![0; run.messages.len()];
+    indices.into_iter().any(|index| {
+        let envelope = run.messages[index].passage;
+        let inbox = inboxes.get(envelope.src.index()).map_or(&[][..], Vec::as_slice);
+        let mean_gap = run.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
+        let end = inbox.partition_point(|cause| run.messages[*cause].at <= envelope.sent);
+        let is_cause = |cause: &&usize| {
+            envelope.sent.since(run.messages[**cause].at) < Span::from_nanos(mean_gap / REPLY_GAP_DIVISOR)
         };
-        let causes = before[..until].iter().rev().take_while(is_cause);
-        chains[place] = 1 + causes.map(|other| chains[*other]).min().unwrap_or(0);
-        chains[place] > longest
+        let causes = inbox[..end].iter().rev().take_while(is_cause);
+        lengths[index] = 1 + causes.map(|cause| lengths[*cause]).min().unwrap_or(0);
+        lengths[index] > max_length
     })
 }
 
@@ -51,10 +51,10 @@ mod tests {
     }
 
     /// Creates a recording of messages: sender, receiver and send time in microseconds. Each takes 10 ms.
-    fn run(sent: impl Iterator<Item = (u32, u32, u64)>) -> Recording {
+    fn recording(sent: impl Iterator<Item = (u32, u32, u64)>) -> Recording {
         let message = |(src, dst, micros)| {
-            let passage = Envelope { src: NodeId(src), dst: NodeId(dst), sent: at(micros) };
-            Message { passage, at: at(micros + 10_000), kind: 0, dropped: None }
+            let envelope = Envelope { src: NodeId(src), dst: NodeId(dst), sent: at(micros) };
+            Message { passage: envelope, at: at(micros + 10_000), kind: 0, dropped: None }
         };
         let mut messages: Vec<Message> = sent.map(message).collect();
         messages.sort_by_key(|message| message.at);
@@ -64,10 +64,10 @@ mod tests {
     #[test]
     fn endless_forwarding_differs_from_heartbeats() {
         // Each node forwards the message after 0.3 ms.
-        let round = |hop: u64| ((hop % 4) as u32, ((hop + 1) % 4) as u32, 1 + hop * 10_300);
-        assert!(has_endless_chain(&run((0..190).map(round)), Time::ZERO, 4));
+        let ring_hop = |hop: u64| ((hop % 4) as u32, ((hop + 1) % 4) as u32, 1 + hop * 10_300);
+        assert!(has_endless_chain(&recording((0..190).map(ring_hop)), Time::ZERO, 4));
         assert!(
-            !has_endless_chain(&run((0..20).map(round)), Time::ZERO, 4),
+            !has_endless_chain(&recording((0..20).map(ring_hop)), Time::ZERO, 4),
             "20 messages may still be a finite chain"
         );
         // All nodes send to all others every 10 ms, so messages arrive just before the next ones are sent.
@@ -76,6 +76,6 @@ mod tests {
                 (1..4).map(move |step| (src, (src + step) % 4, 1 + beat * 10_000 + 90 * u64::from(src)))
             })
         });
-        assert!(!has_endless_chain(&run(beats), Time::ZERO, 4));
+        assert!(!has_endless_chain(&recording(beats), Time::ZERO, 4));
     }
 }

@@ -1,6 +1,6 @@
 //! Observations from a recording that a judge uses if nodes emit no events about their values.
 
-use super::{Life, Recording};
+use super::{Lifecycle, Recording};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -12,52 +12,56 @@ use crate::workload::time_to_all::Idle;
 pub struct Observations {
     values: Vec<Value>,
     /// The time, the node, and the index of the value in `values`.
-    news: Vec<(Time, NodeId, u32)>,
-    rises: Vec<(Time, NodeId)>,
-    /// Number of messages that nodes sent after the last entry of `news`. `None` if no message ever showed a value: then only reads do, and
-    /// nobody knows when the nodes were done.
-    idle: Option<u64>,
+    arrivals: Vec<(Time, NodeId, u32)>,
+    recoveries: Vec<(Time, NodeId)>,
+    /// Number of messages sent after the last arrival. `None` if no message visibly carried a value, because reads alone do not show when spreading
+    /// ended.
+    idle_messages: Option<u64>,
 }
 
 impl Observations {
     /// Creates the observations of a run. They are empty if its nodes emit events about their values.
     pub fn of(run: &Recording) -> Observations {
-        let news = run.news.iter().filter(|news| news.how.is_new() && !run.given.is_empty());
-        let rises = run.lives.iter().filter(|(.., life)| matches!(life, Life::Starts | Life::Resumes));
+        let arrivals = run.news.iter().filter(|arrivals| arrivals.how.is_new() && !run.given.is_empty());
+        let recoveries =
+            run.lives.iter().filter(|(.., change)| matches!(change, Lifecycle::Starts | Lifecycle::Resumes));
         // A paused process reads a message only after its pause.
         let pauses = pauses(run);
-        let heard = |at: Time, node: NodeId| {
-            let pause = pauses.iter().find(|(held, from, until)| *held == node && *from <= at && at < *until);
-            pause.map_or(at, |(.., until)| *until)
+        let received_at = |time: Time, node: NodeId| {
+            let pause =
+                pauses.iter().find(|(paused, from, until)| *paused == node && *from <= time && time < *until);
+            pause.map_or(time, |(.., until)| *until)
         };
-        let news = news.map(|news| (heard(news.at, news.node), news.node, news.value));
-        let mut news: Vec<_> = news.collect();
-        news.sort_by_key(|(at, ..)| *at);
-        let last = news.last().map_or(Time::MAX, |(at, ..)| *at);
-        let has_readable_messages = run.news.iter().any(|news| news.how.is_new() && news.message.is_some());
+        let arrivals =
+            arrivals.map(|arrivals| (received_at(arrivals.at, arrivals.node), arrivals.node, arrivals.value));
+        let mut arrivals: Vec<_> = arrivals.collect();
+        arrivals.sort_by_key(|(time, ..)| *time);
+        let last = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
+        let has_readable_messages =
+            run.news.iter().any(|update| update.how.is_new() && update.message.is_some());
         let sent_after = || run.messages.iter().filter(|message| message.passage.sent > last).count() as u64;
         Observations {
             values: run.given.clone(),
-            news,
-            idle: has_readable_messages.then(sent_after),
-            rises: rises.map(|(at, node, _)| (*at, *node)).collect(),
+            arrivals,
+            idle_messages: has_readable_messages.then(sent_after),
+            recoveries: recoveries.map(|(time, node, _)| (*time, *node)).collect(),
         }
     }
 
     /// Returns the messages that nodes sent after the last value had reached its last node.
     pub fn idle(&self) -> Option<Idle> {
-        let (since, ..) = *self.news.last()?;
-        Some(Idle { since, messages: self.idle?, is_endless: false })
+        let (since, ..) = *self.arrivals.last()?;
+        Some(Idle { since, messages: self.idle_messages?, is_endless: false })
     }
 
-    /// Passes the observations to `witness` in order of time.
-    pub fn show<E>(&self, witness: &mut impl EventCollector<E>) {
-        let mut rises = self.rises.iter().peekable();
-        for (at, node, value) in &self.news {
-            while let Some((at, node)) = rises.next_if(|(rose, _)| rose <= at) {
-                witness.rise(*at, *node);
+    /// Passes the observations to `collector` in order of time.
+    pub fn replay<E>(&self, collector: &mut impl EventCollector<E>) {
+        let mut recoveries = self.recoveries.iter().peekable();
+        for (time, node, value) in &self.arrivals {
+            while let Some((time, node)) = recoveries.next_if(|(up_at, _)| up_at <= time) {
+                collector.rise(*time, *node);
             }
-            witness.observe(*at, *node, &self.values[*value as usize]);
+            collector.observe(*time, *node, &self.values[*value as usize]);
         }
     }
 }
@@ -65,16 +69,16 @@ impl Observations {
 /// Returns all pauses: the node, the beginning and the end.
 fn pauses(run: &Recording) -> Vec<(NodeId, Time, Time)> {
     let mut pauses: Vec<(NodeId, Time, Time)> = Vec::new();
-    for (at, node, life) in &run.lives {
-        let open = || pauses.iter().rposition(|(other, _, until)| other == node && *until == Time::MAX);
-        match life {
-            Life::Pauses => pauses.push((*node, *at, Time::MAX)),
-            Life::Resumes | Life::Crashes | Life::IsWiped => {
-                if let Some(place) = open() {
-                    pauses[place].2 = *at;
+    for (time, node, change) in &run.lives {
+        let open_pause = || pauses.iter().rposition(|(other, _, until)| other == node && *until == Time::MAX);
+        match change {
+            Lifecycle::Pauses => pauses.push((*node, *time, Time::MAX)),
+            Lifecycle::Resumes | Lifecycle::Crashes | Lifecycle::IsWiped => {
+                if let Some(index) = open_pause() {
+                    pauses[index].2 = *time;
                 }
             }
-            Life::Starts | Life::MissesAnswer => {}
+            Lifecycle::Starts | Lifecycle::MissesAnswer => {}
         }
     }
     pauses.iter_mut().filter(|(.., until)| *until == Time::MAX).for_each(|(.., until)| *until = run.ended);

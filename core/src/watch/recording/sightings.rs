@@ -5,7 +5,7 @@
 
 use indexmap::IndexMap;
 
-use super::value_paths::{Found, Place};
+use super::value_paths::{PathHash, ValueMatches};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -20,7 +20,7 @@ struct Sighting {
     /// When the value was first delivered.
     since: Time,
     /// The positions in bodies at which it occurred. Some of them may turn out to contain no values.
-    places: Vec<Place>,
+    paths: Vec<PathHash>,
     evidence: Evidence,
 }
 
@@ -35,15 +35,15 @@ pub enum Evidence {
 
 /// The changes that follow from a read.
 #[derive(Debug, Default)]
-pub(super) struct Change {
+pub(super) struct ReadDiff {
     /// Values that a read returns for the first time.
-    pub(super) shown: Vec<(u32, Place)>,
+    pub(super) confirmed: Vec<(u32, PathHash)>,
     /// Values that the node probably had, but that the read lacks.
     pub(super) lacking: Vec<u32>,
 }
 
 impl Sightings {
-    fn of(&mut self, node: NodeId) -> &mut IndexMap<u32, Sighting, BuildWordHasher> {
+    fn values_mut(&mut self, node: NodeId) -> &mut IndexMap<u32, Sighting, BuildWordHasher> {
         if self.0.len() <= node.index() {
             self.0.resize_with(node.index() + 1, IndexMap::default);
         }
@@ -51,12 +51,12 @@ impl Sightings {
     }
 
     /// Records that a value was delivered to a node. Returns whether this is new information.
-    pub(super) fn send(&mut self, at: Time, node: NodeId, value: u32, place: Place) -> bool {
-        let new = || Sighting { since: at, places: Vec::new(), evidence: Evidence::Sent };
-        let sighting = self.of(node).entry(value).or_insert_with(new);
-        let is_new = sighting.evidence == Evidence::Sent && !sighting.places.contains(&place);
+    pub(super) fn deliver(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
+        let new = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
+        let sighting = self.values_mut(node).entry(value).or_insert_with(new);
+        let is_new = sighting.evidence == Evidence::Sent && !sighting.paths.contains(&path);
         if is_new {
-            sighting.places.push(place);
+            sighting.paths.push(path);
         }
         is_new
     }
@@ -66,30 +66,36 @@ impl Sightings {
         self.0.get(node.index())?.get(&value).map(|sighting| sighting.evidence)
     }
 
-    /// Evaluates a response to a read that was sent at `asked`. Values that were delivered since then may be missing in it.
-    pub(super) fn read(&mut self, asked: Time, at: Time, node: NodeId, shows: &Found) -> Change {
-        let (known, mut change) = (self.of(node), Change::default());
+    /// Evaluates a response to a read that was sent at `invoked_at`. Values that were delivered since then may be missing in it.
+    pub(super) fn read(
+        &mut self,
+        invoked_at: Time,
+        now: Time,
+        node: NodeId,
+        returned: &ValueMatches,
+    ) -> ReadDiff {
+        let (known, mut diff) = (self.values_mut(node), ReadDiff::default());
         known.retain(|value, sighting| {
-            let is_there = shows.contains_key(value) || sighting.since >= asked;
-            if !is_there {
-                change.lacking.push(*value);
+            let keep = returned.contains_key(value) || sighting.since >= invoked_at;
+            if !keep {
+                diff.lacking.push(*value);
             }
-            is_there
+            keep
         });
-        for (value, place) in shows {
-            let new = || Sighting { since: at, places: Vec::new(), evidence: Evidence::Sent };
+        for (value, path) in returned {
+            let new = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
             let sighting = known.entry(*value).or_insert_with(new);
             if std::mem::replace(&mut sighting.evidence, Evidence::Shown) == Evidence::Sent {
-                sighting.places = Vec::new();
-                change.shown.push((*value, *place));
+                sighting.paths = Vec::new();
+                diff.confirmed.push((*value, *path));
             }
         }
-        change
+        diff
     }
 
     /// Forgets the values of a node that crashes. It is unknown what the node has after a restart.
     pub(super) fn forget(&mut self, node: NodeId) {
-        self.of(node).clear();
+        self.values_mut(node).clear();
     }
 }
 
@@ -104,29 +110,32 @@ mod tests {
         Time::ZERO + Span::from_millis(ms)
     }
 
-    fn shows(values: &[u32]) -> Found {
-        values.iter().map(|value| (*value, Place::IN_REQUEST)).collect()
+    fn response(values: &[u32]) -> ValueMatches {
+        values.iter().map(|value| (*value, PathHash::IN_REQUEST)).collect()
     }
 
     #[test]
     fn a_read_confirms_or_refutes_a_delivery() {
         let mut sightings = Sightings::default();
         assert!(
-            sightings.send(at(1), NODE, 7, Place::IN_REQUEST)
-                && !sightings.send(at(2), NODE, 7, Place::IN_REQUEST)
+            sightings.deliver(at(1), NODE, 7, PathHash::IN_REQUEST)
+                && !sightings.deliver(at(2), NODE, 7, PathHash::IN_REQUEST)
         );
         assert!(
-            sightings.send(at(3), NODE, 8, Place::IN_REQUEST)
-                && sightings.send(at(6), NODE, 9, Place::IN_REQUEST)
+            sightings.deliver(at(3), NODE, 8, PathHash::IN_REQUEST)
+                && sightings.deliver(at(6), NODE, 9, PathHash::IN_REQUEST)
         );
-        let change = sightings.read(at(5), at(7), NODE, &shows(&[8]));
+        let diff = sightings.read(at(5), at(7), NODE, &response(&[8]));
         assert_eq!(
-            (change.shown, change.lacking),
-            (vec![(8, Place::IN_REQUEST)], vec![7]),
+            (diff.confirmed, diff.lacking),
+            (vec![(8, PathHash::IN_REQUEST)], vec![7]),
             "9 was delivered after the read was sent"
         );
-        assert!(sightings.send(at(8), NODE, 7, Place::IN_REQUEST), "a second delivery is new information");
+        assert!(
+            sightings.deliver(at(8), NODE, 7, PathHash::IN_REQUEST),
+            "a second delivery is new information"
+        );
         assert_eq!(sightings.evidence(NODE, 8), Some(Evidence::Shown));
-        assert_eq!(sightings.read(at(10), at(11), NODE, &shows(&[7, 9])).lacking, [8]);
+        assert_eq!(sightings.read(at(10), at(11), NODE, &response(&[7, 9])).lacking, [8]);
     }
 }

@@ -25,7 +25,7 @@ fn storm(protocol: &str, workload: &str, seed: u64) -> String {
 }
 
 /// Runs a storm. Returns the recording, how its values spread, and the judge's figure for the slowest value.
-fn recorded(protocol: &dyn Protocol, text: &str) -> (Recording, Spread, Metric) {
+fn record_run(protocol: &dyn Protocol, text: &str) -> (Recording, Spread, Metric) {
     let scenario = read(protocol, "storm", text).unwrap();
     let mut recorder = Recorder::new(Window::ALL);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));
@@ -43,12 +43,11 @@ fn time_to_all_agrees_with_the_judge() {
         (of::<GCounter>(), "g-counter", "g-counter"),
     ] {
         for seed in 0..2 {
-            let (_, spread, figure) = recorded(protocol, &storm(name, workload, seed));
+            let (_, spread, figure) = record_run(protocol, &storm(name, workload, seed));
             let acknowledged =
-                || spread.values.iter().filter(|it| it.acknowledged.is_some() && !it.is_forgiven);
-            let slowest = acknowledged().map(|course| course.to_all.map_or(Metric::Never, Metric::Span));
-            let slowest =
-                slowest.max_by(|one, other| one.as_f64().unwrap().total_cmp(&other.as_f64().unwrap()));
+                || spread.values.iter().filter(|value| value.acknowledged.is_some() && !value.is_forgiven);
+            let slowest = acknowledged().map(|value| value.to_all.map_or(Metric::Never, Metric::Span));
+            let slowest = slowest.max_by(|a, b| a.as_f64().unwrap().total_cmp(&b.as_f64().unwrap()));
             assert_eq!(slowest, Some(figure), "{name}, seed {seed}");
             assert!(acknowledged().count() > 10);
         }
@@ -59,10 +58,10 @@ fn time_to_all_agrees_with_the_judge() {
 fn copies_are_missing_only_during_a_partition() {
     let text = include_str!("../../../../scenarios/partition-heals.json");
     let scenario = read(of::<Gossip>(), "partition-heals", text).unwrap();
-    let (run, spread, _) = recorded(of::<Gossip>(), text);
-    let at = |secs| at_instant(&spread.missing, Time::ZERO + Span::from_secs(secs));
-    assert!(at(4) < 5 && at(29) == 0, "{:?}", spread.missing);
-    assert!(at(8) > 50, "{}", at(8));
+    let (run, spread, _) = record_run(of::<Gossip>(), text);
+    let missing_at = |secs| at_instant(&spread.missing, Time::ZERO + Span::from_secs(secs));
+    assert!(missing_at(4) < 5 && missing_at(29) == 0, "{:?}", spread.missing);
+    assert!(missing_at(8) > 50, "{}", missing_at(8));
     let fault = &run.faults[&0];
     assert_eq!(Some(fault.fault.at), scenario.faults.first().map(|fault| fault.at));
     assert!(run.operations.iter().any(|operation| operation.lacks > 0));
@@ -70,12 +69,12 @@ fn copies_are_missing_only_during_a_partition() {
 }
 
 /// An observer that hides the events of nodes, because real processes do not emit them.
-struct Silent<'a>(&'a mut Recorder);
+struct WithoutNodeEvents<'a>(&'a mut Recorder);
 
-impl Observer for Silent<'_> {
-    fn see(&mut self, at: Time, record: &TraceEvent<'_>) {
-        if !matches!(record, TraceEvent::Event(..)) {
-            self.0.see(at, record);
+impl Observer for WithoutNodeEvents<'_> {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if !matches!(event, TraceEvent::Event(..)) {
+            self.0.see(now, event);
         }
     }
 }
@@ -84,15 +83,15 @@ impl Observer for Silent<'_> {
 fn values_are_tracked_without_node_events() {
     let text = include_str!("../../../../scenarios/quickstart.json");
     let scenario = read(of::<Gossip>(), "quickstart", text).unwrap();
-    let (announced, ..) = recorded(of::<Gossip>(), text);
+    let (announced, ..) = record_run(of::<Gossip>(), text);
     let mut recorder = Recorder::new(Window::ALL);
-    of::<Gossip>().run(&scenario, None, Some(&mut Silent(&mut recorder)));
+    of::<Gossip>().run(&scenario, None, Some(&mut WithoutNodeEvents(&mut recorder)));
     let silent = recorder.finish();
-    let first = |run: &Recording| -> Vec<(Time, NodeId, String)> {
-        let news = run.news.iter().filter(|news| news.how != How::Known);
-        news.map(|news| (news.at, news.node, run.values[news.value as usize].clone())).collect()
+    let first_arrivals = |run: &Recording| -> Vec<(Time, NodeId, String)> {
+        let updates = run.news.iter().filter(|updates| updates.how != UpdateKind::Known);
+        updates.map(|update| (update.at, update.node, run.values[update.value as usize].clone())).collect()
     };
-    assert_eq!(first(&silent), first(&announced));
+    assert_eq!(first_arrivals(&silent), first_arrivals(&announced));
     assert_eq!(silent.missed, announced.missed);
 }
 
@@ -100,18 +99,18 @@ fn values_are_tracked_without_node_events() {
 fn counter_increments_are_not_values() {
     let scenario = read(of::<GCounter>(), "storm", &storm("g-counter", "g-counter", 1)).unwrap();
     let mut recorder = Recorder::new(Window::ALL);
-    of::<GCounter>().run(&scenario, None, Some(&mut Silent(&mut recorder)));
+    of::<GCounter>().run(&scenario, None, Some(&mut WithoutNodeEvents(&mut recorder)));
     let run = recorder.finish();
     assert!(
-        run.values.is_empty() && run.news.is_empty() && run.operations.iter().all(|it| it.value.is_none())
+        run.values.is_empty() && run.news.is_empty() && run.operations.iter().all(|op| op.value.is_none())
     );
 }
 
 /// A message that counts how often it is serialized.
 #[derive(Debug, Default)]
-struct Counted(std::cell::Cell<usize>);
+struct CountingPayload(std::cell::Cell<usize>);
 
-impl Payload for Counted {
+impl Payload for CountingPayload {
     fn write(&self, text: &mut Vec<u8>) {
         self.0.set(self.0.get() + 1);
         text.extend_from_slice(br#"{"type": "ping", "number": 3}"#);
@@ -130,18 +129,18 @@ impl Payload for Counted {
 /// An hour of a failure detector has millions of messages, and a page shows the texts of few of them.
 #[test]
 fn messages_are_serialized_only_until_enough_texts_are_kept() {
-    let serialized = |window, count: u64| {
-        let (mut recorder, message) = (Recorder::new(window), Counted::default());
-        for number in 0..count {
-            let passage = Envelope { src: NodeId(0), dst: NodeId(1), sent: Time::from_nanos(number) };
-            recorder.see(Time::from_nanos(number), &TraceEvent::Deliver(passage, &message));
+    let count_bodies = |window, count: u64| {
+        let (mut recorder, message) = (Recorder::new(window), CountingPayload::default());
+        for nanos in 0..count {
+            let envelope = Envelope { src: NodeId(0), dst: NodeId(1), sent: Time::from_nanos(nanos) };
+            recorder.see(Time::from_nanos(nanos), &TraceEvent::Deliver(envelope, &message));
         }
         let run = recorder.finish();
         assert_eq!((run.messages.len() as u64, run.kinds.iter().collect::<Vec<_>>()), (count, vec!["ping"]));
         (message.0.get(), run.bodies.count)
     };
-    let (few, kept) = serialized(Window::ALL, 50_000);
-    assert!(few == kept && kept < 40_000, "{few} serialized, {kept} kept");
-    assert_eq!(serialized(Window::ALL, 100_000), (few, kept));
-    assert!(serialized(Window::NONE, 100_000).0 < 2_500);
+    let (serialized, stored) = count_bodies(Window::ALL, 50_000);
+    assert!(serialized == stored && stored < 40_000, "{serialized} serialized, {stored} kept");
+    assert_eq!(count_bodies(Window::ALL, 100_000), (serialized, stored));
+    assert!(count_bodies(Window::NONE, 100_000).0 < 2_500);
 }

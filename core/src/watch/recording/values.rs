@@ -3,10 +3,10 @@
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use super::How;
-use super::bits::Bits;
+use super::UpdateKind;
+use super::bits::NodeBitSet;
 use super::texts::tag;
-use super::value_paths::ENVELOPE;
+use super::value_paths::RESERVED_KEYS;
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::text::{cut_short, printable};
@@ -17,17 +17,17 @@ use crate::workload::counter::{self, Slot};
 use crate::workload::{deliveries, membership};
 
 /// Maximum length of a label in characters.
-const LONGEST: usize = 60;
+const MAX_VALUE_LABEL_CHARS: usize = 60;
 
 /// Returns the label of a value for reports and pictures.
 pub fn label_of(value: &str) -> String {
-    cut_short(&printable(value), LONGEST).into_owned()
+    cut_short(&printable(value), MAX_VALUE_LABEL_CHARS).into_owned()
 }
 
 /// An event of a node about its values.
 pub(super) enum Announced {
     /// The node received a value.
-    Value(Value, How),
+    Value(Value, UpdateKind),
     /// A node added a number to its own slot of a counter. `extent` is the sum of the absolute values of all numbers in the slot.
     Added { slot: Slot, delta: i64, extent: u64 },
     /// The node knows the first increments of a slot, whose absolute values sum up to `extent`.
@@ -60,9 +60,9 @@ pub(super) fn read_event(event: &dyn Payload) -> Option<Announced> {
 impl From<deliveries::Event> for Announced {
     fn from(event: deliveries::Event) -> Announced {
         match event {
-            deliveries::Event::Delivered { value, .. } => Announced::Value(value, How::New),
-            deliveries::Event::Repaired { value } => Announced::Value(value, How::Repair),
-            deliveries::Event::Redundant { value } => Announced::Value(value, How::Known),
+            deliveries::Event::Delivered { value, .. } => Announced::Value(value, UpdateKind::New),
+            deliveries::Event::Repaired { value } => Announced::Value(value, UpdateKind::Repair),
+            deliveries::Event::Redundant { value } => Announced::Value(value, UpdateKind::Known),
         }
     }
 }
@@ -83,8 +83,8 @@ pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
 
 /// All values of a run, indexed in order of occurrence.
 #[derive(Debug, Default)]
-pub(super) struct Values {
-    all: Vec<Known>,
+pub(super) struct ValueTable {
+    entries: Vec<ValueEntry>,
     by_value: IndexMap<Value, u32, BuildWordHasher>,
     /// Increments of counters. For each slot: the sum of the absolute values up to and including each increment, and the index of the
     /// increment.
@@ -96,40 +96,40 @@ pub(super) struct Values {
 }
 
 #[derive(Debug)]
-struct Known {
+struct ValueEntry {
     label: String,
     acknowledged: Option<Time>,
-    holders: Bits,
+    holders: NodeBitSet,
 }
 
-impl Values {
+impl ValueTable {
     pub(super) fn count(&self) -> usize {
-        self.all.len()
+        self.entries.len()
     }
 
     /// Returns whether the values are increments of counters.
-    pub(super) fn are_adds(&self) -> bool {
+    pub(super) fn has_increments(&self) -> bool {
         !self.slots.is_empty()
     }
 
-    pub(super) fn labels(self) -> Vec<String> {
-        self.all.into_iter().map(|known| known.label).collect()
+    pub(super) fn into_labels(self) -> Vec<String> {
+        self.entries.into_iter().map(|entry| entry.label).collect()
     }
 
     fn add(&mut self, label: &str) -> u32 {
         let label = label_of(label);
-        self.all.push(Known { label, acknowledged: None, holders: Bits::default() });
-        self.all.len() as u32 - 1
+        self.entries.push(ValueEntry { label, acknowledged: None, holders: NodeBitSet::default() });
+        self.entries.len() as u32 - 1
     }
 
-    /// Returns the index of a value, which may be new.
-    pub(super) fn place(&mut self, value: &Value) -> u32 {
+    /// Returns the index of a value, adding it if it is new.
+    pub(super) fn intern(&mut self, value: &Value) -> u32 {
         match self.find(value) {
-            Some(place) => place,
+            Some(index) => index,
             None => {
-                let place = self.add(&value.text());
-                self.by_value.insert(value.clone(), place);
-                place
+                let index = self.add(&value.text());
+                self.by_value.insert(value.clone(), index);
+                index
             }
         }
     }
@@ -139,18 +139,18 @@ impl Values {
     }
 
     /// Returns the index of the value in a request, if the request has exactly one field of its own.
-    pub(super) fn given(&mut self, request: &str) -> Option<u32> {
+    pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
         type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
-        let mut own = fields.iter().filter(|(key, _)| !ENVELOPE.contains(&key.as_str()));
-        let (Some((_, item)), None) = (own.next(), own.next()) else { return None };
+        let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
+        let (Some((_, item)), None) = (data_fields.next(), data_fields.next()) else { return None };
         let value = Value::parse(item.get()).ok()?;
         self.repeated_requests += usize::from(self.find(&value).is_some());
-        Some(self.place(&value))
+        Some(self.intern(&value))
     }
 
     /// Adds an increment of a counter. Returns its index.
-    pub(super) fn added(&mut self, slot: Slot, delta: i64, extent: u64) -> u32 {
+    pub(super) fn add_increment(&mut self, slot: Slot, delta: i64, extent: u64) -> u32 {
         let value = self.add(&format!("{delta:+} at {}", slot.node));
         let adds = self.slots.entry(slot).or_default();
         adds.push((extent, value));
@@ -158,53 +158,53 @@ impl Values {
         value
     }
 
-    /// Returns the increments that are new to a node that knows the first increments of a slot, whose absolute values sum up to `extent`.
-    pub(super) fn learned(&mut self, node: NodeId, slot: Slot, extent: u64) -> Vec<u32> {
+    /// Records that a node knows a slot up to `extent`, a sum of absolute values. Returns the increments that are new to the node.
+    pub(super) fn learn_increments(&mut self, node: NodeId, slot: Slot, extent: u64) -> Vec<u32> {
         let Some(adds) = self.slots.get(&slot) else { return Vec::new() };
-        let known = self.learned.entry((node, slot)).or_default();
-        let first = *known;
-        *known = first.max(adds.partition_point(|(reach, _)| *reach <= extent));
-        adds[first..*known].iter().map(|(_, value)| *value).collect()
+        let count = self.learned.entry((node, slot)).or_default();
+        let first = *count;
+        *count = first.max(adds.partition_point(|(sum, _)| *sum <= extent));
+        adds[first..*count].iter().map(|(_, value)| *value).collect()
     }
 
     /// Records an acknowledgement. Returns whether it is the first one of the value.
-    pub(super) fn acknowledge(&mut self, value: u32, at: Time) -> bool {
-        let acknowledged = &mut self.all[value as usize].acknowledged;
-        let first = acknowledged.is_none();
-        acknowledged.get_or_insert(at);
-        first
+    pub(super) fn acknowledge(&mut self, value: u32, time: Time) -> bool {
+        let acknowledged = &mut self.entries[value as usize].acknowledged;
+        let is_first = acknowledged.is_none();
+        acknowledged.get_or_insert(time);
+        is_first
     }
 
-    pub(super) fn was_acknowledged(&self, value: u32, by: Time) -> bool {
-        self.all[value as usize].acknowledged.is_some_and(|at| at <= by)
+    pub(super) fn was_acknowledged(&self, value: u32, deadline: Time) -> bool {
+        self.entries[value as usize].acknowledged.is_some_and(|time| time <= deadline)
     }
 
     pub(super) fn has(&self, node: NodeId, value: u32) -> bool {
-        self.all[value as usize].holders.contains(node)
+        self.entries[value as usize].holders.contains(node)
     }
 
     /// Records that a node has a value. Returns whether this is new.
     pub(super) fn add_holder(&mut self, node: NodeId, value: u32) -> bool {
-        self.all[value as usize].holders.insert(node)
+        self.entries[value as usize].holders.insert(node)
     }
 
     /// Records that a node lost a value.
     pub(super) fn lose(&mut self, node: NodeId, value: u32) {
-        self.all[value as usize].holders.remove(node);
+        self.entries[value as usize].holders.remove(node);
     }
 
     /// Returns the values that clients sent, in the order of their indices.
-    pub(super) fn all_given(&self) -> Vec<Value> {
+    pub(super) fn client_values(&self) -> Vec<Value> {
         self.by_value.keys().cloned().collect()
     }
 
     /// Records that a node lost all values.
     pub(super) fn forget(&mut self, node: NodeId) {
-        self.all.iter_mut().for_each(|known| _ = known.holders.remove(node));
+        self.entries.iter_mut().for_each(|entry| _ = entry.holders.remove(node));
         self.learned.retain(|(other, _), _| *other != node);
     }
 
     pub(super) fn clear_holders(&mut self) {
-        self.all.iter_mut().for_each(|known| known.holders = Bits::default());
+        self.entries.iter_mut().for_each(|entry| entry.holders = NodeBitSet::default());
     }
 }

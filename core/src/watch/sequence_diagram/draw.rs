@@ -4,41 +4,41 @@
 
 use std::fmt::Write as _;
 
-use super::{Life, Line, Shown, What, clock};
+use super::{DiagramLine, DiagramRow, LaneState, LineKind, format_time};
 use crate::base::id::NodeId;
 use crate::watch::descriptions::seconds;
 
 /// Maximum number of nodes for which columns are drawn. For more nodes the events are a list.
-const MOST_LANES: usize = 8;
+const MAX_DIAGRAM_LANES: usize = 8;
 /// Maximum total width of the columns in characters.
 const MAX_TOTAL_WIDTH: usize = 76;
 /// Maximum width of a column in characters.
-const WIDEST: usize = 20;
+const MAX_COLUMN_WIDTH: usize = 20;
 /// Width of the last column in characters: its line, and the gap before the note.
 const LAST_COLUMN_WIDTH: usize = 3;
 
-/// Draws lines in columns, or as a list if there are more than `MOST_LANES` nodes.
-pub(super) fn draw(nodes: &[NodeId], up: &[NodeId], shown: &[Shown<'_>]) -> String {
-    let lanes = if nodes.len() > MOST_LANES { &[] } else { nodes };
-    let life = |node| if up.contains(node) { Life::Up } else { Life::Down };
+/// Draws lines in columns, or as a list if there are more than `MAX_DIAGRAM_LANES` nodes.
+pub(super) fn draw(nodes: &[NodeId], up: &[NodeId], rows: &[DiagramRow<'_>]) -> String {
+    let lanes = if nodes.len() > MAX_DIAGRAM_LANES { &[] } else { nodes };
+    let state = |node| if up.contains(node) { LaneState::Up } else { LaneState::Down };
     let mut picture = Picture {
-        lanes: lanes.iter().map(|node| (*node, life(node))).collect(),
-        width: (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(WIDEST),
+        lanes: lanes.iter().map(|node| (*node, state(node))).collect(),
+        width: (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_COLUMN_WIDTH),
         text: String::new(),
     };
-    picture.head();
-    shown.iter().for_each(|shown| picture.show(shown));
+    picture.draw_header();
+    rows.iter().for_each(|row| picture.draw_row(row));
     picture.text
 }
 
 struct Picture {
-    lanes: Vec<(NodeId, Life)>,
+    lanes: Vec<(NodeId, LaneState)>,
     width: usize,
     text: String,
 }
 
 impl Picture {
-    fn head(&mut self) {
+    fn draw_header(&mut self) {
         if !self.lanes.is_empty() {
             let names: Vec<String> =
                 self.lanes.iter().map(|(node, _)| format!("{:<1$}", node.to_string(), self.width)).collect();
@@ -46,53 +46,61 @@ impl Picture {
         }
     }
 
-    fn show(&mut self, shown: &Shown<'_>) {
-        match shown {
-            Shown::Line(line) => self.line(line),
-            Shown::Folded(count, until) => {
-                let these = if *count == 1 { "this" } else { "these" };
-                let note = format!("... {count} more like {these}, until {}", seconds(*until));
-                self.write("", self.cells(), &note);
+    fn draw_row(&mut self, row: &DiagramRow<'_>) {
+        match row {
+            DiagramRow::DiagramLine(line) => self.line(line),
+            DiagramRow::Folded(count, until) => {
+                let pronoun = if *count == 1 { "this" } else { "these" };
+                let note = format!("... {count} more like {pronoun}, until {}", seconds(*until));
+                self.write("", self.empty_cells(), &note);
             }
-            Shown::Gap(count) => self.write("", self.cells(), &format!("... {count} lines left out ...")),
+            DiagramRow::Gap(count) => {
+                self.write("", self.empty_cells(), &format!("... {count} lines left out ..."))
+            }
         }
     }
 
-    fn line(&mut self, line: &Line) {
-        let mut cells = self.cells();
-        let note = match &line.what {
-            What::Fault(text) => text.clone(),
-            What::Host(node, life, text) => {
+    fn line(&mut self, line: &DiagramLine) {
+        let mut cells = self.empty_cells();
+        let note = match &line.kind {
+            LineKind::Fault(text) => text.clone(),
+            LineKind::State(node, state, text) => {
                 if let Some(lane) = self.lane(*node) {
-                    cells[lane * self.width] = mark(*life);
-                    self.lanes[lane].1 = *life;
+                    cells[lane * self.width] = state_symbol(*state);
+                    self.lanes[lane].1 = *state;
                 }
                 text.clone()
             }
-            What::Client(node, text) => {
+            LineKind::Client(node, text) => {
                 if let Some(lane) = self.lane(*node) {
                     cells[lane * self.width] = '●';
                 }
                 text.clone()
             }
-            What::Message { src, dst, label, fate, sent } => {
+            LineKind::Message { src, dst, label, dropped, sent } => {
                 let mut notes = Vec::new();
                 match (self.lane(*src), self.lane(*dst)) {
                     (Some(src), Some(dst)) => {
-                        if !arrow(&mut cells, src * self.width, dst * self.width, label, fate.is_some()) {
+                        if !draw_arrow(
+                            &mut cells,
+                            src * self.width,
+                            dst * self.width,
+                            label,
+                            dropped.is_some(),
+                        ) {
                             notes.push(label.clone());
                         }
                     }
                     (_, _) => notes.push(format!("{src} to {dst}: {label}")),
                 }
-                notes.extend(fate.clone());
+                notes.extend(dropped.clone());
                 if sent.0 != line.at {
                     notes.push(format!("sent {}", seconds(sent.0)));
                 }
                 notes.join(", ")
             }
         };
-        self.write(&clock(line.at), cells, &note);
+        self.write(&format_time(line.at), cells, &note);
     }
 
     fn lane(&self, node: NodeId) -> Option<usize> {
@@ -100,14 +108,15 @@ impl Picture {
     }
 
     /// Returns the cells of a line without events.
-    fn cells(&self) -> Vec<char> {
-        let between = self.width * self.lanes.len().saturating_sub(1);
-        let mut cells = vec![' '; if self.lanes.is_empty() { 0 } else { between + LAST_COLUMN_WIDTH }];
-        for (lane, (_, life)) in self.lanes.iter().enumerate() {
-            cells[lane * self.width] = match life {
-                Life::Up => '│',
-                Life::Held => '┊',
-                Life::Down => ' ',
+    fn empty_cells(&self) -> Vec<char> {
+        let last_lane_offset = self.width * self.lanes.len().saturating_sub(1);
+        let mut cells =
+            vec![' '; if self.lanes.is_empty() { 0 } else { last_lane_offset + LAST_COLUMN_WIDTH }];
+        for (lane, (_, state)) in self.lanes.iter().enumerate() {
+            cells[lane * self.width] = match state {
+                LaneState::Up => '│',
+                LaneState::Paused => '┊',
+                LaneState::Down => ' ',
             };
         }
         cells
@@ -119,16 +128,16 @@ impl Picture {
     }
 }
 
-const fn mark(life: Life) -> char {
-    match life {
-        Life::Up => '┬',
-        Life::Down => '┴',
-        Life::Held => '=',
+const fn state_symbol(state: LaneState) -> char {
+    match state {
+        LaneState::Up => '┬',
+        LaneState::Down => '┴',
+        LaneState::Paused => '=',
     }
 }
 
 /// Draws an arrow between two columns. Returns whether its label fitted.
-fn arrow(cells: &mut [char], from: usize, to: usize, label: &str, dropped: bool) -> bool {
+fn draw_arrow(cells: &mut [char], from: usize, to: usize, label: &str, dropped: bool) -> bool {
     let (low, high) = (from.min(to), from.max(to));
     let rightwards = from < to;
     cells[low + 1..high].fill('─');

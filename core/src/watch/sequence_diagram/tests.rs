@@ -8,14 +8,14 @@ use crate::protocol::flood::Flood;
 use crate::run::{Protocol, of, read};
 
 fn check(protocol: &dyn Protocol, text: &str, values: &[Value], expected: &Expect) {
-    let scenario = read(protocol, "tiny", text).unwrap_or_else(|misfit| panic!("{misfit}"));
-    let mut lanes = SequenceDiagram::new(values);
-    protocol.run(&scenario, None, Some(&mut lanes));
-    let told = lanes.tell(&scenario.members());
-    assert!(told.lines().count() <= MOST_LINES + 3, "{told}");
-    assert!(told.lines().all(|line| line.chars().count() <= 140), "{told}");
+    let scenario = read(protocol, "tiny", text).unwrap_or_else(|error| panic!("{error}"));
+    let mut diagram = SequenceDiagram::new(values);
+    protocol.run(&scenario, None, Some(&mut diagram));
+    let output = diagram.tell(&scenario.members());
+    assert!(output.lines().count() <= MAX_DIAGRAM_LINES + 3, "{output}");
+    assert!(output.lines().all(|line| line.chars().count() <= 140), "{output}");
     // `expect!` removes the common indentation of all lines. A first line without indentation prevents that.
-    expected.assert_eq(&format!("the story\n{told}"));
+    expected.assert_eq(&format!("the story\n{output}"));
 }
 
 fn flood(nodes: u32, retry: &str, faults: &str) -> String {

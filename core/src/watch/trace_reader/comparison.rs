@@ -2,31 +2,30 @@
 
 use serde_json::{Map, Value as Json};
 
-use super::line::Line;
+use super::line::TraceLine;
 use crate::watch::trace::DROP_ANSWER;
 
 /// Returns whether two lines describe the same event, regardless of whitespace and the order of keys.
 ///
 /// If one of the lines has format 1, fields that this format lacks are ignored.
-pub fn is_same_event(one: &str, other: &str) -> bool {
-    let parsed = |line: &str| serde_json::from_str::<Map<String, Json>>(line).ok();
-    one == other
-        || parsed(one).zip(parsed(other)).is_some_and(|(mut one, mut other)| {
-            let (from_1, other_from_1) =
-                (rename_fields_of_format_1(&mut one), rename_fields_of_format_1(&mut other));
-            if from_1 || other_from_1 {
+pub fn is_same_event(a: &str, b: &str) -> bool {
+    let parse = |line: &str| serde_json::from_str::<Map<String, Json>>(line).ok();
+    a == b
+        || parse(a).zip(parse(b)).is_some_and(|(mut a, mut b)| {
+            let (a_is_v1, b_is_v1) = (rename_fields_of_format_1(&mut a), rename_fields_of_format_1(&mut b));
+            if a_is_v1 || b_is_v1 {
                 for key in ["changes", "what"] {
-                    one.remove(key);
-                    other.remove(key);
+                    a.remove(key);
+                    b.remove(key);
                 }
             }
-            one == other
+            a == b
         })
 }
 
 /// Returns whether a line describes an event for which this [engine](crate::sim::ENGINE) and earlier ones did not write a line.
 pub fn is_newer_than(engine: u32, line: &str) -> bool {
-    let line = serde_json::from_str::<Line<'_>>(line);
+    let line = serde_json::from_str::<TraceLine<'_>>(line);
     engine <= 2 && line.is_ok_and(|line| line.kind == DROP_ANSWER || (line.kind == "resume" && line.down))
 }
 

@@ -16,12 +16,12 @@ use crate::node::wire::{Payload, Unsent};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, word};
+use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, cause_name};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
 #[derive(Deserialize)]
-pub(super) struct Line<'a> {
+pub(super) struct TraceLine<'a> {
     #[serde(alias = "time")]
     at_ns: u64,
     #[serde(borrow)]
@@ -57,7 +57,7 @@ pub(super) struct Line<'a> {
     pub(super) result: Option<&'a RawValue>,
 }
 
-impl Line<'_> {
+impl TraceLine<'_> {
     /// Converts a line of format 1 to the current format.
     ///
     /// Format 1 does not record whether a request changes anything. All requests except `read` count as changes.
@@ -77,13 +77,13 @@ impl Line<'_> {
     }
 
     /// Checks that the cluster has all nodes that the line names, and that its fault or deviation is valid.
-    pub(super) fn check_names(&self, members: &Members) -> Result<(), String> {
+    pub(super) fn validate(&self, members: &Members) -> Result<(), String> {
         for name in [&self.node, &self.src, &self.dst].into_iter().flatten() {
             if node(name).is_some_and(|node| node.0 >= members.count()) {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
-        if let Some((_, text)) = self.otherwise.as_ref().and_then(|otherwise| otherwise.problem(members)) {
+        if let Some((_, text)) = self.otherwise.as_ref().and_then(|deviation| deviation.problem(members)) {
             return Err(text);
         }
         match &self.what {
@@ -96,21 +96,23 @@ impl Line<'_> {
     }
 
     /// Passes the event of this line to the observer. Returns `None` if the kind is unknown, or a field is missing or invalid.
-    pub(super) fn show(&self, onlooker: &mut dyn Observer) -> Option<()> {
-        let at = Time::from_nanos(self.at_ns);
+    pub(super) fn replay(&self, observer: &mut dyn Observer) -> Option<()> {
+        let time = Time::from_nanos(self.at_ns);
         let node = || node(self.node.as_deref()?);
-        let asked =
-            || Some((self.operation?, client(self.src.as_deref()?)?, self::node(self.dst.as_deref()?)?));
-        let answered =
-            || Some((self.operation?, client(self.dst.as_deref()?)?, self::node(self.src.as_deref()?)?));
-        let body = self.body.map(|body| Told(body.get()));
+        let request_ids = || {
+            Some((self.operation?, parse_client(self.src.as_deref()?)?, self::node(self.dst.as_deref()?)?))
+        };
+        let response_ids = || {
+            Some((self.operation?, parse_client(self.dst.as_deref()?)?, self::node(self.src.as_deref()?)?))
+        };
+        let body = self.body.map(|body| TracePayload(body.get()));
         let body = || body.as_ref().map(|body| body as &dyn Payload);
-        let passage = || {
+        let envelope = || {
             let [src, dst] = [&self.src, &self.dst].map(|end| self::node(end.as_deref()?));
             Some(Envelope { src: src?, dst: dst?, sent: Time::from_nanos(self.sent_ns?) })
         };
         let (rejection, unsent);
-        let record = match &*self.kind {
+        let event = match &*self.kind {
             "deviation" => TraceEvent::Deviates(self.deviation?, self.otherwise.as_ref()?),
             "fault_begins" => TraceEvent::FaultBegins(self.fault?, self.what.as_ref()?),
             "fault_ends" => TraceEvent::FaultEnds(self.fault?, self.what.as_ref()?),
@@ -121,43 +123,43 @@ impl Line<'_> {
             "resume" if self.down => TraceEvent::PauseEnds(node()?),
             "resume" => TraceEvent::Resume(node()?),
             "invoke" => {
-                let (operation, client, node) = asked()?;
+                let (operation, client, node) = request_ids()?;
                 let effects = if self.changes? { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
                 TraceEvent::Invoke(operation, client, node, body()?, effects)
             }
             "request" => {
-                let (operation, client, node) = asked()?;
+                let (operation, client, node) = request_ids()?;
                 TraceEvent::Request(operation, client, node)
             }
             "drop_request" => {
-                let (operation, client, node) = asked()?;
-                let is_unread = self.why.as_deref() == Some(word(Cause::Unread));
-                let event = if is_unread { TraceEvent::RequestUnread } else { TraceEvent::RequestDropped };
-                event(operation, client, node)
+                let (operation, client, node) = request_ids()?;
+                let is_unread = self.why.as_deref() == Some(cause_name(Cause::Unread));
+                let variant = if is_unread { TraceEvent::RequestUnread } else { TraceEvent::RequestDropped };
+                variant(operation, client, node)
             }
             "timeout" => {
-                let (operation, client, node) = asked()?;
+                let (operation, client, node) = request_ids()?;
                 TraceEvent::TimedOut(operation, client, node)
             }
             "ok" => {
-                let (operation, client, node) = answered()?;
+                let (operation, client, node) = response_ids()?;
                 TraceEvent::Response(operation, client, node, Ok(body()?))
             }
             "error" => {
-                let (operation, client, node) = answered()?;
+                let (operation, client, node) = response_ids()?;
                 rejection = Rejection::from_code(self.code?, self.text.as_deref()?.to_owned());
                 TraceEvent::Response(operation, client, node, Err(&rejection))
             }
             "late" => {
-                let (operation, client, node) = answered()?;
+                let (operation, client, node) = response_ids()?;
                 TraceEvent::Late(operation, client, node)
             }
-            "deliver" => TraceEvent::Deliver(passage()?, body()?),
+            "deliver" => TraceEvent::Deliver(envelope()?, body()?),
             "drop" if self.why.as_deref() == Some(BANDWIDTH) => {
                 unsent = Unsent(body()?);
-                TraceEvent::Drop(passage()?, Cause::Loss, &unsent)
+                TraceEvent::Drop(envelope()?, Cause::Loss, &unsent)
             }
-            "drop" => TraceEvent::Drop(passage()?, cause(self.why.as_deref()?, self.fault)?, body()?),
+            "drop" => TraceEvent::Drop(envelope()?, parse_cause(self.why.as_deref()?, self.fault)?, body()?),
             "ask" => TraceEvent::Asks(
                 self::node(self.src.as_deref()?)?,
                 Service::named(self.dst.as_deref()?)?,
@@ -174,14 +176,14 @@ impl Line<'_> {
                 body()?,
             ),
             "timer" => {
-                let name = Name(self.timer.as_deref()?);
-                onlooker.see(at, &TraceEvent::Timer(node()?, &name));
+                let name = TimerName(self.timer.as_deref()?);
+                observer.see(time, &TraceEvent::Timer(node()?, &name));
                 return Some(());
             }
             "event" => TraceEvent::Event(node()?, body()?),
             _ => return None,
         };
-        onlooker.see(at, &record);
+        observer.see(time, &event);
         Some(())
     }
 }
@@ -190,21 +192,21 @@ fn node(name: &str) -> Option<NodeId> {
     name.parse().ok()
 }
 
-fn client(name: &str) -> Option<ClientId> {
+fn parse_client(name: &str) -> Option<ClientId> {
     name.strip_prefix('c')?.parse().ok().map(ClientId)
 }
 
 /// Returns the cause of a drop from the value of `why`.
-fn cause(why: &str, fault: Option<usize>) -> Option<Cause> {
+fn parse_cause(why: &str, fault: Option<usize>) -> Option<Cause> {
     use Cause::{Absent, CrashedWhilePaused, Down, Loss, UnderWay, Unread};
     let causes = [Loss, Down, CrashedWhilePaused, Absent, Unread, UnderWay];
-    causes.into_iter().chain(fault.map(Cause::Cut)).find(|cause| word(*cause) == why)
+    causes.into_iter().chain(fault.map(Cause::Cut)).find(|cause| cause_name(*cause) == why)
 }
 
 /// The name of a timer. Its `Debug` output is the name itself.
-struct Name<'a>(&'a str);
+struct TimerName<'a>(&'a str);
 
-impl fmt::Debug for Name<'_> {
+impl fmt::Debug for TimerName<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0)
     }
@@ -212,9 +214,9 @@ impl fmt::Debug for Name<'_> {
 
 /// A payload that was read from a trace, as JSON.
 #[derive(Debug)]
-struct Told<'a>(&'a str);
+struct TracePayload<'a>(&'a str);
 
-impl Payload for Told<'_> {
+impl Payload for TracePayload<'_> {
     fn write(&self, text: &mut Vec<u8>) {
         text.extend_from_slice(self.0.as_bytes());
     }
@@ -231,7 +233,7 @@ impl Payload for Told<'_> {
 /// Returns whether a JSON text contains the value at any depth.
 fn mentions(json: &str, value: &Value) -> bool {
     type Fields<'a> = indexmap::IndexMap<String, &'a RawValue, crate::base::hash::BuildWordHasher>;
-    Value::parse(json).is_ok_and(|it| it == *value)
+    Value::parse(json).is_ok_and(|parsed| parsed == *value)
         || serde_json::from_str::<Vec<&RawValue>>(json)
             .is_ok_and(|items| items.iter().any(|item| mentions(item.get(), value)))
         || serde_json::from_str::<Fields<'_>>(json)

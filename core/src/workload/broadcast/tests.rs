@@ -6,7 +6,7 @@ use super::*;
 use crate::base::figure::Unit;
 use crate::base::id::ClientId;
 use crate::base::id::NodeId;
-use crate::base::id::few;
+use crate::base::id::abbreviate_nodes;
 use crate::base::time::Span;
 use crate::base::time::Time;
 use crate::workload::Entry;
@@ -14,8 +14,8 @@ use crate::workload::EventCollector as _;
 use crate::workload::Phase;
 use crate::workload::Verdict;
 use crate::workload::load::Load as Config;
-use crate::workload::set_figures::{HoldingEvidence, judged};
-use crate::workload::set_full::tests::{Ask, Story, story};
+use crate::workload::set_figures::{HoldingEvidence, build_report};
+use crate::workload::set_full::tests::{SetRequest, SetStory, story};
 use crate::workload::set_full::{SetFull, Strict};
 use crate::workload::time_to_all::ToAll;
 
@@ -23,24 +23,24 @@ mod bad_day;
 mod drawn;
 
 /// Converts a story to the history of a broadcast workload.
-fn history(story: &Story) -> Vec<EntryOf<Broadcast>> {
+fn history(story: &SetStory) -> Vec<EntryOf<Broadcast>> {
     let entries = story.entries.iter().map(|entry| {
-        let answer = |values: &ValueList| match entry.request {
-            Ask::Add(_) => Response::BroadcastOk,
-            Ask::Read => Response::ReadOk { messages: values.clone() },
+        let response = |values: &ValueList| match entry.request {
+            SetRequest::Add(_) => Response::BroadcastOk,
+            SetRequest::Read => Response::ReadOk { messages: values.clone() },
         };
         Entry {
             client: entry.client,
             node: entry.node,
             request: match &entry.request {
-                Ask::Add(value) => Request::Broadcast { message: value.clone() },
-                Ask::Read => Request::Read,
+                SetRequest::Add(value) => Request::Broadcast { message: value.clone() },
+                SetRequest::Read => Request::Read,
             },
             phase: entry.phase,
             invoked: entry.invoked,
             completed: entry.completed,
             outcome: match &entry.outcome {
-                Outcome::Ok(values) => Outcome::Ok(answer(values)),
+                Outcome::Ok(values) => Outcome::Ok(response(values)),
                 Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
                 Outcome::Info(reason) => Outcome::Info(reason.clone()),
                 Outcome::Open => Outcome::Open,
@@ -50,27 +50,27 @@ fn history(story: &Story) -> Vec<EntryOf<Broadcast>> {
     entries.collect()
 }
 
-/// Returns the witness after all events of a story. The k-th node that gets a value gets it over k - 1 hops.
-fn witness(members: &Members, story: &Story) -> PropagationLog {
-    let mut spread = Broadcast::witness(members);
-    for (place, (at, node, value)) in story.holders.iter().enumerate() {
-        let hops = story.holders[..place].iter().filter(|(_, _, held)| held == value).count() as u32;
-        spread.see(*at, *node, &Event::Delivered { value: value.clone(), hops });
+/// Returns the propagation log of a story. The k-th node that gets a value gets it over k - 1 hops.
+fn collect_events(members: &Members, story: &SetStory) -> PropagationLog {
+    let mut log = Broadcast::witness(members);
+    for (index, (time, node, value)) in story.holders.iter().enumerate() {
+        let hops = story.holders[..index].iter().filter(|(_, _, other)| other == value).count() as u32;
+        log.see(*time, *node, &Event::Delivered { value: value.clone(), hops });
     }
-    spread
+    log
 }
 
 fn judge(nodes: u32, text: &str) -> Judged<Figures> {
     let (members, story) = (Members::all(nodes), story(text));
-    let facts = story.facts(&members);
-    Broadcast::judge(&history(&story), &witness(&members, &story), &facts)
+    let run_context = story.run_context(&members);
+    Broadcast::judge(&history(&story), &collect_events(&members, &story), &run_context)
 }
 
 fn verdicts(judged: &Judged<Figures>) -> (Verdict, Verdict) {
     (judged.maelstrom, judged.strict)
 }
 
-fn texts(judged: &Judged<Figures>) -> Vec<&str> {
+fn problem_texts(judged: &Judged<Figures>) -> Vec<&str> {
     judged.problems.iter().map(|problem| problem.text.as_str()).collect()
 }
 
@@ -79,7 +79,7 @@ fn metric(judged: &Judged<Figures>, name: &str) -> String {
 }
 
 #[test]
-fn a_run_that_keeps_everything_passes_without_problems() {
+fn a_run_without_losses_passes() {
     let judged = judge(
         2,
         "10ms add 1 n0 ok 12ms
@@ -87,13 +87,13 @@ fn a_run_that_keeps_everything_passes_without_problems() {
          30s read n0 ok 30s [1] final
          30s read n1 ok 30s [1] final",
     );
-    assert_eq!((verdicts(&judged), texts(&judged)), ((Verdict::Pass, Verdict::Pass), vec![]));
+    assert_eq!((verdicts(&judged), problem_texts(&judged)), ((Verdict::Pass, Verdict::Pass), vec![]));
 }
 
 #[test]
-fn a_run_that_adds_nothing_says_nothing() {
+fn a_run_without_adds_is_unknown() {
     let judged = judge(1, "30s read n0 ok 30s [] final");
-    assert_eq!((verdicts(&judged), texts(&judged)), ((Verdict::Unknown, Verdict::Unknown), vec![]));
+    assert_eq!((verdicts(&judged), problem_texts(&judged)), ((Verdict::Unknown, Verdict::Unknown), vec![]));
     for (name, metric) in &judged.metrics {
         assert_eq!(
             metric.to_string(),
@@ -101,7 +101,7 @@ fn a_run_that_adds_nothing_says_nothing() {
                 "last_hop" | "reach" => "none",
                 name if ["stable_latency", "spread_to", "time_to", "asked_to", "elapsed_to", "idle"]
                     .iter()
-                    .any(|it| name.starts_with(it)) =>
+                    .any(|prefix| name.starts_with(prefix)) =>
                 {
                     "none"
                 }
@@ -125,14 +125,14 @@ fn the_strict_verdict_catches_what_maelstrom_calls_stable() {
     );
     assert_eq!(verdicts(&judged), (Verdict::Pass, Verdict::Fail));
     assert_eq!(
-        texts(&judged),
+        problem_texts(&judged),
         ["value 1 was acknowledged, but is not in the final read of n1; it never arrived there"]
     );
     assert_eq!(judged.problems[0].value, Some(Value::from(1)));
 }
 
 #[test]
-fn a_wipe_and_the_witness_forgive() {
+fn wiping_the_only_copy_excuses_a_lost_value() {
     let judged = judge(
         1,
         "10ms add 1 n0 ok 12ms
@@ -140,55 +140,64 @@ fn a_wipe_and_the_witness_forgive() {
          20ms wipe n0
          30s read n0 ok 30s [] final",
     );
-    assert_eq!((verdicts(&judged), texts(&judged)), ((Verdict::Fail, Verdict::Pass), vec![]));
+    assert_eq!((verdicts(&judged), problem_texts(&judged)), ((Verdict::Fail, Verdict::Pass), vec![]));
     assert_eq!((metric(&judged, "lost"), metric(&judged, "forgiven")), ("0".into(), "1".into()));
 }
 
 #[test]
-fn what_is_forgiven_by_a_grace_says_so() {
+fn the_report_names_the_grace_period_that_forgave_a_loss() {
     let story = "grace 1.5s\n 10ms add 1 n0 ok 12ms\n 20ms wipe n0\n 30s read n0 ok 30s [] final";
-    let says =
+    let expected =
         "1 sent, 1 acknowledged, 0 lost, 1 forgiven (acknowledged at most 1.5s before their node was killed)";
-    assert_eq!(judge(1, story).rows[0], ("values", says.to_owned()));
+    assert_eq!(judge(1, story).rows[0], ("values", expected.to_owned()));
 }
 
 #[test]
-fn where_nothing_is_announced_a_loss_tells_what_reads_showed() {
+fn without_events_a_loss_is_explained_from_reads() {
     let lost = |reads: &str| {
         let story = format!("grace 1ms\n 10ms add 1 n0 ok 12ms\n {reads}\n 30s read n0 ok 30s [] final");
         let judged = judge(1, &story);
         (judged.problems[0].kind.to_string(), judged.problems[0].text.clone())
     };
-    let says = |how: &str| format!("value 1 was acknowledged, but is not in the final read of n0; {how}");
+    let expected =
+        |cause: &str| format!("value 1 was acknowledged, but is not in the final read of n0; {cause}");
     assert_eq!(
         lost("20ms read n0 ok 21ms [1]"),
-        ("vanished".into(), says("earlier reads there had shown it"))
+        ("vanished".into(), expected("earlier reads there had shown it"))
     );
-    assert_eq!(lost("20ms read n0 ok 21ms []"), ("never shown".into(), says("no read there ever showed it")));
-    let two = judge(
+    assert_eq!(
+        lost("20ms read n0 ok 21ms []"),
+        ("never shown".into(), expected("no read there ever showed it"))
+    );
+    let judged = judge(
         2,
         "grace 1ms\n 10ms add 1 n0 ok 12ms\n 20ms read n0 ok 21ms [1]
          30s read n0 ok 30s [] final\n 30s read n1 ok 30s [] final",
     );
-    assert!(two.problems[0].text.ends_with("; no read of 1 of them ever showed it"), "{:?}", two.problems);
+    assert!(
+        judged.problems[0].text.ends_with("; no read of 1 of them ever showed it"),
+        "{:?}",
+        judged.problems
+    );
 }
 
 #[test]
 fn only_an_answered_broadcast_is_acknowledged() {
-    for (end, acknowledged) in [("ok 12ms", "1"), ("info 5.01s", "0"), ("fail 12ms", "0"), ("open 10ms", "0")]
+    for (outcome, acknowledged) in
+        [("ok 12ms", "1"), ("info 5.01s", "0"), ("fail 12ms", "0"), ("open 10ms", "0")]
     {
-        let judged = judge(1, &format!("10ms add 1 n0 {end}\n 30s read n0 ok 30s [1] final"));
-        assert_eq!(metric(&judged, "acknowledged"), acknowledged, "{end}");
+        let judged = judge(1, &format!("10ms add 1 n0 {outcome}\n 30s read n0 ok 30s [1] final"));
+        assert_eq!(metric(&judged, "acknowledged"), acknowledged, "{outcome}");
         assert_eq!(
             (metric(&judged, "attempts"), metric(&judged, "stable")),
             ("1".into(), "1".into()),
-            "{end}"
+            "{outcome}"
         );
     }
 }
 
 #[test]
-fn the_judge_knows_when_operations_began_and_when_they_ended() {
+fn the_judge_uses_invocation_and_completion_times() {
     let judged = judge(
         1,
         "1ms read n0 ok 40ms [1]
@@ -199,7 +208,7 @@ fn the_judge_knows_when_operations_began_and_when_they_ended() {
 }
 
 #[test]
-fn attempts_alone_say_nothing() {
+fn without_an_acknowledgement_the_strict_verdict_is_unknown() {
     let judged = judge(
         1,
         "10ms add 1 n0 info 5.01s
@@ -212,8 +221,8 @@ fn attempts_alone_say_nothing() {
 fn a_broadcast_answered_like_a_read_is_neither_acknowledged_nor_a_read() {
     let (members, mut history) = (Members::all(1), history(&story("10ms add 1 n0 ok 12ms")));
     history[0].outcome = Outcome::Ok(Response::ReadOk { messages: [Value::from(1)].into_iter().collect() });
-    let facts = RunContext::new(&members);
-    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &facts);
+    let run_context = RunContext::new(&members);
+    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
     assert_eq!((metric(&judged, "acknowledged"), metric(&judged, "never_read")), ("0".into(), "1".into()));
 }
 
@@ -221,9 +230,9 @@ fn a_broadcast_answered_like_a_read_is_neither_acknowledged_nor_a_read() {
 fn a_read_answered_like_a_broadcast_is_not_answered() {
     let (members, mut history) = (Members::all(1), history(&story("30s read n0 ok 30s [] final")));
     history[0].outcome = Outcome::Ok(Response::BroadcastOk);
-    let facts = RunContext::new(&members);
-    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &facts);
-    assert_eq!(texts(&judged), ["n0 did not answer its final read"]);
+    let run_context = RunContext::new(&members);
+    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
+    assert_eq!(problem_texts(&judged), ["n0 did not answer its final read"]);
 }
 
 #[test]
@@ -240,62 +249,62 @@ fn requests_for_statistics_are_not_judged() {
         outcome: Outcome::Ok(statistics),
         ..history[0].clone()
     });
-    let facts = RunContext::new(&members);
-    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &facts);
-    assert_eq!((metric(&judged, "attempts"), texts(&judged)), ("0".into(), vec![]));
+    let run_context = RunContext::new(&members);
+    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
+    assert_eq!((metric(&judged, "attempts"), problem_texts(&judged)), ("0".into(), vec![]));
 }
 
 #[test]
-fn the_witness_tells_deliveries_repairs_and_redundant_copies_apart() {
+fn the_log_counts_deliveries_repairs_and_redundant_copies_separately() {
     let (members, value) = (Members::all(3), Value::from(1));
-    let mut spread = Broadcast::witness(&members);
-    let (at, value) = (Time::ZERO, || value.clone());
-    spread.see(at, NodeId(0), &Event::Delivered { value: value(), hops: 0 });
-    spread.see(at, NodeId(1), &Event::Delivered { value: value(), hops: 1 });
-    spread.see(at, NodeId(1), &Event::Redundant { value: value() });
-    spread.see(at, NodeId(0), &Event::Redundant { value: value() });
-    spread.see(at, NodeId(0), &Event::Redundant { value: value() });
-    spread.see(at, NodeId(2), &Event::Repaired { value: value() });
-    assert_eq!((spread.hops.as_slice(), spread.repaired, spread.redundant), (&[1, 1][..], 1, 3));
+    let mut log = Broadcast::witness(&members);
+    let (time, value) = (Time::ZERO, || value.clone());
+    log.see(time, NodeId(0), &Event::Delivered { value: value(), hops: 0 });
+    log.see(time, NodeId(1), &Event::Delivered { value: value(), hops: 1 });
+    log.see(time, NodeId(1), &Event::Redundant { value: value() });
+    log.see(time, NodeId(0), &Event::Redundant { value: value() });
+    log.see(time, NodeId(0), &Event::Redundant { value: value() });
+    log.see(time, NodeId(2), &Event::Repaired { value: value() });
+    assert_eq!((log.hops.as_slice(), log.repaired, log.redundant), (&[1, 1][..], 1, 3));
 }
 
 #[test]
 fn a_problem_says_where_the_value_is_missing_and_whether_it_ever_arrived() {
-    let told = |has: &str| {
+    let explain = |deliveries: &str| {
         let judged = judge(
             3,
             &format!(
                 "10ms add 1 n0 ok 12ms
-                 {has}
+                 {deliveries}
                  30s read n0 ok 30s [1] final
                  30s read n1 ok 30s [] final
                  30s read n2 ok 30s [] final"
             ),
         );
-        texts(&judged).join("\n").split_once("; ").unwrap().1.to_owned()
+        problem_texts(&judged).join("\n").split_once("; ").unwrap().1.to_owned()
     };
-    assert_eq!(told(""), "no read there ever showed it", "no node emits an event");
-    assert_eq!(told("10ms has 1 n0"), "it never arrived there");
-    assert_eq!(told("10ms has 1 n0\n 11ms has 1 n1"), "it never arrived at 1 of them");
-    assert_eq!(told("10ms has 1 n0\n 11ms has 1 n1\n 11ms has 1 n2"), "it had arrived there earlier");
+    assert_eq!(explain(""), "no read there ever showed it", "no node emits an event");
+    assert_eq!(explain("10ms has 1 n0"), "it never arrived there");
+    assert_eq!(explain("10ms has 1 n0\n 11ms has 1 n1"), "it never arrived at 1 of them");
+    assert_eq!(explain("10ms has 1 n0\n 11ms has 1 n1\n 11ms has 1 n2"), "it had arrived there earlier");
 }
 
 #[test]
-fn a_value_that_was_read_for_another_is_told() {
-    let told = |shown: &str| {
+fn a_loss_mentions_a_similar_value_of_another_type() {
+    let explain = |value: &str| {
         let text = format!(
-            "10ms add 1 n0 ok 12ms\n 30s read n0 ok 30s [1] final\n 30s read n1 ok 30s [{shown}] final"
+            "10ms add 1 n0 ok 12ms\n 30s read n0 ok 30s [1] final\n 30s read n1 ok 30s [{value}] final"
         );
-        texts(&judge(2, &text)).join("\n")
+        problem_texts(&judge(2, &text)).join("\n")
     };
-    assert!(told("1.0").contains("a read of n1 shows 1.0, which is another value"), "{}", told("1.0"));
-    assert!(told("\"1\"").contains("shows \"1\", which is another value"));
-    assert!(!told("2").contains("another value"));
+    assert!(explain("1.0").contains("a read of n1 shows 1.0, which is another value"), "{}", explain("1.0"));
+    assert!(explain("\"1\"").contains("shows \"1\", which is another value"));
+    assert!(!explain("2").contains("another value"));
 }
 
 #[test]
 fn a_problem_names_four_nodes_and_counts_the_rest() {
-    let nodes = |count| few(&(0..count).map(NodeId).collect::<Vec<_>>());
+    let nodes = |count| abbreviate_nodes(&(0..count).map(NodeId).collect::<Vec<_>>());
     assert_eq!(nodes(1), "n0");
     assert_eq!(nodes(4), "n0, n1, n2, n3");
     assert_eq!(nodes(5), "n0, n1, n2, n3, ... (5 nodes)");

@@ -13,7 +13,7 @@ use super::ledger::Ledger;
 use super::sums::Sums;
 use super::{Request, Response};
 use crate::base::figure::joined;
-use crate::base::id::{Members, NodeId, few};
+use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::time::Span;
 use crate::workload::time_to_all::{self, ToAll, head};
 use crate::workload::validity::Validity;
@@ -23,12 +23,12 @@ use crate::workload::{
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
-    &joined::<{ time_to_all::FIGURES.len() + OWN.len() }>(time_to_all::FIGURES, OWN);
+    &joined::<{ time_to_all::FIGURES.len() + COUNTER_METRICS.len() }>(time_to_all::FIGURES, COUNTER_METRICS);
 
 /// Prefixes of the figures in [`METRICS`] that depend on events of nodes.
 pub(super) const ANNOUNCED: &[&str] = &["time_to_all", "asked_to_all", "elapsed_to_all", "idle_"];
 
-const OWN: &[Figure] = &[
+const COUNTER_METRICS: &[Figure] = &[
     Figure::count("attempts", "the adds that clients requested"),
     Figure::gain("acknowledged", "the adds that were acknowledged"),
     Figure::count("indeterminate", "the adds without a response, which may or may not have taken effect"),
@@ -46,32 +46,32 @@ const OWN: &[Figure] = &[
 pub struct Figures {
     valid: Validity,
     /// `null` if there are no errors, as in Maelstrom.
-    errors: Option<Vec<Shown>>,
+    errors: Option<Vec<FinalValue>>,
     final_reads: Vec<i64>,
     acceptable: Vec<(i64, i64)>,
-    strict: StrictFigures,
+    strict: StrictCounterFigures,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct StrictFigures {
+struct StrictCounterFigures {
     attempt_count: u64,
     acknowledged_count: u64,
     indeterminate_count: u64,
-    errors: Vec<Shown>,
+    errors: Vec<FinalValue>,
     acceptable: Vec<(i64, i64)>,
-    forgiven: Vec<Forgiven>,
+    forgiven: Vec<ForgivenAdd>,
     silent: Vec<NodeId>,
 }
 
 /// A value that final reads show, with the nodes that showed it.
 #[derive(Clone, Debug, Serialize)]
-struct Shown {
+struct FinalValue {
     value: i64,
     nodes: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct Forgiven {
+struct ForgivenAdd {
     delta: i64,
     node: NodeId,
 }
@@ -87,7 +87,7 @@ struct Adds {
     /// Adds that a node rejected with a definite error, which means that they had no effect.
     rejected: Vec<i64>,
     /// Acknowledged adds that are forgiven.
-    forgiven: Vec<Forgiven>,
+    forgiven: Vec<ForgivenAdd>,
     /// How long each acknowledged add that is not forgiven took to reach all nodes, from the acknowledgement and from the request.
     /// Adds of 0 are left out, because they change nothing that could spread.
     to_all: Vec<(Option<Span>, Option<Span>)>,
@@ -99,7 +99,7 @@ struct Adds {
 impl Adds {
     /// Explains an unacceptable sum, if rejected adds are the probable cause.
     fn hint(&self, value: i64) -> &'static str {
-        match !self.rejected.is_empty() && self.acceptable().contains(value) {
+        match !self.rejected.is_empty() && self.maelstrom_sums().contains(value) {
             true => {
                 "; it would be possible if adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if \
                  the outcome is unknown"
@@ -108,7 +108,11 @@ impl Adds {
         }
     }
 
-    fn of(history: &[Entry<Request, Response>], ledger: &Ledger, facts: &RunContext<'_>) -> Adds {
+    fn from_history(
+        history: &[Entry<Request, Response>],
+        ledger: &Ledger,
+        run_context: &RunContext<'_>,
+    ) -> Adds {
         let mut adds = Adds {
             attempts: 0,
             acknowledged: 0,
@@ -119,7 +123,7 @@ impl Adds {
             to_all: Vec::new(),
             elapsed: Vec::new(),
         };
-        let wipes = DowntimeIndex::of(facts.wipes);
+        let wipes = DowntimeIndex::of(run_context.wipes);
         for entry in history {
             let Request::Add { delta } = entry.request else { continue };
             adds.attempts += 1;
@@ -127,14 +131,14 @@ impl Adds {
                 Outcome::Ok(_) => {
                     adds.acknowledged += 1;
                     adds.sum += i128::from(delta);
-                    let asked = (entry.invoked.at, entry.completed.at);
-                    if ledger.is_lost(entry.node, delta, asked, &wipes)
-                        || facts.is_in_grace(&wipes, entry.node, entry.completed.at)
+                    let interval = (entry.invoked.at, entry.completed.at);
+                    if ledger.is_lost(entry.node, delta, interval, &wipes)
+                        || run_context.is_in_grace(&wipes, entry.node, entry.completed.at)
                     {
-                        adds.forgiven.push(Forgiven { delta, node: entry.node });
+                        adds.forgiven.push(ForgivenAdd { delta, node: entry.node });
                     } else if delta != 0 {
-                        adds.to_all.extend(ledger.to_all(entry.node, delta, asked));
-                        adds.elapsed.extend(ledger.elapsed_to_all(entry.node, delta, asked));
+                        adds.to_all.extend(ledger.to_all(entry.node, delta, interval));
+                        adds.elapsed.extend(ledger.elapsed_to_all(entry.node, delta, interval));
                     }
                 }
                 Outcome::Info(_) | Outcome::Open => adds.indeterminate.push(delta),
@@ -145,12 +149,12 @@ impl Adds {
     }
 
     /// Returns the sums that Maelstrom accepts in a final read. Its client takes every error for one with an unknown outcome.
-    fn acceptable(&self) -> Sums {
+    fn maelstrom_sums(&self) -> Sums {
         Sums::reachable(self.sum, self.indeterminate.iter().chain(&self.rejected).copied())
     }
 
     /// Returns the sums that the strict verdict accepts in a final read: forgiven adds may be missing.
-    fn acceptable_forgiving(&self) -> Sums {
+    fn strict_sums(&self) -> Sums {
         let forgiven = || self.forgiven.iter().map(|add| add.delta);
         let definite = self.sum - forgiven().map(i128::from).sum::<i128>();
         Sums::reachable(definite, self.indeterminate.iter().copied().chain(forgiven()))
@@ -158,36 +162,36 @@ impl Adds {
 }
 
 /// The final reads of a history.
-struct Finals {
+struct FinalReads {
     /// Values of the final reads, in the order of the requests.
     values: Vec<i64>,
     /// Each value with the nodes that showed it.
-    shown: BTreeMap<i64, Vec<NodeId>>,
+    by_value: BTreeMap<i64, Vec<NodeId>>,
     silent: Vec<NodeId>,
 }
 
-impl Finals {
-    fn of(history: &[Entry<Request, Response>], members: &Members) -> Finals {
-        let mut finals = Finals { values: Vec::new(), shown: BTreeMap::new(), silent: Vec::new() };
+impl FinalReads {
+    fn from_history(history: &[Entry<Request, Response>], members: &Members) -> FinalReads {
+        let mut finals = FinalReads { values: Vec::new(), by_value: BTreeMap::new(), silent: Vec::new() };
         for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
             if let Outcome::Ok(Response::ReadOk { value }) = entry.outcome {
                 finals.values.push(value);
-                finals.shown.entry(value).or_default().push(entry.node);
+                finals.by_value.entry(value).or_default().push(entry.node);
             }
         }
-        finals.shown.values_mut().for_each(|nodes| {
+        finals.by_value.values_mut().for_each(|nodes| {
             nodes.sort_unstable();
             nodes.dedup();
         });
-        let answered = |node: &NodeId| finals.shown.values().any(|nodes| nodes.contains(node));
-        finals.silent = members.iter().filter(|node| !answered(node)).collect();
+        let has_answered = |node: &NodeId| finals.by_value.values().any(|nodes| nodes.contains(node));
+        finals.silent = members.iter().filter(|node| !has_answered(node)).collect();
         finals
     }
 
     /// Returns the values of final reads that are not in `sums`, with the nodes that showed them.
-    fn outside(&self, sums: &Sums) -> Vec<Shown> {
-        let wrong = self.shown.iter().filter(|(value, _)| !sums.contains(**value));
-        wrong.map(|(value, nodes)| Shown { value: *value, nodes: nodes.clone() }).collect()
+    fn values_outside(&self, sums: &Sums) -> Vec<FinalValue> {
+        let invalid = self.by_value.iter().filter(|(value, _)| !sums.contains(**value));
+        invalid.map(|(value, nodes)| FinalValue { value: *value, nodes: nodes.clone() }).collect()
     }
 }
 
@@ -195,15 +199,15 @@ impl Finals {
 pub(super) fn judge(
     history: &[Entry<Request, Response>],
     ledger: &Ledger,
-    facts: &RunContext<'_>,
+    run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
-    let adds = Adds::of(history, ledger, facts);
-    let finals = Finals::of(history, &facts.survivors());
-    let (acceptable, forgiving) = (adds.acceptable(), adds.acceptable_forgiving());
-    let (errors, wrong) = (finals.outside(&acceptable), finals.outside(&forgiving));
+    let adds = Adds::from_history(history, ledger, run_context);
+    let finals = FinalReads::from_history(history, &run_context.survivors());
+    let (acceptable, strict_sums) = (adds.maelstrom_sums(), adds.strict_sums());
+    let (errors, invalid) = (finals.values_outside(&acceptable), finals.values_outside(&strict_sums));
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
-    let problems = problems(&adds, &finals, &wrong, &forgiving);
+    let problems = problems(&adds, &finals, &invalid, &strict_sums);
     let to_all = ToAll::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
     let times = to_all.rows("add");
     let times = (!times.is_empty()).then(head).into_iter().chain(times);
@@ -216,20 +220,20 @@ pub(super) fn judge(
         strict,
         maelstrom,
         problems,
-        metrics: to_all.metrics().into_iter().chain(metrics(&adds, &finals, &wrong)).collect(),
-        rows: times.chain(rows(&adds, &finals, &forgiving, facts)).collect(),
+        metrics: to_all.metrics().into_iter().chain(metrics(&adds, &finals, &invalid)).collect(),
+        rows: times.chain(rows(&adds, &finals, &strict_sums, run_context)).collect(),
         times: to_all.times(),
         figures: Figures {
             valid: maelstrom.into(),
             errors: (!errors.is_empty()).then_some(errors),
             final_reads: finals.values,
             acceptable: acceptable.clamped().collect(),
-            strict: StrictFigures {
+            strict: StrictCounterFigures {
                 attempt_count: adds.attempts,
                 acknowledged_count: adds.acknowledged,
                 indeterminate_count: adds.indeterminate.len() as u64,
-                errors: wrong,
-                acceptable: forgiving.clamped().collect(),
+                errors: invalid,
+                acceptable: strict_sums.clamped().collect(),
                 forgiven: adds.forgiven,
                 silent: finals.silent,
             },
@@ -237,89 +241,97 @@ pub(super) fn judge(
     }
 }
 
-fn problems(adds: &Adds, finals: &Finals, wrong: &[Shown], acceptable: &Sums) -> Vec<Problem> {
+fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable: &Sums) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let mut say = |kind: &'static str, text| problems.push(Problem { kind: kind.into(), text, value: None });
-    for Shown { value, nodes } in wrong {
+    let mut report =
+        |kind: &'static str, text| problems.push(Problem { kind: kind.into(), text, value: None });
+    for FinalValue { value, nodes } in invalid {
         let text = format!(
             "the final read of {} shows {value}, but the acknowledged adds sum up to {}; acceptable: {}{}",
-            few(nodes),
+            abbreviate_nodes(nodes),
             adds.sum,
-            ranges(acceptable),
+            format_ranges(acceptable),
             adds.hint(*value)
         );
-        say("unacceptable", text);
+        report("unacceptable", text);
     }
-    if finals.shown.len() > 1 {
-        let shown = finals.shown.iter().map(|(value, nodes)| format!("{value} at {}", few(nodes)));
-        say("disagree", format!("final reads disagree: {}", shorten(shown)));
+    if finals.by_value.len() > 1 {
+        let values =
+            finals.by_value.iter().map(|(value, nodes)| format!("{value} at {}", abbreviate_nodes(nodes)));
+        report("disagree", format!("final reads disagree: {}", join_truncated(values)));
     }
     for node in &finals.silent {
-        say("silent", format!("{node} did not answer its final read"));
+        report("silent", format!("{node} did not answer its final read"));
     }
     problems
 }
 
-fn metrics(adds: &Adds, finals: &Finals, wrong: &[Shown]) -> Vec<(&'static str, Metric)> {
+fn metrics(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'static str, Metric)> {
     let count = |count: usize| Metric::Count(count as u64);
     vec![
         ("attempts", Metric::Count(adds.attempts)),
         ("acknowledged", Metric::Count(adds.acknowledged)),
         ("indeterminate", count(adds.indeterminate.len())),
         ("forgiven", count(adds.forgiven.len())),
-        ("unacceptable", count(wrong.iter().map(|shown| shown.nodes.len()).sum())),
-        ("final_values", count(finals.shown.len())),
+        ("unacceptable", count(invalid.iter().map(|error| error.nodes.len()).sum())),
+        ("final_values", count(finals.by_value.len())),
         ("silent", count(finals.silent.len())),
     ]
 }
 
 fn rows(
     adds: &Adds,
-    finals: &Finals,
+    finals: &FinalReads,
     acceptable: &Sums,
-    facts: &RunContext<'_>,
+    run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
-    let mut sent = format!(
+    let mut summary = format!(
         "{} sent, {} acknowledged, {} without an answer",
         adds.attempts,
         adds.acknowledged,
         adds.indeterminate.len()
     );
     if !adds.forgiven.is_empty() {
-        sent += &format!(", {} forgiven ({})", adds.forgiven.len(), facts.why_forgiven("knew of them"));
+        summary +=
+            &format!(", {} forgiven ({})", adds.forgiven.len(), run_context.why_forgiven("knew of them"));
     }
-    let shown = finals.shown.iter().map(|(value, nodes)| format!("{value} at {}", few(nodes)));
-    let shown = if finals.shown.is_empty() { "none".to_owned() } else { shorten(shown) };
+    let values =
+        finals.by_value.iter().map(|(value, nodes)| format!("{value} at {}", abbreviate_nodes(nodes)));
+    let values = if finals.by_value.is_empty() { "none".to_owned() } else { join_truncated(values) };
     vec![
-        ("adds", sent),
+        ("adds", summary),
         (
             "final reads",
-            format!("{shown}; acknowledged adds sum up to {}, acceptable: {}", adds.sum, ranges(acceptable)),
+            format!(
+                "{values}; acknowledged adds sum up to {}, acceptable: {}",
+                adds.sum,
+                format_ranges(acceptable)
+            ),
         ),
     ]
 }
 
 /// Formats the ranges of a set for reports.
-fn ranges(sums: &Sums) -> String {
-    shorten(sums.clamped().map(|(least, most)| match least == most {
-        true => least.to_string(),
-        false => format!("{least} to {most}"),
+fn format_ranges(sums: &Sums) -> String {
+    join_truncated(sums.clamped().map(|(min, max)| match min == max {
+        true => min.to_string(),
+        false => format!("{min} to {max}"),
     }))
 }
 
 /// Formats the first items of a list for reports, and the number of the others.
-fn shorten(items: impl Iterator<Item = String>) -> String {
+fn join_truncated(items: impl Iterator<Item = String>) -> String {
     let mut items: Vec<String> = items.collect();
-    if items.len() > MOST_SHOWN {
-        let count = items.len() - MOST_SHOWN;
-        items.truncate(MOST_SHOWN);
+    if items.len() > MAX_LISTED_SUMS {
+        let count = items.len() - MAX_LISTED_SUMS;
+        items.truncate(MAX_LISTED_SUMS);
         items.push(format!("{count} more"));
     }
     items.join(", ")
 }
 
 /// Maximum number of items of a list that reports show.
-const MOST_SHOWN: usize = 8;
+const MAX_LISTED_SUMS: usize = 8;
 
 #[cfg(test)]
 mod tests;

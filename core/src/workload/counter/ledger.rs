@@ -14,38 +14,37 @@ use crate::workload::{DowntimeIndex, EventCollector};
 #[derive(Clone, Debug)]
 pub struct Ledger {
     members: Members,
-    /// Number of nodes that an add must reach: all except those in `gone`.
+    /// Number of nodes that an add must reach: all except those in `dead`.
     nodes: u32,
     /// Nodes that go down and never return.
-    gone: NodeSet,
-    up: Uptimes,
+    dead: NodeSet,
+    uptimes: Uptimes,
     slots: IndexMap<Slot, SlotLog, BuildWordHasher>,
-    last_news: Option<(Time, u64)>,
+    last_update: Option<(Time, u64)>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
     adds: Vec<AcceptedAdd>,
-    /// The most that any node except the slot's own knew of the slot, with the time of each increase. It is measured as the sum of the
-    /// absolute values of the adds that the node knew.
-    elsewhere: Vec<(Time, u64)>,
+    /// The greatest extent (sum of the absolute values of adds) that another node knew of this slot, with the time of each increase.
+    replicated: Vec<(Time, u64)>,
     /// Number of adds in this slot that each other node knows.
-    known: IndexMap<NodeId, usize, BuildWordHasher>,
+    known_adds: IndexMap<NodeId, usize, BuildWordHasher>,
 }
 
 #[derive(Clone, Debug)]
 struct AcceptedAdd {
-    at: Time,
+    time: Time,
     delta: i64,
     extent: u64,
     arrivals: Arrivals,
 }
 
 impl SlotLog {
-    /// Returns the most that any node except the slot's own knew of the slot at this time, measured as in `elsewhere`.
-    fn known_elsewhere(&self, at: Time) -> u64 {
-        let by_then = self.elsewhere.partition_point(|(when, _)| *when <= at);
-        by_then.checked_sub(1).map_or(0, |last| self.elsewhere[last].1)
+    /// Returns the greatest extent of this slot that another node knew at this time.
+    fn replicated_extent(&self, time: Time) -> u64 {
+        let count = self.replicated.partition_point(|(since, _)| *since <= time);
+        count.checked_sub(1).map_or(0, |last| self.replicated[last].1)
     }
 }
 
@@ -54,29 +53,29 @@ impl EventCollector<Event> for Ledger {
         Some(self.clone())
     }
 
-    fn see(&mut self, at: Time, node: NodeId, event: &Event) {
+    fn see(&mut self, time: Time, node: NodeId, event: &Event) {
         match event {
-            Event::Added { slot, delta, extent } => self.add(at, *slot, *delta, *extent),
-            Event::Learned { slot, extent } => self.learn(at, node, *slot, *extent),
+            Event::Added { slot, delta, extent } => self.add(time, *slot, *delta, *extent),
+            Event::Learned { slot, extent } => self.learn(time, node, *slot, *extent),
         }
     }
 
-    fn see_among(&mut self, at: Time, node: NodeId, event: &Event, sent: u64) {
-        self.last_news = Some((at, sent));
-        self.see(at, node, event);
+    fn see_among(&mut self, time: Time, node: NodeId, event: &Event, sent: u64) {
+        self.last_update = Some((time, sent));
+        self.see(time, node, event);
     }
 
     fn last_news(&self) -> Option<(Time, u64)> {
-        self.last_news
+        self.last_update
     }
 
-    fn leave_out(&mut self, gone: &NodeSet) {
-        self.nodes = self.members.clone().without(gone).present();
-        self.gone = gone.clone();
+    fn leave_out(&mut self, dead: &NodeSet) {
+        self.nodes = self.members.clone().without(dead).present();
+        self.dead = dead.clone();
     }
 
-    fn rise(&mut self, at: Time, node: NodeId) {
-        self.up.rise(at, node);
+    fn rise(&mut self, time: Time, node: NodeId) {
+        self.uptimes.rise(time, node);
     }
 }
 
@@ -86,39 +85,39 @@ impl Ledger {
         Ledger {
             members: members.clone(),
             nodes: members.present(),
-            gone: NodeSet::default(),
-            up: Uptimes::default(),
+            dead: NodeSet::default(),
+            uptimes: Uptimes::default(),
             slots: IndexMap::default(),
-            last_news: None,
+            last_update: None,
         }
     }
 
     /// Records that the node of a slot accepted a number from a client.
-    pub fn add(&mut self, at: Time, slot: Slot, delta: i64, extent: u64) {
-        let mut arrivals = Arrivals::from(at);
-        if !self.gone.contains(slot.node) {
-            arrivals.reach(at, self.up.of(slot.node));
+    pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
+        let mut arrivals = Arrivals::from(time);
+        if !self.dead.contains(slot.node) {
+            arrivals.reach(time, self.uptimes.of(slot.node));
         }
-        self.slots.entry(slot).or_default().adds.push(AcceptedAdd { at, delta, extent, arrivals });
+        self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
     }
 
     /// Records that a node knows the first adds of a slot: those whose absolute values sum up to `extent`. Ignored for the slot's
     /// own node, which always knows all adds.
-    pub fn learn(&mut self, at: Time, node: NodeId, slot: Slot, extent: u64) {
-        let SlotLog { adds, elsewhere, known } = self.slots.entry(slot).or_default();
+    pub fn learn(&mut self, time: Time, node: NodeId, slot: Slot, extent: u64) {
+        let SlotLog { adds, replicated, known_adds } = self.slots.entry(slot).or_default();
         if node == slot.node {
             return;
         }
-        if elsewhere.last().is_none_or(|(_, furthest)| *furthest < extent) {
-            elsewhere.push((at, extent));
+        if replicated.last().is_none_or(|(_, max_extent)| *max_extent < extent) {
+            replicated.push((time, extent));
         }
-        if self.gone.contains(node) {
+        if self.dead.contains(node) {
             return;
         }
-        let known = known.entry(node).or_default();
-        for add in adds[*known..].iter_mut().take_while(|add| add.extent <= extent) {
-            add.arrivals.reach(at, self.up.of(node));
-            *known += 1;
+        let known_adds = known_adds.entry(node).or_default();
+        for add in adds[*known_adds..].iter_mut().take_while(|add| add.extent <= extent) {
+            add.arrivals.reach(time, self.uptimes.of(node));
+            *known_adds += 1;
         }
     }
 
@@ -128,10 +127,10 @@ impl Ledger {
         &self,
         node: NodeId,
         delta: i64,
-        (asked, acknowledged): (Time, Time),
+        (invoked, acknowledged): (Time, Time),
     ) -> Option<(Option<Span>, Option<Span>)> {
-        let arrivals = self.arrivals(node, delta, (asked, acknowledged))?;
-        Some([acknowledged, asked].map(|from| arrivals.to_all(from, self.nodes)).into())
+        let arrivals = self.arrivals(node, delta, (invoked, acknowledged))?;
+        Some([acknowledged, invoked].map(|from| arrivals.to_all(from, self.nodes)).into())
     }
 
     /// Returns the time from the acknowledgement of an add until it reached all nodes, including the time in which nodes were down
@@ -140,22 +139,22 @@ impl Ledger {
         &self,
         node: NodeId,
         delta: i64,
-        (asked, acknowledged): (Time, Time),
+        (invoked, acknowledged): (Time, Time),
     ) -> Option<Option<Span>> {
-        let arrivals = self.arrivals(node, delta, (asked, acknowledged))?;
+        let arrivals = self.arrivals(node, delta, (invoked, acknowledged))?;
         Some(arrivals.elapsed(acknowledged, self.nodes))
     }
 
     /// Returns when the add that `node` accepted between `from` and `until` reached the nodes.
     fn arrivals(&self, node: NodeId, delta: i64, (from, until): (Time, Time)) -> Option<&Arrivals> {
-        let pages = self.slots.iter().filter(|(slot, _)| slot.node == node).map(|(_, page)| page);
-        let mut adds = pages.flat_map(|page| &page.adds);
-        let meant = adds.find(|add| add.delta == delta && from <= add.at && add.at <= until)?;
-        Some(&meant.arrivals)
+        let logs = self.slots.iter().filter(|(slot, _)| slot.node == node).map(|(_, log)| log);
+        let mut adds = logs.flat_map(|log| &log.adds);
+        let add = adds.find(|add| add.delta == delta && from <= add.time && add.time <= until)?;
+        Some(&add.arrivals)
     }
 
     /// Returns whether an add was lost with the disk of its node before any other node knew it. The node accepted the add between
-    /// the two times of `taken_in`: the request and the acknowledgement.
+    /// the two times of `interval`: the request and the acknowledgement.
     ///
     /// If the node accepted the same number twice in that time, it is enough that one of the two was lost. A wipe comes before all
     /// other events of the same time, so an add that was accepted at the time of the wipe is not lost.
@@ -163,10 +162,10 @@ impl Ledger {
         &self,
         node: NodeId,
         delta: i64,
-        taken_in: (Time, Time),
+        interval: (Time, Time),
         wipes: &[(NodeId, Time)],
     ) -> bool {
-        self.is_lost(node, delta, taken_in, &DowntimeIndex::of(wipes))
+        self.is_lost(node, delta, interval, &DowntimeIndex::of(wipes))
     }
 
     /// Returns whether an add was lost with the disk of its node before any other node knew it. For many adds this is faster than
@@ -178,11 +177,11 @@ impl Ledger {
         (from, until): (Time, Time),
         wipes: &DowntimeIndex,
     ) -> bool {
-        self.slots.iter().filter(|(slot, _)| slot.node == node).any(|(_, page)| {
-            let meant = |add: &&AcceptedAdd| add.delta == delta && from <= add.at && add.at <= until;
-            page.adds.iter().filter(meant).any(|add| {
-                let fell = wipes.next(node, add.at + Span::from_nanos(1));
-                fell.is_some_and(|at| page.known_elsewhere(at) < add.extent)
+        self.slots.iter().filter(|(slot, _)| slot.node == node).any(|(_, log)| {
+            let is_match = |add: &&AcceptedAdd| add.delta == delta && from <= add.time && add.time <= until;
+            log.adds.iter().filter(is_match).any(|add| {
+                let wiped_at = wipes.next(node, add.time + Span::from_nanos(1));
+                wiped_at.is_some_and(|time| log.replicated_extent(time) < add.extent)
             })
         })
     }
@@ -197,17 +196,17 @@ mod tests {
     }
 
     #[test]
-    fn of_one_number_taken_in_twice_it_is_enough_that_one_fell() {
+    fn losing_one_of_two_equal_adds_counts_as_a_loss() {
         let slot = Slot { node: NodeId(0), nonce: 7 };
-        let (asked, wipes) = ((at("10ms"), at("13ms")), [(NodeId(0), at("20ms"))]);
+        let (interval, wipes) = ((at("10ms"), at("13ms")), [(NodeId(0), at("20ms"))]);
         let mut ledger = Ledger::new(&Members::all(2));
         ledger.add(at("11ms"), slot, 3, 3);
         ledger.add(at("12ms"), slot, 3, 6);
         ledger.learn(at("15ms"), NodeId(1), slot, 3);
-        assert!(ledger.fell_alone(NodeId(0), 3, asked, &wipes), "n1 never knew the second add of 3");
+        assert!(ledger.fell_alone(NodeId(0), 3, interval, &wipes), "n1 never knew the second add of 3");
         ledger.learn(at("16ms"), NodeId(1), slot, 6);
-        assert!(!ledger.fell_alone(NodeId(0), 3, asked, &wipes), "neither did");
-        assert!(!ledger.fell_alone(NodeId(0), 4, asked, &wipes), "no node accepted a 4");
+        assert!(!ledger.fell_alone(NodeId(0), 3, interval, &wipes), "neither did");
+        assert!(!ledger.fell_alone(NodeId(0), 4, interval, &wipes), "no node accepted a 4");
     }
 
     #[test]
@@ -224,19 +223,19 @@ mod tests {
     }
 
     #[test]
-    fn an_add_is_everywhere_once_all_know_so_far() {
+    fn an_add_reaches_all_once_every_node_knows_its_extent() {
         let slot = Slot { node: NodeId(0), nonce: 7 };
         let mut ledger = Ledger::new(&Members::all(3));
         ledger.add(at("11ms"), slot, 3, 3);
         ledger.add(at("15ms"), slot, -2, 5);
         ledger.learn(at("20ms"), NodeId(1), slot, 5);
         ledger.learn(at("30ms"), NodeId(2), slot, 3);
-        let took =
-            |delta, asked, acknowledged| ledger.to_all(NodeId(0), delta, (at(asked), at(acknowledged)));
+        let latency =
+            |delta, invoked, acknowledged| ledger.to_all(NodeId(0), delta, (at(invoked), at(acknowledged)));
         let ms = |ms| Some(Span::from_millis(ms));
-        assert_eq!(took(3, "10ms", "12ms"), Some((ms(18), ms(20))));
-        assert_eq!(took(-2, "14ms", "16ms"), Some((None, None)), "one node knows only the first");
-        assert_eq!(took(4, "10ms", "12ms"), None);
+        assert_eq!(latency(3, "10ms", "12ms"), Some((ms(18), ms(20))));
+        assert_eq!(latency(-2, "14ms", "16ms"), Some((None, None)), "one node knows only the first");
+        assert_eq!(latency(4, "10ms", "12ms"), None);
         assert_eq!(
             ledger.to_all(NodeId(1), 3, (at("10ms"), at("12ms"))),
             None,

@@ -8,45 +8,45 @@ pub struct Sums {
 
 /// Maximum number of separate ranges. If there are more, neighbouring ranges are merged together with the gap between them, so the
 /// set then also contains sums that are not possible. Numbers of the size that clients draw give one or two ranges.
-const MOST_RANGES: usize = 1 << 14;
+const MAX_SUM_RANGES: usize = 1 << 14;
 
 impl Sums {
-    /// Returns the sums of `definite` and any subset of `others`. Takes time proportional to `others` x ranges.
-    pub fn reachable(definite: i128, others: impl IntoIterator<Item = i64>) -> Sums {
-        let mut others: Vec<i64> = others.into_iter().collect();
+    /// Returns the sums of `definite` and any subset of `optional`. Takes time proportional to `optional` x ranges.
+    pub fn reachable(definite: i128, optional: impl IntoIterator<Item = i64>) -> Sums {
+        let mut optional: Vec<i64> = optional.into_iter().collect();
         // Small numbers first: they close gaps before the large numbers multiply them.
-        others.sort_unstable_by_key(|delta| delta.unsigned_abs());
+        optional.sort_unstable_by_key(|delta| delta.unsigned_abs());
         let mut sums = Sums { ranges: vec![(definite, definite)] };
-        others.into_iter().for_each(|delta| sums.or_with(delta.into()));
+        optional.into_iter().for_each(|delta| sums.add_optional(delta.into()));
         sums
     }
 
     /// Adds, for each sum in the set, also this sum plus `delta`.
-    fn or_with(&mut self, delta: i128) {
+    fn add_optional(&mut self, delta: i128) {
         let shifted: Vec<(i128, i128)> =
-            self.ranges.iter().map(|(least, most)| (least + delta, most + delta)).collect();
-        let mut all = std::mem::take(&mut self.ranges);
-        all.extend(shifted);
-        all.sort_unstable();
-        for (least, most) in all {
+            self.ranges.iter().map(|(min, max)| (min + delta, max + delta)).collect();
+        let mut unmerged = std::mem::take(&mut self.ranges);
+        unmerged.extend(shifted);
+        unmerged.sort_unstable();
+        for (min, max) in unmerged {
             match self.ranges.last_mut() {
-                Some((_, end)) if least <= *end + 1 => *end = (*end).max(most),
-                Some(_) | None => self.ranges.push((least, most)),
+                Some((_, end)) if min <= *end + 1 => *end = (*end).max(max),
+                Some(_) | None => self.ranges.push((min, max)),
             }
         }
-        while self.ranges.len() > MOST_RANGES {
+        while self.ranges.len() > MAX_SUM_RANGES {
             self.ranges = self.ranges.chunks(2).map(|pair| (pair[0].0, pair[pair.len() - 1].1)).collect();
         }
     }
 
     /// Returns whether a read may show this number. The least and the greatest 64-bit number also stand for all sums beyond them.
     pub fn contains(&self, value: i64) -> bool {
-        self.clamped().any(|(least, most)| least <= value && value <= most)
+        self.clamped().any(|(min, max)| min <= value && value <= max)
     }
 
     /// Returns the ranges, limited to 64-bit numbers.
     pub fn clamped(&self) -> impl Iterator<Item = (i64, i64)> {
-        self.ranges.iter().map(|(least, most)| (clamp(*least), clamp(*most)))
+        self.ranges.iter().map(|(min, max)| (clamp(*min), clamp(*max)))
     }
 }
 
@@ -61,15 +61,15 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// Computes the sum of every subset.
-    fn by_hand(definite: i128, others: &[i64]) -> BTreeSet<i64> {
-        let subset = |bits: u32| (0..others.len()).filter(move |at| bits & (1 << at) != 0);
-        let sum = |bits| definite + subset(bits).map(|at| i128::from(others[at])).sum::<i128>();
-        (0..1 << others.len()).map(|bits| clamp(sum(bits))).collect()
+    fn brute_force(definite: i128, optional: &[i64]) -> BTreeSet<i64> {
+        let subset = |bits: u32| (0..optional.len()).filter(move |i| bits & (1 << i) != 0);
+        let sum = |bits| definite + subset(bits).map(|i| i128::from(optional[i])).sum::<i128>();
+        (0..1 << optional.len()).map(|bits| clamp(sum(bits))).collect()
     }
 
     #[test]
     fn exactly_the_sums_of_subsets_are_reachable() {
-        for others in [
+        for optional in [
             &[][..],
             &[0],
             &[3],
@@ -81,40 +81,40 @@ mod tests {
             &[-7, 3, 3, 20, -40],
             &[4, 4, -4, 9],
         ] {
-            let (sums, expected) = (Sums::reachable(10, others.iter().copied()), by_hand(10, others));
+            let (sums, expected) = (Sums::reachable(10, optional.iter().copied()), brute_force(10, optional));
             for value in -200..200 {
-                assert_eq!(sums.contains(value), expected.contains(&value), "{value} of {others:?}");
+                assert_eq!(sums.contains(value), expected.contains(&value), "{value} of {optional:?}");
             }
         }
     }
 
     #[test]
-    fn neighbouring_ranges_are_one() {
+    fn adjacent_ranges_are_merged() {
         let ranges =
-            |others: &[i64]| Sums::reachable(0, others.iter().copied()).clamped().collect::<Vec<_>>();
+            |optional: &[i64]| Sums::reachable(0, optional.iter().copied()).clamped().collect::<Vec<_>>();
         assert_eq!(ranges(&[1, 2, 4]), [(0, 7)]);
         assert_eq!(ranges(&[2]), [(0, 0), (2, 2)]);
         assert_eq!(ranges(&[-1, 5]), [(-1, 0), (4, 5)]);
     }
 
     #[test]
-    fn a_great_many_take_little() {
-        let drawn = (0..100_000).map(|number| number % 10 - 5);
-        assert_eq!(Sums::reachable(0, drawn).clamped().count(), 1);
+    fn many_adds_need_few_ranges() {
+        let deltas = (0..100_000).map(|number| number % 10 - 5);
+        assert_eq!(Sums::reachable(0, deltas).clamped().count(), 1);
         let far_apart = (0..40).map(|power| 3 << power);
         let sums = Sums::reachable(0, far_apart);
-        assert!(sums.ranges.len() <= MOST_RANGES);
+        assert!(sums.ranges.len() <= MAX_SUM_RANGES);
         assert!(sums.contains(0) && sums.contains(3 << 39) && !sums.contains(-1));
     }
 
     #[test]
-    fn ranges_are_joined_only_beyond_the_most_and_lose_nothing_then() {
+    fn gaps_are_merged_only_above_the_limit_and_no_sum_is_lost() {
         let powers: Vec<i64> = (0..14).map(|power| 3 << power).collect();
-        let most = Sums::reachable(0, powers.iter().copied());
-        assert_eq!(most.ranges.len(), MOST_RANGES);
-        assert!(most.contains(3) && !most.contains(1));
+        let at_limit = Sums::reachable(0, powers.iter().copied());
+        assert_eq!(at_limit.ranges.len(), MAX_SUM_RANGES);
+        assert!(at_limit.contains(3) && !at_limit.contains(1));
         let one_more = Sums::reachable(0, powers.into_iter().chain([3]));
-        assert_eq!(one_more.ranges.len(), MOST_RANGES / 2 + 1);
+        assert_eq!(one_more.ranges.len(), MAX_SUM_RANGES / 2 + 1);
         assert!((0..=1 << 14).step_by(97).all(|times| one_more.contains(3 * times)));
         assert!(!one_more.contains(-1) && !one_more.contains((3 << 14) + 1));
     }
@@ -122,14 +122,14 @@ mod tests {
     #[test]
     fn small_numbers_close_the_gaps_before_large_ones_multiply_them() {
         let small = (0..10).map(|power| 1 << power);
-        let others = [1 << 40].into_iter().chain([1_000; 8_200]).chain(small);
-        let sums = Sums::reachable(0, others);
+        let optional = [1 << 40].into_iter().chain([1_000; 8_200]).chain(small);
+        let sums = Sums::reachable(0, optional);
         assert_eq!(sums.clamped().count(), 2);
         assert!(!sums.contains(1 << 39));
     }
 
     #[test]
-    fn what_no_read_can_show_is_shown_by_the_nearest_number() {
+    fn sums_beyond_64_bits_are_clamped() {
         let above = Sums::reachable(i64::MAX.into(), [1]);
         assert!(above.contains(i64::MAX) && !above.contains(i64::MAX - 1));
         let below = Sums::reachable(2 * i128::from(i64::MIN), []);

@@ -4,14 +4,14 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Span;
 
 /// The share of a region's nodes that counts as most of them, in percent.
-const MOST: u32 = 67;
+const MAJORITY_PERCENT: u32 = 67;
 
 /// The times at which values reached the nodes of each region, counted from the first node that had the value.
 #[derive(Clone, Debug)]
-pub(super) struct ByRegion {
+pub(super) struct RegionLog {
     regions: Vec<Region>,
     /// The region of each node, indexed by node.
-    of: Vec<Option<u16>>,
+    region_of: Vec<Option<u16>>,
 }
 
 #[derive(Clone, Debug)]
@@ -20,40 +20,40 @@ struct Region {
     nodes: u32,
     /// For each value, the number of nodes that have it.
     counts: Vec<u32>,
-    most: Vec<Span>,
-    all: Vec<Span>,
+    to_majority: Vec<Span>,
+    to_all: Vec<Span>,
 }
 
-impl ByRegion {
-    pub(super) fn new(count: u32, regions: &[(String, NodeSet)]) -> ByRegion {
-        let mut of = vec![None; count as usize];
+impl RegionLog {
+    pub(super) fn new(node_count: u32, regions: &[(String, NodeSet)]) -> RegionLog {
+        let mut region_of = vec![None; node_count as usize];
         for (region, (_, nodes)) in (0..).zip(regions) {
-            nodes.iter().for_each(|node| of[node.index()] = Some(region));
+            nodes.iter().for_each(|node| region_of[node.index()] = Some(region));
         }
         let region = |(name, nodes): &(String, NodeSet)| Region {
             name: name.clone(),
             nodes: nodes.iter().count() as u32,
             counts: Vec::new(),
-            most: Vec::new(),
-            all: Vec::new(),
+            to_majority: Vec::new(),
+            to_all: Vec::new(),
         };
-        ByRegion { regions: regions.iter().map(region).collect(), of }
+        RegionLog { regions: regions.iter().map(region).collect(), region_of }
     }
 
     /// Records that a value reached one more node. `value` is its number.
-    pub(super) fn reach(&mut self, value: usize, node: NodeId, after: Span) {
-        let Some(region) = self.of[node.index()] else { return };
+    pub(super) fn record_arrival(&mut self, value: usize, node: NodeId, elapsed: Span) {
+        let Some(region) = self.region_of[node.index()] else { return };
         let region = &mut self.regions[usize::from(region)];
         if region.counts.len() <= value {
             region.counts.resize(value + 1, 0);
         }
         region.counts[value] += 1;
         let count = region.counts[value];
-        if count == (region.nodes * MOST).div_ceil(100) {
-            region.most.push(after);
+        if count == (region.nodes * MAJORITY_PERCENT).div_ceil(100) {
+            region.to_majority.push(elapsed);
         }
         if count == region.nodes {
-            region.all.push(after);
+            region.to_all.push(elapsed);
         }
     }
 
@@ -68,18 +68,18 @@ impl ByRegion {
                 .map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
         };
         let row = |region: &Region| {
-            let Region { name, most, all, nodes, .. } = region;
+            let Region { name, to_majority, to_all, nodes, .. } = region;
             if *nodes == 0 {
                 return format!("{name}: none of its nodes is left");
             }
-            let missing = match values - all.len() {
+            let missing = match values - to_all.len() {
                 0 => String::new(),
                 count => format!("; {count} of {values} values never reached all"),
             };
             format!(
-                "{name}: {MOST} % of its nodes {}, all {} (median of the values){missing}",
-                median(most),
-                median(all)
+                "{name}: {MAJORITY_PERCENT} % of its nodes {}, all {} (median of the values){missing}",
+                median(to_majority),
+                median(to_all)
             )
         };
         self.regions.iter().map(row).collect()
@@ -94,9 +94,9 @@ mod tests {
     fn each_region_has_its_own_times() {
         let regions = [("eu", "n0..n2"), ("us", "n3..n4")];
         let regions = regions.map(|(name, nodes)| (name.to_owned(), nodes.parse().unwrap()));
-        let mut log = ByRegion::new(6, &regions);
+        let mut log = RegionLog::new(6, &regions);
         for (node, ms) in [(0, 0), (1, 5), (2, 7), (3, 40), (5, 50)] {
-            log.reach(0, NodeId(node), Span::from_millis(ms));
+            log.record_arrival(0, NodeId(node), Span::from_millis(ms));
         }
         assert_eq!(
             log.rows(),

@@ -20,44 +20,44 @@ const MAX_EMPTY_POLLS: u32 = 5;
 
 /// State of all clients, and the known end of each log.
 #[derive(Debug, Default)]
-pub(super) struct Followers {
-    clients: IndexMap<ClientId, Follower, BuildWordHasher>,
+pub(super) struct Consumers {
+    clients: IndexMap<ClientId, Consumer, BuildWordHasher>,
     /// The greatest offset of each key that any client has seen.
-    known: Offsets,
+    max_offsets: Offsets,
     /// When the first operation of the final phase ended.
-    looked: Option<Time>,
+    final_phase_start: Option<Time>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Follower {
+struct Consumer {
     /// The next offset of each key that the client follows.
     next: Offsets,
     /// Response to the last poll, until the client has committed its offsets.
-    polled: Option<Response>,
+    pending_poll: Option<Response>,
     /// Number of consecutive polls without messages.
     empty_polls: u32,
 }
 
 /// Sets the offset of a key to the maximum of its old value and `to`.
-fn raise(offsets: &mut Offsets, key: &str, to: i64) {
+fn raise_offset(offsets: &mut Offsets, key: &str, to: i64) {
     match offsets.get_mut(key) {
         Some(offset) => *offset = to.max(*offset),
         None => _ = offsets.insert(key.to_owned(), to),
     }
 }
 
-impl ClientSession<Request, Response> for Followers {
+impl ClientSession<Request, Response> for Consumers {
     fn complete(&mut self, client: ClientId, request: Request, phase: Phase) -> Request {
         let Request::Poll { offsets } = request else { return request };
-        let follower = self.clients.entry(client).or_default();
-        if follower.next.is_empty() {
-            follower.next = match phase {
+        let consumer = self.clients.entry(client).or_default();
+        if consumer.next.is_empty() {
+            consumer.next = match phase {
                 Phase::Storm => offsets,
                 // A client without keys reads all logs from the beginning in the final phase.
-                Phase::Final => self.known.keys().map(|key| (key.clone(), 0)).collect(),
+                Phase::Final => self.max_offsets.keys().map(|key| (key.clone(), 0)).collect(),
             };
         }
-        Request::Poll { offsets: follower.next.clone() }
+        Request::Poll { offsets: consumer.next.clone() }
     }
 
     fn hear(
@@ -67,30 +67,35 @@ impl ClientSession<Request, Response> for Followers {
         response: Response,
     ) -> ResponseAction<Request, Response> {
         match (request, &response) {
-            (Request::Send { key, .. }, Response::SendOk { offset }) => raise(&mut self.known, key, *offset),
+            (Request::Send { key, .. }, Response::SendOk { offset }) => {
+                raise_offset(&mut self.max_offsets, key, *offset)
+            }
             (Request::ListCommittedOffsets { keys }, Response::ListCommittedOffsetsOk { .. }) => {
-                let follower = self.clients.entry(client).or_default();
-                let begin = |key: &String| (key.clone(), follower.next.get(key).copied().unwrap_or(0));
-                follower.next = keys.iter().map(begin).collect();
+                let consumer = self.clients.entry(client).or_default();
+                let start_offset = |key: &String| (key.clone(), consumer.next.get(key).copied().unwrap_or(0));
+                consumer.next = keys.iter().map(start_offset).collect();
             }
             (Request::Poll { .. }, Response::PollOk { msgs }) => {
-                let last = |entries: &Entries| entries.iter().map(|(offset, _)| *offset).max();
-                let offsets: Offsets =
-                    msgs.iter().filter_map(|(key, entries)| Some((key.clone(), last(entries)?))).collect();
-                let follower = self.clients.entry(client).or_default();
+                let last_offset = |entries: &Entries| entries.iter().map(|(offset, _)| *offset).max();
+                let offsets: Offsets = msgs
+                    .iter()
+                    .filter_map(|(key, entries)| Some((key.clone(), last_offset(entries)?)))
+                    .collect();
+                let consumer = self.clients.entry(client).or_default();
                 for (key, offset) in &offsets {
-                    raise(&mut self.known, key, *offset);
-                    raise(&mut follower.next, key, offset.saturating_add(1));
+                    raise_offset(&mut self.max_offsets, key, *offset);
+                    raise_offset(&mut consumer.next, key, offset.saturating_add(1));
                 }
-                follower.empty_polls = if offsets.is_empty() { follower.empty_polls + 1 } else { 0 };
+                consumer.empty_polls = if offsets.is_empty() { consumer.empty_polls + 1 } else { 0 };
                 if !offsets.is_empty() {
-                    follower.polled = Some(response);
+                    consumer.pending_poll = Some(response);
                     return ResponseAction::AsksOn(Request::CommitOffsets { offsets });
                 }
             }
             (Request::CommitOffsets { .. }, Response::CommitOffsetsOk) => {
-                let polled = self.clients.get_mut(&client).and_then(|follower| follower.polled.take());
-                return ResponseAction::Ends(polled.unwrap_or(response));
+                let pending_poll =
+                    self.clients.get_mut(&client).and_then(|consumer| consumer.pending_poll.take());
+                return ResponseAction::Ends(pending_poll.unwrap_or(response));
             }
             // A response of the wrong type ends the operation. The judge reports it.
             _ => {}
@@ -98,20 +103,20 @@ impl ClientSession<Request, Response> for Followers {
         ResponseAction::Ends(response)
     }
 
-    fn stand_in(&mut self, waits: ClientId, fresh: ClientId) {
-        if let Some(follower) = self.clients.get(&waits) {
-            let next = follower.next.clone();
-            self.clients.insert(fresh, Follower { next, ..Follower::default() });
+    fn stand_in(&mut self, busy: ClientId, replacement: ClientId) {
+        if let Some(consumer) = self.clients.get(&busy) {
+            let next = consumer.next.clone();
+            self.clients.insert(replacement, Consumer { next, ..Consumer::default() });
         }
     }
 
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
-        let first = *self.looked.get_or_insert(now);
-        let follower = self.clients.get(&client)?;
-        let lacks = |(key, last): (&String, &i64)| follower.next.get(key).is_none_or(|next| next <= last);
-        let goes_on = self.known.iter().any(lacks)
-            && follower.empty_polls < MAX_EMPTY_POLLS
-            && now.since(first) < FINAL_POLL_TIMEOUT;
-        goes_on.then_some(FINAL_POLL_INTERVAL)
+        let start = *self.final_phase_start.get_or_insert(now);
+        let consumer = self.clients.get(&client)?;
+        let is_behind = |(key, last): (&String, &i64)| consumer.next.get(key).is_none_or(|next| next <= last);
+        let should_retry = self.max_offsets.iter().any(is_behind)
+            && consumer.empty_polls < MAX_EMPTY_POLLS
+            && now.since(start) < FINAL_POLL_TIMEOUT;
+        should_retry.then_some(FINAL_POLL_INTERVAL)
     }
 }

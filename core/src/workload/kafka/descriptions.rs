@@ -1,110 +1,114 @@
 //! Describes the findings of the judge for logs in sentences.
 
-use super::log::Log;
-use super::rules::{Finding, Kind};
+use super::log::KeyLog;
+use super::rules::{Finding, LogAnomaly};
 use super::{Kafka, Response};
 use crate::workload::{EntryOf, Outcome};
 
 type Entry = EntryOf<Kafka>;
 
 /// Maximum number of skipped messages that a sentence lists.
-const MOST_NAMED: usize = 3;
+const MAX_LISTED_SKIPS: usize = 3;
 
 /// Describes a finding in this log.
-pub(super) fn describe(finding: &Finding<'_>, log: &Log<'_>) -> String {
-    let Finding { kind, key, places, shown, .. } = finding;
-    let place = places[0];
-    let message = |place: usize| log.message(place).0;
+pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
+    let Finding { kind, key, indexes, operation, .. } = finding;
+    let index = indexes[0];
+    let message = |index: usize| log.message(index).0;
     let of_key = format!("of key {key:?}");
-    let polls = shown.map_or(String::new(), |poll| {
+    let poll = operation.map_or(String::new(), |poll| {
         format!("{}'s poll of {} at {}", poll.client, poll.node, poll.invoked.at)
     });
     match kind {
-        Kind::Invented => {
-            let at = offsets(log, place);
-            format!("{polls} shows message {} {of_key} at {at}, which no client sent", message(place))
+        LogAnomaly::Invented => {
+            let location = format_offsets(log, index);
+            format!("{poll} shows message {} {of_key} at {location}, which no client sent", message(index))
         }
-        Kind::G1a => {
-            let sent = sent(log, place);
-            format!("{polls} shows message {} {of_key}, although it was rejected: {sent}", message(place))
+        LogAnomaly::G1a => {
+            let send = send(log, index);
+            format!("{poll} shows message {} {of_key}, although it was rejected: {send}", message(index))
         }
-        Kind::G1cRealtime => {
-            let sent = sent(log, place);
-            format!("{polls} shows message {} {of_key} before {sent}", message(place))
+        LogAnomaly::G1cRealtime => {
+            let send = send(log, index);
+            format!("{poll} shows message {} {of_key} before {send}", message(index))
         }
-        Kind::InconsistentOffsets => {
-            let [one, other] = [place, places[1]].map(|place| &log.message(place).1.offsets);
-            let shared = one.iter().find(|offset| other.contains(offset));
+        LogAnomaly::InconsistentOffsets => {
+            let [a, b] = [index, indexes[1]].map(|index| &log.message(index).1.offsets);
+            let shared = a.iter().find(|offset| b.contains(offset));
             let offset = shared.map_or(String::new(), i64::to_string);
-            let each = places.iter().map(|place| format!("{} ({})", message(*place), sent(log, *place)));
-            let each: Vec<String> = each.collect();
-            format!("offset {offset} {of_key} was given to {} messages: {}", places.len(), each.join(" and "))
+            let sends = indexes.iter().map(|index| format!("{} ({})", message(*index), send(log, *index)));
+            let sends: Vec<String> = sends.collect();
+            format!(
+                "offset {offset} {of_key} was given to {} messages: {}",
+                indexes.len(),
+                sends.join(" and ")
+            )
         }
-        Kind::Duplicate => {
-            let (at, sent) = (offsets(log, place), sent(log, place));
-            format!("message {} {of_key} was sent once, but has {at}: {sent}", message(place))
+        LogAnomaly::Duplicate => {
+            let (location, send) = (format_offsets(log, index), send(log, index));
+            format!("message {} {of_key} was sent once, but has {location}: {send}", message(index))
         }
-        Kind::LostWrite => {
-            let others = match log.message(place).1.ranks {
+        LogAnomaly::LostWrite => {
+            let evidence = match log.message(index).1.ranks {
                 Some(_) => "later messages were polled",
                 None => "another message with the same offset was polled",
             };
             format!(
-                "message {} {of_key} is lost: {}, and no client ever polled it, although {others}",
-                message(place),
-                acknowledged(log, place)
+                "message {} {of_key} is lost: {}, and no client ever polled it, although {evidence}",
+                message(index),
+                describe_ack(log, index)
             )
         }
-        Kind::Unseen => format!(
+        LogAnomaly::Unseen => format!(
             "message {} {of_key} is lost: {}, and no client ever polled it",
-            message(place),
-            acknowledged(log, place)
+            message(index),
+            describe_ack(log, index)
         ),
-        Kind::NonmonotonicSend => {
-            let client = shown.map_or(String::new(), |send| send.client.to_string());
+        LogAnomaly::NonmonotonicSend => {
+            let client = operation.map_or(String::new(), |send| send.client.to_string());
             format!(
                 "{client} sent message {} {of_key} first and then {}, but they have {} and {}",
-                message(place),
-                message(places[1]),
-                offsets(log, place),
-                offsets(log, places[1])
+                message(index),
+                message(indexes[1]),
+                format_offsets(log, index),
+                format_offsets(log, indexes[1])
             )
         }
-        Kind::IntPollSkip => {
-            let (from, to) = (at(log, place), at(log, places[1]));
-            format!("{polls} shows message {from} {of_key} and then {to}; {}", describe_skipped(log, places))
+        LogAnomaly::IntPollSkip => {
+            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
+            format!("{poll} shows message {from} {of_key} and then {to}; {}", describe_skipped(log, indexes))
         }
-        Kind::PollSkip => {
-            let (from, to) = (at(log, place), at(log, places[1]));
+        LogAnomaly::PollSkip => {
+            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
             format!(
-                "{polls} continues with message {to} {of_key}, although the last one that the client saw was {from}; {}",
-                describe_skipped(log, places)
+                "{poll} continues with message {to} {of_key}, although the last one that the client saw was {from}; {}",
+                describe_skipped(log, indexes)
             )
         }
-        Kind::IntNonmonotonicPoll => {
-            let (from, to) = (at(log, place), at(log, places[1]));
-            format!("{polls} shows message {from} {of_key} and then {to}, which comes before it in the log")
+        LogAnomaly::IntNonmonotonicPoll => {
+            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
+            format!("{poll} shows message {from} {of_key} and then {to}, which comes before it in the log")
         }
-        Kind::NonmonotonicPoll if place == places[1] => {
-            format!("{polls} shows message {} {of_key} to the same client again", at(log, place))
+        LogAnomaly::NonmonotonicPoll if index == indexes[1] => {
+            format!("{poll} shows message {} {of_key} to the same client again", with_offsets(log, index))
         }
-        Kind::NonmonotonicPoll => {
-            let (from, to) = (at(log, place), at(log, places[1]));
+        LogAnomaly::NonmonotonicPoll => {
+            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
             format!(
-                "{polls} goes back to message {to} {of_key}, although the last one that the client saw was {from}"
+                "{poll} goes back to message {to} {of_key}, although the last one that the client saw was {from}"
             )
         }
     }
 }
 
 /// For example "3 (offset 2)".
-fn at(log: &Log<'_>, place: usize) -> String {
-    format!("{} ({})", log.message(place).0, offsets(log, place))
+fn with_offsets(log: &KeyLog<'_>, index: usize) -> String {
+    format!("{} ({})", log.message(index).0, format_offsets(log, index))
 }
 
 /// For example "offset 2" or "offsets 2 and 5".
-fn offsets(log: &Log<'_>, place: usize) -> String {
-    let offsets: Vec<String> = log.message(place).1.offsets.iter().map(i64::to_string).collect();
+fn format_offsets(log: &KeyLog<'_>, index: usize) -> String {
+    let offsets: Vec<String> = log.message(index).1.offsets.iter().map(i64::to_string).collect();
     match &offsets[..] {
         [] => "no known offset".to_owned(),
         [only] => format!("offset {only}"),
@@ -113,35 +117,35 @@ fn offsets(log: &Log<'_>, place: usize) -> String {
 }
 
 /// For example "c1 sent it to n0 at 1.234s".
-fn sent(log: &Log<'_>, place: usize) -> String {
-    match log.message(place).1.send {
+fn send(log: &KeyLog<'_>, index: usize) -> String {
+    match log.message(index).1.send {
         Some(Entry { client, node, invoked, .. }) => format!("{client} sent it to {node} at {}", invoked.at),
         None => "no client sent it".to_owned(),
     }
 }
 
 /// For example "c1 sent it to n0 at 1.234s, which acknowledged offset 3".
-fn acknowledged(log: &Log<'_>, place: usize) -> String {
-    let sent = sent(log, place);
-    match log.message(place).1.send.map(|send| &send.outcome) {
+fn describe_ack(log: &KeyLog<'_>, index: usize) -> String {
+    let send = send(log, index);
+    match log.message(index).1.send.map(|send| &send.outcome) {
         Some(Outcome::Ok(Response::SendOk { offset })) => {
-            format!("{sent}, which acknowledged offset {offset}")
+            format!("{send}, which acknowledged offset {offset}")
         }
-        _ => sent,
+        _ => send,
     }
 }
 
-/// Describes the messages that a poll skipped: those between the two messages at `places`.
-fn describe_skipped(log: &Log<'_>, places: &[usize]) -> String {
-    let between = log.between(places[0], places[1]);
-    let named = between.iter().take(MOST_NAMED).map(|place| {
-        let sent = sent(log, *place);
-        format!("{}: {sent}", at(log, *place))
+/// Describes the messages that a poll skipped: those between the two messages at `indexes`.
+fn describe_skipped(log: &KeyLog<'_>, indexes: &[usize]) -> String {
+    let skipped = log.between(indexes[0], indexes[1]);
+    let listed = skipped.iter().take(MAX_LISTED_SKIPS).map(|index| {
+        let send = send(log, *index);
+        format!("{}: {send}", with_offsets(log, *index))
     });
-    let named: Vec<String> = named.collect();
-    let more = match between.len().saturating_sub(MOST_NAMED) {
+    let listed: Vec<String> = listed.collect();
+    let more = match skipped.len().saturating_sub(MAX_LISTED_SKIPS) {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
-    format!("it skips {}{more}", named.join(", "))
+    format!("it skips {}{more}", listed.join(", "))
 }

@@ -7,7 +7,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Offsets, Request, effects};
+use super::{Offsets, Request, effect};
 use crate::base::id::{ClientId, Members};
 use crate::base::ratio::Chance;
 use crate::base::rng::{Key, Stream};
@@ -17,12 +17,12 @@ use crate::workload::Operation;
 use crate::workload::load::{ClientAssignment, Load};
 
 /// Last component of the key of the random stream from which crashes of clients are drawn.
-const CRASHES: u64 = 2;
+const CRASH_STREAM: u64 = 2;
 /// Maximum time between two crashes if there is one client. With n clients it is n times shorter.
-const CRASHES_EVERY: Span = Span::from_secs(60);
+const MAX_CRASH_INTERVAL: Span = Span::from_secs(60);
 /// Maximum number of keys in use. Each slot is drawn half as often as the next one, so with more slots the first would practically never be
 /// drawn.
-const MOST_KEYS: u32 = 32;
+const MAX_ACTIVE_LOGS: u32 = 32;
 
 /// Settings of the load and of the logs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -69,15 +69,16 @@ impl Default for Knobs {
 }
 
 impl From<Written> for Knobs {
-    fn from(written: Written) -> Knobs {
-        let Written { rate, time_limit, workers, key_count, max_writes_per_key, assign } = written;
+    fn from(flat: Written) -> Knobs {
+        let Written { rate, time_limit, workers, key_count, max_writes_per_key, assign } = flat;
         Knobs { load: Load { rate, time_limit, workers }, key_count, max_writes_per_key, assign }
     }
 }
 
 impl From<Knobs> for Written {
-    fn from(knobs: Knobs) -> Written {
-        let Knobs { load: Load { rate, time_limit, workers }, key_count, max_writes_per_key, assign } = knobs;
+    fn from(config: Knobs) -> Written {
+        let Knobs { load: Load { rate, time_limit, workers }, key_count, max_writes_per_key, assign } =
+            config;
         Written { rate, time_limit, workers, key_count, max_writes_per_key, assign }
     }
 }
@@ -92,10 +93,10 @@ impl Knobs {
     /// Returns the first invalid setting, as its key and a description.
     pub(super) fn problem(&self) -> Option<(&'static str, String)> {
         let count = self.key_count;
-        if !(1..=MOST_KEYS).contains(&count) {
+        if !(1..=MAX_ACTIVE_LOGS).contains(&count) {
             return Some((
                 "key_count",
-                format!("{count} logs are not possible; write a number from 1 to {MOST_KEYS}"),
+                format!("{count} logs are not possible; write a number from 1 to {MAX_ACTIVE_LOGS}"),
             ));
         }
         if self.max_writes_per_key == 0 {
@@ -107,92 +108,92 @@ impl Knobs {
 }
 
 /// Draws the operations of a run.
-pub(super) fn draw(knobs: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-    let mut keys = Keys::new(knobs);
-    let mut operations = knobs.load.draw(members, clients, key, |stream| {
-        let request = keys.ask(knobs.assign, stream);
-        let effects = effects(&request);
-        (request, effects)
+pub(super) fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+    let mut keys = LogKeyPool::new(config);
+    let mut operations = config.load.draw(members, clients, key, |stream| {
+        let request = keys.draw_request(config.assign, stream);
+        let effect = effect(&request);
+        (request, effect)
     });
-    crash(&mut operations, clients, &mut key.with(CRASHES).stream());
+    crash_clients(&mut operations, clients, &mut key.with(CRASH_STREAM).stream());
     operations
 }
 
 /// After each crash of a client, a fresh client takes over its operations. Maelstrom also crashes a client at the start; this
 /// changes nothing and is left out.
-fn crash(operations: &mut [Operation<Request>], clients: u32, stream: &mut Stream) {
-    let longest = CRASHES_EVERY.as_nanos() / u64::from(clients);
-    let mut lives = vec![0; clients as usize];
-    let mut next = Time::ZERO + Span::from_nanos(stream.below(longest));
+fn crash_clients(operations: &mut [Operation<Request>], clients: u32, stream: &mut Stream) {
+    let max_interval = MAX_CRASH_INTERVAL.as_nanos() / u64::from(clients);
+    let mut incarnations = vec![0; clients as usize];
+    let mut next_crash = Time::ZERO + Span::from_nanos(stream.below(max_interval));
     for operation in operations {
-        while next <= operation.at {
-            lives[stream.below(u64::from(clients)) as usize] += 1;
-            next = next + Span::from_nanos(stream.below(longest).max(1));
+        while next_crash <= operation.at {
+            incarnations[stream.below(u64::from(clients)) as usize] += 1;
+            next_crash = next_crash + Span::from_nanos(stream.below(max_interval).max(1));
         }
-        let ClientId(turn) = operation.client;
-        operation.client = ClientId(turn + lives[turn as usize] * clients);
+        let ClientId(worker) = operation.client;
+        operation.client = ClientId(worker + incarnations[worker as usize] * clients);
     }
 }
 
 /// The keys that are in use.
-struct Keys {
+struct LogKeyPool {
     /// The key in each slot, with its number of messages.
     slots: Vec<(u32, u32)>,
     /// The next new key.
-    next: u32,
-    most_writes: u32,
+    next_key: u32,
+    max_writes: u32,
     /// Keys that were written to since a client last chose its keys.
-    written: Vec<u32>,
+    recent_keys: Vec<u32>,
 }
 
-impl Keys {
-    fn new(knobs: &Knobs) -> Keys {
-        let next = knobs.key_count;
-        let slots = (0..next).map(|key| (key, 0)).collect();
-        Keys { slots, next, most_writes: knobs.max_writes_per_key, written: Vec::new() }
+impl LogKeyPool {
+    fn new(config: &Knobs) -> LogKeyPool {
+        let next_key = config.key_count;
+        let slots = (0..next_key).map(|key| (key, 0)).collect();
+        LogKeyPool { slots, next_key, max_writes: config.max_writes_per_key, recent_keys: Vec::new() }
     }
 
     /// Draws a slot. Slot i has the probability 2^i / (2^slots - 1).
-    fn slot(&self, stream: &mut Stream) -> usize {
+    fn draw_slot(&self, stream: &mut Stream) -> usize {
         (stream.below((1 << self.slots.len()) - 1) + 1).ilog2() as usize
     }
 
-    fn ask(&mut self, assign: Chance, stream: &mut Stream) -> Request {
+    fn draw_request(&mut self, assign: Chance, stream: &mut Stream) -> Request {
         if stream.chance(assign) {
-            return self.assign(stream);
+            return self.draw_assign(stream);
         }
         match stream.below(2) {
-            0 => self.send(stream),
+            0 => self.draw_send(stream),
             _ => Request::Poll { offsets: Offsets::new() },
         }
     }
 
     /// Chooses the keys for a client: one key and, in one of three cases, also keys with messages that clients may not have seen.
     /// Maelstrom draws during the run and knows these keys. Here they are the keys that were written to since the last choice.
-    fn assign(&mut self, stream: &mut Stream) -> Request {
-        let mut keys = vec![self.slots[self.slot(stream)].0];
-        let written = std::mem::take(&mut self.written);
+    fn draw_assign(&mut self, stream: &mut Stream) -> Request {
+        let mut keys = vec![self.slots[self.draw_slot(stream)].0];
+        let recent_keys = std::mem::take(&mut self.recent_keys);
         if stream.below(3) == 0 {
-            keys.extend(written);
+            keys.extend(recent_keys);
         }
         keys.sort_unstable();
         keys.dedup();
         Request::ListCommittedOffsets { keys: keys.into_iter().map(|key| key.to_string()).collect() }
     }
 
-    fn send(&mut self, stream: &mut Stream) -> Request {
+    fn draw_send(&mut self, stream: &mut Stream) -> Request {
         let slot = loop {
-            let slot = self.slot(stream);
-            if self.slots[slot].1 < self.most_writes {
+            let slot = self.draw_slot(stream);
+            if self.slots[slot].1 < self.max_writes {
                 break slot;
             }
-            self.slots[slot] = (self.next, 0);
-            self.next += 1;
+            self.slots[slot] = (self.next_key, 0);
+            self.next_key += 1;
         };
         let (key, count) = &mut self.slots[slot];
         *count += 1;
-        if !self.written.contains(key) {
-            self.written.push(*key);
+        if !self.recent_keys.contains(key) {
+            self.recent_keys.push(*key);
         }
         Request::Send { key: key.to_string(), msg: Value::from(i64::from(*count)) }
     }

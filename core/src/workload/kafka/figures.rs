@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::descriptions::describe;
 use super::lag::lags;
-use super::log::Logs;
-use super::results::{Figures, Strict, verdict};
-use super::rules::{Finding, Kind, findings, missing_at_the_end};
+use super::log::KeyLogs;
+use super::results::{Figures, StrictKafkaFigures, verdict};
+use super::rules::{Finding, LogAnomaly, findings, missing_from_final_polls};
 use super::{Kafka, Request, committed};
 use crate::base::id::NodeId;
 use crate::workload::{
@@ -58,15 +58,15 @@ pub(super) const METRICS: &[Figure] = &[
 
 /// Number of messages that clients sent, and how many of them nodes acknowledged.
 #[derive(Clone, Copy, Debug, Default)]
-struct Sends {
+struct SendCounts {
     attempts: u64,
     acknowledged: u64,
 }
 
-impl Sends {
-    fn of(history: &[EntryOf<Kafka>]) -> Sends {
+impl SendCounts {
+    fn from_history(history: &[EntryOf<Kafka>]) -> SendCounts {
         let sends = history.iter().filter(|entry| matches!(entry.request, Request::Send { .. }));
-        sends.fold(Sends::default(), |sends, entry| Sends {
+        sends.fold(SendCounts::default(), |sends, entry| SendCounts {
             attempts: sends.attempts + 1,
             acknowledged: sends.acknowledged + u64::from(matches!(entry.outcome, Outcome::Ok(_))),
         })
@@ -75,71 +75,79 @@ impl Sends {
 
 /// Findings that count as problems in the strict verdict, and the number of lost messages that are forgiven.
 struct StrictFindings<'a> {
-    found: Vec<&'a Finding<'a>>,
+    findings: Vec<&'a Finding<'a>>,
     /// Number of lost messages that are forgiven.
     forgiven: u64,
 }
 
 impl<'a> StrictFindings<'a> {
-    fn of(found: &'a [Finding<'a>], logs: &Logs<'_>, facts: &RunContext<'_>) -> StrictFindings<'a> {
-        let wipes = DowntimeIndex::of(facts.wipes);
+    fn new(
+        findings: &'a [Finding<'a>],
+        logs: &KeyLogs<'_>,
+        run_context: &RunContext<'_>,
+    ) -> StrictFindings<'a> {
+        let wipes = DowntimeIndex::of(run_context.wipes);
         let is_forgiven = |finding: &&Finding<'_>| {
-            let send = logs.log(finding.key).message(finding.places[0]).1.send;
-            matches!(finding.kind, Kind::LostWrite | Kind::Unseen)
-                && send.is_some_and(|send| facts.is_in_grace(&wipes, send.node, send.completed.at))
+            let send = logs.log(finding.key).message(finding.indexes[0]).1.send;
+            matches!(finding.kind, LogAnomaly::LostWrite | LogAnomaly::Unseen)
+                && send.is_some_and(|send| run_context.is_in_grace(&wipes, send.node, send.completed.at))
         };
-        let (forgiven, found): (Vec<&Finding<'_>>, Vec<&Finding<'_>>) =
-            found.iter().filter(|finding| finding.counts_in.strict()).partition(is_forgiven);
-        let forgiven = forgiven.iter().filter(|finding| finding.kind == Kind::Unseen).count() as u64;
-        StrictFindings { found, forgiven }
+        let (forgiven, findings): (Vec<&Finding<'_>>, Vec<&Finding<'_>>) =
+            findings.iter().filter(|finding| finding.counts_in.strict()).partition(is_forgiven);
+        let forgiven = forgiven.iter().filter(|finding| finding.kind == LogAnomaly::Unseen).count() as u64;
+        StrictFindings { findings, forgiven }
     }
 
-    fn count(&self, kinds: &[Kind]) -> u64 {
-        self.found.iter().filter(|finding| kinds.contains(&finding.kind)).count() as u64
+    fn count(&self, kinds: &[LogAnomaly]) -> u64 {
+        self.findings.iter().filter(|finding| kinds.contains(&finding.kind)).count() as u64
     }
 
     /// Describes each finding in a sentence, worst kinds first. A lost message appears only once, even if it breaks two rules.
-    fn problems(&self, logs: &Logs<'_>) -> Vec<Problem> {
-        let lost = self.found.iter().filter(|finding| finding.kind == Kind::LostWrite);
-        let lost: BTreeSet<(&str, usize)> = lost.map(|finding| (finding.key, finding.places[0])).collect();
-        let is_news = |finding: &&&Finding<'_>| {
-            finding.kind != Kind::Unseen || !lost.contains(&(finding.key, finding.places[0]))
+    fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
+        let lost = self.findings.iter().filter(|finding| finding.kind == LogAnomaly::LostWrite);
+        let lost: BTreeSet<(&str, usize)> = lost.map(|finding| (finding.key, finding.indexes[0])).collect();
+        let is_distinct = |finding: &&&Finding<'_>| {
+            finding.kind != LogAnomaly::Unseen || !lost.contains(&(finding.key, finding.indexes[0]))
         };
-        let mut told_of: Vec<&&Finding<'_>> = self.found.iter().filter(is_news).collect();
-        told_of.sort_by_key(|finding| finding.kind);
+        let mut reported: Vec<&&Finding<'_>> = self.findings.iter().filter(is_distinct).collect();
+        reported.sort_by_key(|finding| finding.kind);
         let problem = |finding: &&Finding<'_>| Problem {
             kind: finding.kind.name().into(),
             text: describe(finding, logs.log(finding.key)),
             value: None,
         };
-        told_of.into_iter().map(problem).collect()
+        reported.into_iter().map(problem).collect()
     }
 }
 
 /// What the final polls show about the nodes.
-struct Nodes<'a> {
+struct FinalPolls<'a> {
     /// Nodes that lack acknowledged messages, with these messages.
     behind: BTreeMap<NodeId, Vec<(&'a str, usize)>>,
     silent: Vec<NodeId>,
 }
 
-impl<'a> Nodes<'a> {
-    fn of(history: &'a [EntryOf<Kafka>], logs: &Logs<'a>, facts: &RunContext<'_>) -> Nodes<'a> {
-        let mut behind = missing_at_the_end(history, logs);
-        let silent = facts.survivors().iter().filter(|node| !behind.contains_key(node)).collect();
+impl<'a> FinalPolls<'a> {
+    fn new(
+        history: &'a [EntryOf<Kafka>],
+        logs: &KeyLogs<'a>,
+        run_context: &RunContext<'_>,
+    ) -> FinalPolls<'a> {
+        let mut behind = missing_from_final_polls(history, logs);
+        let silent = run_context.survivors().iter().filter(|node| !behind.contains_key(node)).collect();
         behind.retain(|_, missing| !missing.is_empty());
-        Nodes { behind, silent }
+        FinalPolls { behind, silent }
     }
 
-    fn problems(&self, logs: &Logs<'_>) -> Vec<Problem> {
+    fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
         let behind = self.behind.iter().map(|(node, missing)| {
-            let (key, place) = missing[0];
-            let (first, count) = (logs.log(key).message(place).0, missing.len());
-            let which = format!("message {first} of key {key:?}");
+            let (key, index) = missing[0];
+            let (first, count) = (logs.log(key).message(index).0, missing.len());
+            let example = format!("message {first} of key {key:?}");
             let text = match count {
-                1 => format!("the final polls of {node} lack {which}, which other polls showed"),
+                1 => format!("the final polls of {node} lack {example}, which other polls showed"),
                 _ => format!(
-                    "the final polls of {node} lack {count} messages that other polls showed, for example {which}"
+                    "the final polls of {node} lack {count} messages that other polls showed, for example {example}"
                 ),
             };
             ("behind", text)
@@ -151,80 +159,82 @@ impl<'a> Nodes<'a> {
 }
 
 /// Judges the history of the logs.
-pub(super) fn judge(history: &[EntryOf<Kafka>], facts: &RunContext<'_>) -> Judged<Figures> {
-    let (logs, sends, lags) = (Logs::of(history), Sends::of(history), lags(history));
-    let found = findings(history, &logs);
-    let held = StrictFindings::of(&found, &logs, facts);
-    let nodes = Nodes::of(history, &logs, facts);
-    let times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
-    let problems = held.problems(&logs).into_iter().chain(committed::problems(history, &logs));
+pub(super) fn judge(history: &[EntryOf<Kafka>], run_context: &RunContext<'_>) -> Judged<Figures> {
+    let (logs, sends, lags) =
+        (KeyLogs::from_history(history), SendCounts::from_history(history), lags(history));
+    let all_findings = findings(history, &logs);
+    let violations = StrictFindings::new(&all_findings, &logs, run_context);
+    let nodes = FinalPolls::new(history, &logs, run_context);
+    let lag_times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
+    let problems = violations.problems(&logs).into_iter().chain(committed::problems(history, &logs));
     let problems: Vec<Problem> = problems.chain(nodes.problems(&logs)).collect();
     let strict = match (problems.is_empty(), sends.acknowledged) {
         (false, _) => Verdict::Fail,
         (true, 0) => Verdict::Unknown,
         (true, _) => Verdict::Pass,
     };
-    let figures = Strict {
+    let figures = StrictKafkaFigures {
         attempt_count: sends.attempts,
         acknowledged_count: sends.acknowledged,
-        invented_count: held.count(&[Kind::Invented]),
-        forgiven_count: held.forgiven,
+        invented_count: violations.count(&[LogAnomaly::Invented]),
+        forgiven_count: violations.forgiven,
         behind: nodes.behind.iter().map(|(node, missing)| (*node, missing.len() as u64)).collect(),
         silent: nodes.silent.clone(),
     };
     Judged {
         strict,
-        maelstrom: verdict(&found, &logs),
+        maelstrom: verdict(&all_findings, &logs),
         problems,
-        metrics: metrics(sends, &held, &nodes, &times),
-        rows: rows(sends, &held, &times, facts),
-        times: vec![times],
-        figures: Figures::new(&found, &logs, &lags, history, figures),
+        metrics: metrics(sends, &violations, &nodes, &lag_times),
+        rows: rows(sends, &violations, &lag_times, run_context),
+        times: vec![lag_times],
+        figures: Figures::new(&all_findings, &logs, &lags, history, figures),
     }
 }
 
 fn metrics(
-    sends: Sends,
-    held: &StrictFindings<'_>,
-    nodes: &Nodes<'_>,
-    times: &Times,
+    sends: SendCounts,
+    violations: &StrictFindings<'_>,
+    nodes: &FinalPolls<'_>,
+    lag_times: &Times,
 ) -> Vec<(&'static str, Metric)> {
-    let count = |kinds: &[Kind]| Metric::Count(held.count(kinds));
-    let back = [Kind::NonmonotonicSend, Kind::IntNonmonotonicPoll, Kind::NonmonotonicPoll];
+    let count = |kinds: &[LogAnomaly]| Metric::Count(violations.count(kinds));
+    let nonmonotonic =
+        [LogAnomaly::NonmonotonicSend, LogAnomaly::IntNonmonotonicPoll, LogAnomaly::NonmonotonicPoll];
     vec![
         ("attempts", Metric::Count(sends.attempts)),
         ("acknowledged", Metric::Count(sends.acknowledged)),
-        ("lost", count(&[Kind::Unseen])),
-        ("forgiven", Metric::Count(held.forgiven)),
-        ("invented", count(&[Kind::Invented])),
-        ("duplicated", count(&[Kind::Duplicate])),
-        ("reused_offsets", count(&[Kind::InconsistentOffsets])),
-        ("skips", count(&[Kind::IntPollSkip, Kind::PollSkip])),
-        ("steps_back", count(&back)),
+        ("lost", count(&[LogAnomaly::Unseen])),
+        ("forgiven", Metric::Count(violations.forgiven)),
+        ("invented", count(&[LogAnomaly::Invented])),
+        ("duplicated", count(&[LogAnomaly::Duplicate])),
+        ("reused_offsets", count(&[LogAnomaly::InconsistentOffsets])),
+        ("skips", count(&[LogAnomaly::IntPollSkip, LogAnomaly::PollSkip])),
+        ("steps_back", count(&nonmonotonic)),
         ("behind", Metric::Count(nodes.behind.len() as u64)),
         ("silent", Metric::Count(nodes.silent.len() as u64)),
-        ("lag_p50", times.quantile(500)),
-        ("lag_p99", times.quantile(990)),
-        ("lag_max", times.quantile(1_000)),
+        ("lag_p50", lag_times.quantile(500)),
+        ("lag_p99", lag_times.quantile(990)),
+        ("lag_max", lag_times.quantile(1_000)),
     ]
 }
 
 fn rows(
-    sends: Sends,
-    held: &StrictFindings<'_>,
-    times: &Times,
-    facts: &RunContext<'_>,
+    sends: SendCounts,
+    violations: &StrictFindings<'_>,
+    lag_times: &Times,
+    run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
-    let Sends { attempts, acknowledged } = sends;
-    let lost = held.count(&[Kind::Unseen]);
-    let mut sent = format!("{attempts} sent, {acknowledged} acknowledged, {lost} lost");
-    if held.forgiven > 0 {
-        sent += &format!(", {} forgiven ({})", held.forgiven, facts.why_forgiven("had them"));
+    let SendCounts { attempts, acknowledged } = sends;
+    let lost = violations.count(&[LogAnomaly::Unseen]);
+    let mut summary = format!("{attempts} sent, {acknowledged} acknowledged, {lost} lost");
+    if violations.forgiven > 0 {
+        summary += &format!(", {} forgiven ({})", violations.forgiven, run_context.why_forgiven("had them"));
     }
-    let [median, most, worst] = [500, 990, 1_000].map(|at| times.quantile(at));
-    let lag = match times.count() {
+    let [p50, p99, max] = [500, 990, 1_000].map(|permille| lag_times.quantile(permille));
+    let lag = match lag_times.count() {
         0 => "no client polled a key".to_owned(),
-        _ => format!("50 % of polls within {median}, 99 % within {most}, all within {worst}"),
+        _ => format!("50 % of polls within {p50}, 99 % within {p99}, all within {max}"),
     };
-    vec![("log entries", sent), ("lag", lag)]
+    vec![("log entries", summary), ("lag", lag)]
 }

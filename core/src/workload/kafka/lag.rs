@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Kafka, Request, Response, polled};
+use super::{Kafka, Request, Response, polled_messages};
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 use crate::workload::{EntryOf, Outcome};
@@ -14,61 +14,63 @@ use crate::workload::{EntryOf, Outcome};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lag<'a> {
     /// When the client sent the poll.
-    pub(super) at: Time,
+    pub(super) time: Time,
     pub(super) client: ClientId,
     pub(super) key: &'a str,
     pub(super) lag: Span,
 }
 
 /// For each log the greatest known offset, with the time of each increase.
-struct Known<'a>(BTreeMap<&'a str, Vec<(Time, i64)>>);
+struct HighWatermarks<'a>(BTreeMap<&'a str, Vec<(Time, i64)>>);
 
-impl<'a> Known<'a> {
-    fn of(history: &'a [EntryOf<Kafka>]) -> Known<'a> {
-        let mut known: BTreeMap<&str, Vec<(Time, i64)>> = BTreeMap::new();
+impl<'a> HighWatermarks<'a> {
+    fn from_history(history: &'a [EntryOf<Kafka>]) -> HighWatermarks<'a> {
+        let mut watermarks: BTreeMap<&str, Vec<(Time, i64)>> = BTreeMap::new();
         for entry in history {
             if let (Request::Send { key, .. }, Outcome::Ok(Response::SendOk { offset })) =
                 (&entry.request, &entry.outcome)
             {
-                known.entry(key).or_default().push((entry.completed.at, *offset));
+                watermarks.entry(key).or_default().push((entry.completed.at, *offset));
             }
-            for (key, entries) in polled(entry).into_iter().flatten() {
+            for (key, entries) in polled_messages(entry).into_iter().flatten() {
                 let last = entries.iter().map(|(offset, _)| *offset).max();
-                known.entry(key).or_default().extend(last.map(|last| (entry.completed.at, last)));
+                watermarks.entry(key).or_default().extend(last.map(|last| (entry.completed.at, last)));
             }
         }
-        for steps in known.values_mut() {
+        for steps in watermarks.values_mut() {
             steps.sort_unstable();
-            let mut greatest = None;
+            let mut max = None;
             steps.retain(|(_, offset)| {
-                let grows = greatest < Some(*offset);
-                greatest = greatest.max(Some(*offset));
+                let grows = max < Some(*offset);
+                max = max.max(Some(*offset));
                 grows
             });
         }
-        Known(known)
+        HighWatermarks(watermarks)
     }
 
     /// Returns when an offset beyond this one was first known for the key.
-    fn beyond(&self, key: &str, offset: i64) -> Option<Time> {
+    fn time_exceeded(&self, key: &str, offset: i64) -> Option<Time> {
         let steps = self.0.get(key)?;
-        steps.get(steps.partition_point(|(_, known)| *known <= offset)).map(|(at, _)| *at)
+        steps.get(steps.partition_point(|(_, watermark)| *watermark <= offset)).map(|(time, _)| *time)
     }
 }
 
 /// Returns the lag of each answered poll, separately for each key that it requested.
 pub(super) fn lags(history: &[EntryOf<Kafka>]) -> Vec<Lag<'_>> {
-    let known = Known::of(history);
+    let watermarks = HighWatermarks::from_history(history);
     let mut lags = Vec::new();
     for entry in history {
-        let (Request::Poll { offsets }, Some(msgs)) = (&entry.request, polled(entry)) else { continue };
+        let (Request::Poll { offsets }, Some(msgs)) = (&entry.request, polled_messages(entry)) else {
+            continue;
+        };
         for (key, next) in offsets {
-            let shown = msgs.get(key).into_iter().flatten().map(|(offset, _)| *offset).max();
-            let last = shown.unwrap_or(next.saturating_sub(1));
-            let at = entry.invoked.at;
-            let since = known.beyond(key, last).filter(|since| *since < at);
-            let lag = since.map_or(Span::ZERO, |since| at.since(since));
-            lags.push(Lag { at, client: entry.client, key, lag });
+            let max_polled = msgs.get(key).into_iter().flatten().map(|(offset, _)| *offset).max();
+            let last = max_polled.unwrap_or(next.saturating_sub(1));
+            let time = entry.invoked.at;
+            let since = watermarks.time_exceeded(key, last).filter(|since| *since < time);
+            let lag = since.map_or(Span::ZERO, |since| time.since(since));
+            lags.push(Lag { time, client: entry.client, key, lag });
         }
     }
     lags

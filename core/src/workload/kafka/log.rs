@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use super::{Request, Response, polled};
+use super::{Request, Response, polled_messages};
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 use crate::workload::{EntryOf, Outcome};
@@ -16,25 +16,25 @@ type Entry = EntryOf<super::Kafka>;
 
 /// The logs of all keys, in the order in which clients first used them.
 #[derive(Debug, Default)]
-pub(super) struct Logs<'a>(IndexMap<&'a str, Log<'a>, BuildWordHasher>);
+pub(super) struct KeyLogs<'a>(IndexMap<&'a str, KeyLog<'a>, BuildWordHasher>);
 
 /// Everything that is known about the log of one key.
 #[derive(Debug, Default)]
-pub(super) struct Log<'a> {
+pub(super) struct KeyLog<'a> {
     /// Each distinct message, in the order in which the history first mentions it. Other fields refer to messages by their position
     /// in this list.
-    messages: IndexMap<&'a Value, Message<'a>, BuildWordHasher>,
+    messages: IndexMap<&'a Value, LogMessage<'a>, BuildWordHasher>,
     /// Positions of the messages that clients saw at each offset.
     offsets: BTreeMap<i64, Vec<usize>>,
     /// Position of one message for each offset, in the order of offsets.
     ranked: Vec<usize>,
-    /// Whether a poll mentions the key, be it with an empty list.
+    /// Whether any poll response has this key, even with an empty list.
     pub(super) is_polled: bool,
 }
 
 /// Everything that is known about a message.
 #[derive(Debug, Default)]
-pub(super) struct Message<'a> {
+pub(super) struct LogMessage<'a> {
     /// The request that sent the message. `None` if no client sent it.
     pub(super) send: Option<&'a Entry>,
     /// Of the polls that showed the message, the one that completed first.
@@ -48,36 +48,36 @@ pub(super) struct Message<'a> {
     pub(super) shared_ranks: Option<(usize, usize)>,
 }
 
-impl<'a> Logs<'a> {
-    pub(super) fn of(history: &'a [Entry]) -> Logs<'a> {
-        let mut logs = Logs::default();
+impl<'a> KeyLogs<'a> {
+    pub(super) fn from_history(history: &'a [Entry]) -> KeyLogs<'a> {
+        let mut logs = KeyLogs::default();
         for entry in history {
             if let Request::Send { key, msg } = &entry.request {
                 let log = logs.0.entry(key).or_default();
-                let place = log.place(msg);
-                log.messages[place].send.get_or_insert(entry);
+                let index = log.intern(msg);
+                log.messages[index].send.get_or_insert(entry);
                 if let Outcome::Ok(Response::SendOk { offset }) = entry.outcome {
-                    log.add_offset(place, offset);
+                    log.add_offset(index, offset);
                 }
             }
-            for (key, entries) in polled(entry).into_iter().flatten() {
+            for (key, entries) in polled_messages(entry).into_iter().flatten() {
                 let log = logs.0.entry(key).or_default();
                 log.is_polled = true;
                 for (offset, message) in entries {
-                    let place = log.place(message);
-                    log.add_offset(place, *offset);
-                    let first = log.messages[place].poll.get_or_insert(entry);
+                    let index = log.intern(message);
+                    log.add_offset(index, *offset);
+                    let first = log.messages[index].poll.get_or_insert(entry);
                     if entry.completed < first.completed {
                         *first = entry;
                     }
                 }
             }
         }
-        logs.0.values_mut().for_each(Log::rank);
+        logs.0.values_mut().for_each(KeyLog::assign_ranks);
         logs
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&'a str, &Log<'a>)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&'a str, &KeyLog<'a>)> {
         self.0.iter().map(|(key, log)| (*key, log))
     }
 
@@ -87,58 +87,58 @@ impl<'a> Logs<'a> {
     }
 
     /// Returns the log of a key. Panics if the history does not mention the key.
-    pub(super) fn log(&self, key: &str) -> &Log<'a> {
+    pub(super) fn log(&self, key: &str) -> &KeyLog<'a> {
         &self.0[key]
     }
 }
 
-impl<'a> Log<'a> {
-    fn place(&mut self, message: &'a Value) -> usize {
+impl<'a> KeyLog<'a> {
+    fn intern(&mut self, message: &'a Value) -> usize {
         let entry = self.messages.entry(message);
-        let place = entry.index();
+        let index = entry.index();
         entry.or_default();
-        place
+        index
     }
 
-    fn add_offset(&mut self, place: usize, offset: i64) {
-        let message = &mut self.messages[place];
+    fn add_offset(&mut self, index: usize, offset: i64) {
+        let message = &mut self.messages[index];
         if !message.offsets.contains(&offset) {
             message.offsets.push(offset);
-            self.offsets.entry(offset).or_default().push(place);
+            self.offsets.entry(offset).or_default().push(index);
         }
     }
 
     /// Ranks one message for each offset: the first that was seen there.
-    fn rank(&mut self) {
+    fn assign_ranks(&mut self) {
         let extend = |ranks: &mut Option<(usize, usize)>, rank| {
             *ranks = Some((ranks.map_or(rank, |(first, _)| first), rank));
         };
-        self.ranked = self.offsets.values().map(|places| places[0]).collect();
-        for (rank, places) in self.offsets.values().enumerate() {
-            extend(&mut self.messages[places[0]].ranks, rank);
-            places.iter().for_each(|place| extend(&mut self.messages[*place].shared_ranks, rank));
+        self.ranked = self.offsets.values().map(|indexes| indexes[0]).collect();
+        for (rank, indexes) in self.offsets.values().enumerate() {
+            extend(&mut self.messages[indexes[0]].ranks, rank);
+            indexes.iter().for_each(|index| extend(&mut self.messages[*index].shared_ranks, rank));
         }
     }
 
     /// Returns every message with its position.
-    pub(super) fn messages(&self) -> impl Iterator<Item = (usize, &Message<'a>)> {
+    pub(super) fn messages(&self) -> impl Iterator<Item = (usize, &LogMessage<'a>)> {
         self.messages.values().enumerate()
     }
 
     /// Returns the positions of the messages at each offset.
     pub(super) fn offsets(&self) -> impl Iterator<Item = (i64, &[usize])> {
-        self.offsets.iter().map(|(offset, places)| (*offset, &places[..]))
+        self.offsets.iter().map(|(offset, indexes)| (*offset, &indexes[..]))
     }
 
     /// Returns the position of a message. Panics if the history does not mention it.
-    pub(super) fn find(&self, message: &Value) -> usize {
+    pub(super) fn index_of(&self, message: &Value) -> usize {
         self.messages.get_index_of(message).expect("the log contains every message of the history")
     }
 
     /// Returns the message at a position.
-    pub(super) fn message(&self, place: usize) -> (&'a Value, &Message<'a>) {
+    pub(super) fn message(&self, index: usize) -> (&'a Value, &LogMessage<'a>) {
         let (value, message) =
-            self.messages.get_index(place).expect("the log has a message at this position");
+            self.messages.get_index(index).expect("the log has a message at this position");
         (value, message)
     }
 
@@ -160,7 +160,7 @@ impl<'a> Log<'a> {
     }
 
     /// Returns the rank of the polled message that is furthest in the log. Of a message with several ranks, the first one counts.
-    pub(super) fn polled_up_to(&self) -> Option<usize> {
+    pub(super) fn max_polled_rank(&self) -> Option<usize> {
         let polled = self.messages.values().filter(|message| message.poll.is_some());
         polled.filter_map(|message| message.shared_ranks.map(|(first, _)| first)).max()
     }

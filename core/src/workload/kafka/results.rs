@@ -7,8 +7,8 @@ use serde::Serialize;
 use super::Kafka;
 use super::descriptions::describe;
 use super::lag::Lag;
-use super::log::{Log, Logs};
-use super::rules::{Finding, Kind};
+use super::log::{KeyLog, KeyLogs};
+use super::rules::{Finding, LogAnomaly};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -16,9 +16,9 @@ use crate::workload::validity::Validity;
 use crate::workload::{EntryOf, Outcome, Reason, Verdict};
 
 /// Maximum number of examples for each kind of error.
-const MOST_EXAMPLES: usize = 8;
+const MAX_ERROR_EXAMPLES: usize = 8;
 /// Maximum number of unseen messages that are listed for each key.
-const MOST_UNSEEN: usize = 32;
+const MAX_LISTED_UNSEEN: usize = 32;
 
 /// Figures of a kafka run: Maelstrom's under its names, then our own.
 #[derive(Clone, Debug, Serialize)]
@@ -36,12 +36,12 @@ pub struct Figures {
     unseen: Option<Unseen>,
     #[serde(flatten)]
     kinds: BTreeMap<String, Errors>,
-    strict: Strict,
+    strict: StrictKafkaFigures,
 }
 
 /// Results that only the strict judge computes.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Strict {
+pub(super) struct StrictKafkaFigures {
     pub(super) attempt_count: u64,
     pub(super) acknowledged_count: u64,
     pub(super) invented_count: u64,
@@ -80,18 +80,19 @@ struct Unseen {
 }
 
 /// Returns Maelstrom's verdict: fail if there is any finding, but unknown if Maelstrom's checker crashes.
-pub(super) fn verdict(found: &[Finding<'_>], logs: &Logs<'_>) -> Verdict {
-    match found.iter().any(|finding| finding.counts_in.maelstrom()) {
-        _ if crash(found, logs).is_some() => Verdict::Unknown,
+pub(super) fn verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Verdict {
+    match findings.iter().any(|finding| finding.counts_in.maelstrom()) {
+        _ if checker_crash(findings, logs).is_some() => Verdict::Unknown,
         true => Verdict::Fail,
         false => Verdict::Pass,
     }
 }
 
 /// Returns why Maelstrom's checker crashes: because a message was invented, or because polls of a key returned only empty lists.
-fn crash(found: &[Finding<'_>], logs: &Logs<'_>) -> Option<String> {
-    let invented = found.iter().find(|finding| finding.kind == Kind::Invented);
-    let is_empty = |log: &Log<'_>| log.is_polled && log.messages().all(|(_, message)| message.poll.is_none());
+fn checker_crash(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<String> {
+    let invented = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented);
+    let is_empty =
+        |log: &KeyLog<'_>| log.is_polled && log.messages().all(|(_, message)| message.poll.is_none());
     let empty = || logs.iter().find(|(_, log)| is_empty(log));
     match invented {
         Some(finding) => Some(describe(finding, logs.log(finding.key))),
@@ -101,36 +102,40 @@ fn crash(found: &[Finding<'_>], logs: &Logs<'_>) -> Option<String> {
 
 impl Figures {
     pub(super) fn new(
-        found: &[Finding<'_>],
-        logs: &Logs<'_>,
+        findings: &[Finding<'_>],
+        logs: &KeyLogs<'_>,
         lags: &[Lag<'_>],
         history: &[EntryOf<Kafka>],
-        strict: Strict,
+        strict: StrictKafkaFigures,
     ) -> Figures {
-        let (valid, error) = (verdict(found, logs).into(), crash(found, logs));
-        let found: Vec<&Finding<'_>> = found.iter().filter(|finding| finding.counts_in.maelstrom()).collect();
-        let mut kinds: Vec<Kind> = found.iter().map(|finding| finding.kind).collect();
+        let (valid, error) = (verdict(findings, logs).into(), checker_crash(findings, logs));
+        let findings: Vec<&Finding<'_>> =
+            findings.iter().filter(|finding| finding.counts_in.maelstrom()).collect();
+        let mut kinds: Vec<LogAnomaly> = findings.iter().map(|finding| finding.kind).collect();
         kinds.sort_unstable();
         kinds.dedup();
-        let of_maelstrom = kinds.iter().filter(|kind| **kind != Kind::Invented);
-        let mut names: Vec<&'static str> = of_maelstrom.map(|kind| kind.name()).collect();
-        if kinds.contains(&Kind::G1cRealtime) {
+        let maelstrom_kinds = kinds.iter().filter(|kind| **kind != LogAnomaly::Invented);
+        let mut names: Vec<&'static str> = maelstrom_kinds.map(|kind| kind.name()).collect();
+        if kinds.contains(&LogAnomaly::G1cRealtime) {
             names.push("strong-PL-2-cycle-exists");
         }
         names.sort_unstable();
-        let of = |kind: Kind| found.iter().copied().filter(move |finding| finding.kind == kind);
-        let with_errors = kinds.iter().filter(|kind| ![Kind::Invented, Kind::Unseen].contains(kind));
-        let ended = history.iter().map(|entry| entry.completed.at).max().unwrap_or(Time::ZERO);
+        let of_kind = |kind: LogAnomaly| findings.iter().copied().filter(move |finding| finding.kind == kind);
+        let with_errors =
+            kinds.iter().filter(|kind| ![LogAnomaly::Invented, LogAnomaly::Unseen].contains(kind));
+        let end = history.iter().map(|entry| entry.completed.at).max().unwrap_or(Time::ZERO);
         Figures {
             valid,
             error,
-            worst_realtime_lag: WorstLag::of(lags),
+            worst_realtime_lag: WorstLag::from_lags(lags),
             bad_error_types: names.clone(),
             error_types: names,
-            info_txn_causes: causes(history),
-            unseen: kinds.contains(&Kind::Unseen).then(|| Unseen::of(of(Kind::Unseen), logs, ended)),
+            info_txn_causes: info_causes(history),
+            unseen: kinds
+                .contains(&LogAnomaly::Unseen)
+                .then(|| Unseen::new(of_kind(LogAnomaly::Unseen), logs, end)),
             kinds: with_errors
-                .map(|kind| (kind.name().replace('-', "_"), Errors::of(of(*kind), logs)))
+                .map(|kind| (kind.name().replace('-', "_"), Errors::new(of_kind(*kind), logs)))
                 .collect(),
             strict,
         }
@@ -138,7 +143,7 @@ impl Figures {
 }
 
 /// Returns the distinct reasons why operations ended with info, in the order of the history.
-fn causes(history: &[EntryOf<Kafka>]) -> Vec<String> {
+fn info_causes(history: &[EntryOf<Kafka>]) -> Vec<String> {
     let mut causes: Vec<String> = Vec::new();
     for entry in history {
         let Outcome::Info(reason) = &entry.outcome else { continue };
@@ -155,35 +160,38 @@ fn causes(history: &[EntryOf<Kafka>]) -> Vec<String> {
 }
 
 impl WorstLag {
-    fn of(lags: &[Lag<'_>]) -> Option<WorstLag> {
+    fn from_lags(lags: &[Lag<'_>]) -> Option<WorstLag> {
         // If several lags are equal, the first one counts.
         let worst = lags.iter().rev().max_by_key(|lag| lag.lag)?;
-        let Lag { at, client: ClientId(process), key, lag } = *worst;
+        let Lag { time: at, client: ClientId(process), key, lag } = *worst;
         Some(WorstLag { at_ns: at.as_nanos(), process, key: key.to_owned(), lag_ns: lag.as_nanos() })
     }
 }
 
 impl Errors {
-    fn of<'a>(found: impl Iterator<Item = &'a Finding<'a>> + Clone, logs: &Logs<'_>) -> Errors {
+    fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>> + Clone, logs: &KeyLogs<'_>) -> Errors {
         let example = |finding: &Finding<'_>| {
             let log = logs.log(finding.key);
-            let messages = finding.places.iter().map(|place| log.message(*place).0.clone());
+            let messages = finding.indexes.iter().map(|index| log.message(*index).0.clone());
             Example { key: finding.key.to_owned(), messages: messages.collect() }
         };
-        Errors { count: found.clone().count() as u64, errs: found.take(MOST_EXAMPLES).map(example).collect() }
+        Errors {
+            count: findings.clone().count() as u64,
+            errs: findings.take(MAX_ERROR_EXAMPLES).map(example).collect(),
+        }
     }
 }
 
 impl Unseen {
-    fn of<'a>(found: impl Iterator<Item = &'a Finding<'a>>, logs: &Logs<'_>, ended: Time) -> Unseen {
-        let mut it = Unseen { at_ns: ended.as_nanos(), unseen: BTreeMap::new(), messages: BTreeMap::new() };
-        for finding in found {
-            *it.unseen.entry(finding.key.to_owned()).or_default() += 1;
-            let messages = it.messages.entry(finding.key.to_owned()).or_default();
-            if messages.len() < MOST_UNSEEN {
-                messages.push(logs.log(finding.key).message(finding.places[0]).0.clone());
+    fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>>, logs: &KeyLogs<'_>, end: Time) -> Unseen {
+        let mut result = Unseen { at_ns: end.as_nanos(), unseen: BTreeMap::new(), messages: BTreeMap::new() };
+        for finding in findings {
+            *result.unseen.entry(finding.key.to_owned()).or_default() += 1;
+            let messages = result.messages.entry(finding.key.to_owned()).or_default();
+            if messages.len() < MAX_LISTED_UNSEEN {
+                messages.push(logs.log(finding.key).message(finding.indexes[0]).0.clone());
             }
         }
-        it
+        result
     }
 }

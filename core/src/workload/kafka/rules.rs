@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use super::log::{Log, Logs, Message};
-use super::{Kafka, Request, polled};
+use super::log::{KeyLog, KeyLogs, LogMessage};
+use super::{Kafka, Request, polled_messages};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::ClientId;
 use crate::workload::{EntryOf, Outcome, Phase};
@@ -18,7 +18,7 @@ type Entry = EntryOf<Kafka>;
 
 /// A kind of violation, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Kind {
+pub(super) enum LogAnomaly {
     /// A poll shows a message that no client sent. Maelstrom's checker crashes in this case.
     Invented,
     /// A poll shows a message whose send was rejected.
@@ -45,22 +45,22 @@ pub(super) enum Kind {
     NonmonotonicPoll,
 }
 
-impl Kind {
+impl LogAnomaly {
     /// Returns Maelstrom's name, or our own for a kind that Maelstrom does not have.
     pub(super) const fn name(self) -> &'static str {
         match self {
-            Kind::Invented => "invented",
-            Kind::G1a => "G1a",
-            Kind::G1cRealtime => "G1c-realtime",
-            Kind::InconsistentOffsets => "inconsistent-offsets",
-            Kind::Duplicate => "duplicate",
-            Kind::LostWrite => "lost-write",
-            Kind::Unseen => "unseen",
-            Kind::NonmonotonicSend => "nonmonotonic-send",
-            Kind::IntPollSkip => "int-poll-skip",
-            Kind::IntNonmonotonicPoll => "int-nonmonotonic-poll",
-            Kind::PollSkip => "poll-skip",
-            Kind::NonmonotonicPoll => "nonmonotonic-poll",
+            LogAnomaly::Invented => "invented",
+            LogAnomaly::G1a => "G1a",
+            LogAnomaly::G1cRealtime => "G1c-realtime",
+            LogAnomaly::InconsistentOffsets => "inconsistent-offsets",
+            LogAnomaly::Duplicate => "duplicate",
+            LogAnomaly::LostWrite => "lost-write",
+            LogAnomaly::Unseen => "unseen",
+            LogAnomaly::NonmonotonicSend => "nonmonotonic-send",
+            LogAnomaly::IntPollSkip => "int-poll-skip",
+            LogAnomaly::IntNonmonotonicPoll => "int-nonmonotonic-poll",
+            LogAnomaly::PollSkip => "poll-skip",
+            LogAnomaly::NonmonotonicPoll => "nonmonotonic-poll",
         }
     }
 }
@@ -68,12 +68,12 @@ impl Kind {
 /// A violation of a rule.
 #[derive(Clone, Debug)]
 pub(super) struct Finding<'a> {
-    pub(super) kind: Kind,
+    pub(super) kind: LogAnomaly,
     pub(super) key: &'a str,
     /// Positions of the affected messages, in the order of the log or in the order in which a client saw them.
-    pub(super) places: Vec<usize>,
+    pub(super) indexes: Vec<usize>,
     /// The operation that shows the violation, if it is a single one.
-    pub(super) shown: Option<&'a Entry>,
+    pub(super) operation: Option<&'a Entry>,
     pub(super) counts_in: CountsIn,
 }
 
@@ -98,36 +98,36 @@ impl CountsIn {
 }
 
 /// Returns all violations in the order in which they are found.
-pub(super) fn findings<'a>(history: &'a [Entry], logs: &Logs<'a>) -> Vec<Finding<'a>> {
-    let mut found = Vec::new();
+pub(super) fn findings<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> Vec<Finding<'a>> {
+    let mut findings = Vec::new();
     for (key, log) in logs.iter() {
-        of_log(key, log, &mut found);
+        check_log(key, log, &mut findings);
     }
-    of_clients(history, logs, &mut found);
-    of_last_poll(history, logs, &mut found);
-    found
+    check_clients(history, logs, &mut findings);
+    check_last_poll(history, logs, &mut findings);
+    findings
 }
 
 /// Finds messages that Maelstrom counts as unseen by mistake: its checker takes the messages of a key for unseen if the last
 /// operation is the first one that mentions the key.
-fn of_last_poll<'a>(history: &'a [Entry], logs: &Logs<'a>, found: &mut Vec<Finding<'a>>) {
+fn check_last_poll<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
     let is_acknowledged = |entry: &&Entry| {
         matches!(entry.request, Request::Send { .. } | Request::Poll { .. })
             && matches!(entry.outcome, Outcome::Ok(_))
     };
     let operations = || history.iter().filter(is_acknowledged);
     let Some(last) = operations().max_by_key(|entry| entry.completed) else { return };
-    for (key, entries) in polled(last).into_iter().flatten() {
+    for (key, entries) in polled_messages(last).into_iter().flatten() {
         let mentions = |entry: &Entry| match &entry.request {
             Request::Send { key: other, .. } => other == key,
-            _ => polled(entry).is_some_and(|msgs| msgs.contains_key(key)),
+            _ => polled_messages(entry).is_some_and(|msgs| msgs.contains_key(key)),
         };
         if operations().all(|entry| entry.completed == last.completed || !mentions(entry)) {
-            found.extend(entries.iter().map(|(_, message)| Finding {
-                kind: Kind::Unseen,
+            findings.extend(entries.iter().map(|(_, message)| Finding {
+                kind: LogAnomaly::Unseen,
                 key,
-                places: vec![logs.log(key).find(message)],
-                shown: None,
+                indexes: vec![logs.log(key).index_of(message)],
+                operation: None,
                 counts_in: CountsIn::Maelstrom,
             }));
         }
@@ -135,35 +135,35 @@ fn of_last_poll<'a>(history: &'a [Entry], logs: &Logs<'a>, found: &mut Vec<Findi
 }
 
 /// Checks the rules that do not depend on which client polled.
-fn of_log<'a>(key: &'a str, log: &Log<'a>, found: &mut Vec<Finding<'a>>) {
-    let mut find = |kind, places, shown| {
-        found.push(Finding { kind, key, places, shown, counts_in: CountsIn::Both });
+fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>) {
+    let mut report = |kind, indexes, operation| {
+        findings.push(Finding { kind, key, indexes, operation, counts_in: CountsIn::Both });
     };
-    for (_, places) in log.offsets().filter(|(_, places)| places.len() > 1) {
-        find(Kind::InconsistentOffsets, places.to_vec(), None);
+    for (_, indexes) in log.offsets().filter(|(_, indexes)| indexes.len() > 1) {
+        report(LogAnomaly::InconsistentOffsets, indexes.to_vec(), None);
     }
-    let polled_up_to = log.polled_up_to();
-    for (place, message) in log.messages() {
+    let max_polled = log.max_polled_rank();
+    for (index, message) in log.messages() {
         if message.offsets.len() > 1 {
-            find(Kind::Duplicate, vec![place], None);
+            report(LogAnomaly::Duplicate, vec![index], None);
         }
         match message {
-            Message { send: None, poll, .. } => find(Kind::Invented, vec![place], *poll),
-            Message { send: Some(send), poll: Some(poll), .. } => {
+            LogMessage { send: None, poll, .. } => report(LogAnomaly::Invented, vec![index], *poll),
+            LogMessage { send: Some(send), poll: Some(poll), .. } => {
                 if matches!(send.outcome, Outcome::Fail(_)) {
-                    find(Kind::G1a, vec![place], Some(poll));
+                    report(LogAnomaly::G1a, vec![index], Some(poll));
                 }
                 if poll.completed < send.invoked {
-                    find(Kind::G1cRealtime, vec![place], Some(poll));
+                    report(LogAnomaly::G1cRealtime, vec![index], Some(poll));
                 }
             }
-            Message { send: Some(send), poll: None, shared_ranks, .. } => {
+            LogMessage { send: Some(send), poll: None, shared_ranks, .. } => {
                 if matches!(send.outcome, Outcome::Ok(_)) {
                     let last = shared_ranks.map(|(_, last)| last);
-                    if last.is_some() && last <= polled_up_to {
-                        find(Kind::LostWrite, vec![place], None);
+                    if last.is_some() && last <= max_polled {
+                        report(LogAnomaly::LostWrite, vec![index], None);
                     }
-                    find(Kind::Unseen, vec![place], None);
+                    report(LogAnomaly::Unseen, vec![index], None);
                 }
             }
         }
@@ -172,30 +172,30 @@ fn of_log<'a>(key: &'a str, log: &Log<'a>, found: &mut Vec<Finding<'a>>) {
 
 /// The last message that a client saw and the last one that it sent, for each key.
 #[derive(Debug, Default)]
-struct Client<'a> {
+struct ClientCursors<'a> {
     polled: BTreeMap<&'a str, usize>,
     sent: BTreeMap<&'a str, usize>,
     /// Keys of which a failed poll may have shown more messages: possibly only the commit after the poll failed.
-    unsure: Vec<&'a str>,
+    uncertain: Vec<&'a str>,
     /// Keys for which the last poll returned an empty list. Maelstrom's checker does not compare the next poll with an earlier one.
     empty: Vec<&'a str>,
 }
 
 /// Checks the order in which each client saw and sent messages.
-fn of_clients<'a>(history: &'a [Entry], logs: &Logs<'a>, found: &mut Vec<Finding<'a>>) {
-    let mut clients: IndexMap<ClientId, Client<'a>, BuildWordHasher> = IndexMap::default();
+fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
+    let mut clients: IndexMap<ClientId, ClientCursors<'a>, BuildWordHasher> = IndexMap::default();
     for entry in history {
         let client = clients.entry(entry.client).or_default();
         match (&entry.request, &entry.outcome) {
             (Request::Send { key, msg }, Outcome::Ok(_) | Outcome::Info(_)) => {
                 let log = logs.log(key);
-                let place = log.find(msg);
-                if let Some(before) = client.sent.insert(key, place)
-                    && log.distance(before, place) < 1
+                let index = log.index_of(msg);
+                if let Some(previous) = client.sent.insert(key, index)
+                    && log.distance(previous, index) < 1
                 {
-                    let (kind, places) = (Kind::NonmonotonicSend, vec![before, place]);
+                    let (kind, indexes) = (LogAnomaly::NonmonotonicSend, vec![previous, index]);
                     let counts_in = CountsIn::Both;
-                    found.push(Finding { kind, key, places, shown: Some(entry), counts_in });
+                    findings.push(Finding { kind, key, indexes, operation: Some(entry), counts_in });
                 }
             }
             (Request::ListCommittedOffsets { keys }, Outcome::Ok(_)) => {
@@ -203,57 +203,62 @@ fn of_clients<'a>(history: &'a [Entry], logs: &Logs<'a>, found: &mut Vec<Finding
                 client.polled.retain(|key, _| follows(key));
                 client.sent.retain(|key, _| follows(key));
             }
-            (Request::Poll { .. }, Outcome::Ok(_)) => client.sees(entry, logs, found),
+            (Request::Poll { .. }, Outcome::Ok(_)) => client.check_poll(entry, logs, findings),
             (Request::Poll { .. }, Outcome::Fail(_)) => {
-                client.unsure = client.polled.keys().copied().collect()
+                client.uncertain = client.polled.keys().copied().collect()
             }
             _ => {}
         }
     }
 }
 
-impl<'a> Client<'a> {
+impl<'a> ClientCursors<'a> {
     /// Compares a poll with what the client saw before.
-    fn sees(&mut self, entry: &'a Entry, logs: &Logs<'a>, found: &mut Vec<Finding<'a>>) {
-        for (key, entries) in polled(entry).into_iter().flatten() {
+    fn check_poll(&mut self, entry: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
+        for (key, entries) in polled_messages(entry).into_iter().flatten() {
             let log = logs.log(key);
-            let mut before =
-                self.polled.get(key.as_str()).map(|place| (*place, Kind::PollSkip, Kind::NonmonotonicPoll));
-            let is_unsure = self.unsure.contains(&key.as_str());
+            let mut previous = self
+                .polled
+                .get(key.as_str())
+                .map(|index| (*index, LogAnomaly::PollSkip, LogAnomaly::NonmonotonicPoll));
+            let is_uncertain = self.uncertain.contains(&key.as_str());
             let was_empty = self.empty.contains(&key.as_str());
             self.empty.retain(|empty| empty != key);
             if entries.is_empty() {
                 self.empty.push(key);
             }
             for (_, message) in entries {
-                let place = log.find(message);
-                if let Some((from, skips, goes_back)) = before {
-                    let kind = match log.distance(from, place) {
+                let index = log.index_of(message);
+                if let Some((from, skip_kind, rewind_kind)) = previous {
+                    let kind = match log.distance(from, index) {
                         1 => None,
-                        2.. => Some(skips),
-                        _ => Some(goes_back),
+                        2.. => Some(skip_kind),
+                        _ => Some(rewind_kind),
                     };
-                    let is_across = matches!(kind, Some(Kind::PollSkip | Kind::NonmonotonicPoll));
-                    let counts_in = match (is_unsure && kind == Some(Kind::PollSkip), was_empty && is_across)
-                    {
+                    let spans_polls =
+                        matches!(kind, Some(LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll));
+                    let counts_in = match (
+                        is_uncertain && kind == Some(LogAnomaly::PollSkip),
+                        was_empty && spans_polls,
+                    ) {
                         (false, false) => Some(CountsIn::Both),
                         (true, false) => Some(CountsIn::Maelstrom),
                         (false, true) => Some(CountsIn::Strict),
                         (true, true) => None,
                     };
-                    found.extend(kind.zip(counts_in).map(|(kind, counts_in)| Finding {
+                    findings.extend(kind.zip(counts_in).map(|(kind, counts_in)| Finding {
                         kind,
                         key,
-                        places: vec![from, place],
-                        shown: Some(entry),
+                        indexes: vec![from, index],
+                        operation: Some(entry),
                         counts_in,
                     }));
                 }
-                before = Some((place, Kind::IntPollSkip, Kind::IntNonmonotonicPoll));
+                previous = Some((index, LogAnomaly::IntPollSkip, LogAnomaly::IntNonmonotonicPoll));
             }
-            if let Some((last, ..)) = before {
+            if let Some((last, ..)) = previous {
                 self.polled.insert(key, last);
-                self.unsure.retain(|unsure| unsure != key);
+                self.uncertain.retain(|uncertain| uncertain != key);
             }
         }
     }
@@ -261,28 +266,28 @@ impl<'a> Client<'a> {
 
 /// Returns, for each node that answered a final poll, the messages that it did not show although another poll did. Messages that were
 /// rejected or that no client sent do not count. Each message comes with its key.
-pub(super) fn missing_at_the_end<'a>(
+pub(super) fn missing_from_final_polls<'a>(
     history: &'a [Entry],
-    logs: &Logs<'a>,
+    logs: &KeyLogs<'a>,
 ) -> BTreeMap<crate::base::id::NodeId, Vec<(&'a str, usize)>> {
-    let mut shown: BTreeMap<_, IndexMap<&str, Vec<bool>, BuildWordHasher>> = BTreeMap::new();
+    let mut seen_by_node: BTreeMap<_, IndexMap<&str, Vec<bool>, BuildWordHasher>> = BTreeMap::new();
     for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
-        let Some(polled) = polled(entry) else { continue };
-        let of_node = shown.entry(entry.node).or_default();
+        let Some(polled) = polled_messages(entry) else { continue };
+        let seen_by_key = seen_by_node.entry(entry.node).or_default();
         for (key, entries) in polled {
             let log = logs.log(key);
-            let seen = of_node.entry(key).or_insert_with(|| vec![false; log.messages().count()]);
-            entries.iter().for_each(|(_, message)| seen[log.find(message)] = true);
+            let seen = seen_by_key.entry(key).or_insert_with(|| vec![false; log.messages().count()]);
+            entries.iter().for_each(|(_, message)| seen[log.index_of(message)] = true);
         }
     }
     let missing = |seen: IndexMap<&str, Vec<bool>, BuildWordHasher>| {
-        let all = logs.iter().flat_map(|(key, log)| log.messages().map(move |it| (key, it)));
-        let owed = all.filter(|(_, (_, message))| {
+        let all = logs.iter().flat_map(|(key, log)| log.messages().map(move |message| (key, message)));
+        let required = all.filter(|(_, (_, message))| {
             message.poll.is_some()
                 && message.send.is_some_and(|send| !matches!(send.outcome, Outcome::Fail(_)))
         });
-        let missing = owed.filter(|(key, (place, _))| !seen.get(key).is_some_and(|seen| seen[*place]));
-        missing.map(|(key, (place, _))| (key, place)).collect()
+        let missing = required.filter(|(key, (index, _))| !seen.get(key).is_some_and(|seen| seen[*index]));
+        missing.map(|(key, (index, _))| (key, index)).collect()
     };
-    shown.into_iter().map(|(node, seen)| (node, missing(seen))).collect()
+    seen_by_node.into_iter().map(|(node, seen)| (node, missing(seen))).collect()
 }

@@ -26,22 +26,22 @@ mod definition;
 /// ```
 fn history(text: &str) -> Vec<EntryOf<Kafka>> {
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    lines.enumerate().map(|(number, line)| entry(number as u64, line)).collect()
+    lines.enumerate().map(|(index, line)| parse_entry(index as u64, line)).collect()
 }
 
-fn entry(number: u64, line: &str) -> EntryOf<Kafka> {
-    let (asked, ended) = line.split_once(" =").map_or((line, None), |(asked, ended)| (asked, Some(ended)));
-    let mut words: Vec<&str> = asked.split_whitespace().collect();
-    let begun = Time::ZERO + Span::from_millis(10 * (number + 1));
+fn parse_entry(index: u64, line: &str) -> EntryOf<Kafka> {
+    let (call, result) = line.split_once(" =").map_or((line, None), |(call, result)| (call, Some(result)));
+    let mut words: Vec<&str> = call.split_whitespace().collect();
+    let start = Time::ZERO + Span::from_millis(10 * (index + 1));
     let (from, to) = match words[0].split_once("..") {
         Some((from, to)) => (from.parse().unwrap(), to.parse().unwrap()),
-        None => (begun, begun + Span::from_millis(1)),
+        None => (start, start + Span::from_millis(1)),
     };
     words.retain(|word| !word.contains(".."));
     let phase = if words[0] == "final" { Phase::Final } else { Phase::Storm };
     words.retain(|word| *word != "final");
     let reason = Reason::TimedOut;
-    let how = match words.last() {
+    let failure = match words.last() {
         Some(&"fail") => Some(Outcome::Fail(reason)),
         Some(&"info") => Some(Outcome::Info(reason)),
         Some(&"open") => Some(Outcome::Open),
@@ -50,7 +50,7 @@ fn entry(number: u64, line: &str) -> EntryOf<Kafka> {
     words.retain(|word| !["fail", "info", "open"].contains(word));
     let (request, response) = match &words[2..] {
         ["send", key, message] => {
-            let offset = ended.map_or(0, |ended| ended.trim().parse().unwrap());
+            let offset = result.map_or(0, |result| result.trim().parse().unwrap());
             let msg = Value::parse(message).unwrap();
             (Request::Send { key: (*key).to_owned(), msg }, Response::SendOk { offset })
         }
@@ -60,11 +60,11 @@ fn entry(number: u64, line: &str) -> EntryOf<Kafka> {
                 (key.to_owned(), offset.parse().unwrap())
             };
             let offsets = offsets.iter().map(offset).collect();
-            (Request::Poll { offsets }, Response::PollOk { msgs: shown(ended.unwrap_or_default()) })
+            (Request::Poll { offsets }, Response::PollOk { msgs: parse_messages(result.unwrap_or_default()) })
         }
         ["assign", keys @ ..] => {
             let keys = keys.iter().map(|key| (*key).to_owned()).collect();
-            let words: Vec<&str> = ended.unwrap_or_default().split_whitespace().collect();
+            let words: Vec<&str> = result.unwrap_or_default().split_whitespace().collect();
             let offset = |pair: &[&str]| (pair[0].to_owned(), pair[1].parse().unwrap());
             let offsets = words.chunks(2).map(offset).collect();
             (Request::ListCommittedOffsets { keys }, Response::ListCommittedOffsetsOk { offsets })
@@ -80,12 +80,12 @@ fn entry(number: u64, line: &str) -> EntryOf<Kafka> {
         phase,
         invoked: stamp(from),
         completed: stamp(to),
-        outcome: how.unwrap_or(Outcome::Ok(response)),
+        outcome: failure.unwrap_or(Outcome::Ok(response)),
     }
 }
 
 /// Parses the messages of a poll, for example "k 0:1 1:2 j 0:1".
-fn shown(text: &str) -> BTreeMap<String, Entries> {
+fn parse_messages(text: &str) -> BTreeMap<String, Entries> {
     let (mut msgs, mut key) = (BTreeMap::new(), String::new());
     for word in text.split_whitespace() {
         match word.split_once(':') {
@@ -102,29 +102,29 @@ fn shown(text: &str) -> BTreeMap<String, Entries> {
     msgs
 }
 
-fn judged(text: &str) -> Judged<Figures> {
+fn judge_text(text: &str) -> Judged<Figures> {
     let members = Members::all(1);
-    let facts = RunContext::new(&members);
-    Kafka::judge(&history(text), &(), &facts)
+    let run_context = RunContext::new(&members);
+    Kafka::judge(&history(text), &(), &run_context)
 }
 
 /// Judges a history and a final poll of n0. Returns both verdicts and the problems.
-fn says(text: &str) -> (Verdict, Verdict, Vec<String>) {
-    let judged = judged(text);
-    let told = |problem: &crate::workload::Problem| format!("{}: {}", problem.kind, problem.text);
-    (judged.maelstrom, judged.strict, judged.problems.iter().map(told).collect())
+fn verdicts(text: &str) -> (Verdict, Verdict, Vec<String>) {
+    let judged = judge_text(text);
+    let describe = |problem: &crate::workload::Problem| format!("{}: {}", problem.kind, problem.text);
+    (judged.maelstrom, judged.strict, judged.problems.iter().map(describe).collect())
 }
 
 /// Three messages in one log.
-const THREE: &str = "c0 n0 send k 1 = 0
+const THREE_SENDS: &str = "c0 n0 send k 1 = 0
                      c0 n0 send k 2 = 1
                      c0 n0 send k 3 = 4";
-/// A final poll that shows all messages of [`THREE`].
-const ALL: &str = "final c9 n0 poll k@0 = k 0:1 1:2 4:3";
+/// A final poll that shows all messages of [`THREE_SENDS`].
+const FINAL_POLL: &str = "final c9 n0 poll k@0 = k 0:1 1:2 4:3";
 
 /// Judges three messages, then the given operations, then the final poll.
-fn with(happens: &str) -> (Verdict, Verdict, Vec<String>) {
-    says(&format!("{THREE}\n{happens}\n{ALL}"))
+fn verdicts_with(operations: &str) -> (Verdict, Verdict, Vec<String>) {
+    verdicts(&format!("{THREE_SENDS}\n{operations}\n{FINAL_POLL}"))
 }
 
 const PASS: (Verdict, Verdict) = (Verdict::Pass, Verdict::Pass);
@@ -132,34 +132,34 @@ const FAIL: (Verdict, Verdict) = (Verdict::Fail, Verdict::Fail);
 
 /// Checks that these operations fail the run, and that the run has only the expected problems.
 #[track_caller]
-fn fails(happens: &str, why: expect_test::Expect) {
-    let (maelstrom, strict, problems) = with(happens);
-    why.assert_eq(&problems.join("\n"));
+fn assert_fails(operations: &str, expected: expect_test::Expect) {
+    let (maelstrom, strict, problems) = verdicts_with(operations);
+    expected.assert_eq(&problems.join("\n"));
     assert_eq!((maelstrom, strict), FAIL);
 }
 
 #[track_caller]
-fn passes(happens: &str) {
-    let (maelstrom, strict, problems) = with(happens);
+fn assert_passes(operations: &str) {
+    let (maelstrom, strict, problems) = verdicts_with(operations);
     assert_eq!((maelstrom, strict, problems), (PASS.0, PASS.1, vec![]));
 }
 
 #[test]
-fn an_honest_log_passes_gaps_and_all() {
-    passes("");
-    passes("c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@2 = k 4:3\n c1 n0 poll k@5 =");
-    passes("c1 n0 poll =\n c1 n0 poll k@0 fail\n c1 n0 send k 4 fail\n c1 n0 send k 5 info");
+fn a_correct_log_with_offset_gaps_passes() {
+    assert_passes("");
+    assert_passes("c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@2 = k 4:3\n c1 n0 poll k@5 =");
+    assert_passes("c1 n0 poll =\n c1 n0 poll k@0 fail\n c1 n0 send k 4 fail\n c1 n0 send k 5 info");
 }
 
 #[test]
 fn an_offset_belongs_to_one_message_and_a_message_to_one_offset() {
-    fails(
+    assert_fails(
         "c1 n0 send k 4 = 1",
         expect![[r#"
         inconsistent-offsets: offset 1 of key "k" was given to 2 messages: 2 (c0 sent it to n0 at 0.020s) and 4 (c1 sent it to n0 at 0.040s)
         lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 1, and no client ever polled it, although another message with the same offset was polled"#]],
     );
-    fails(
+    assert_fails(
         "c1 n0 poll k@0 = k 0:1 1:2 4:3 5:1",
         expect![[r#"
         duplicate: message 1 of key "k" was sent once, but has offsets 0 and 5: c0 sent it to n0 at 0.010s
@@ -170,47 +170,47 @@ fn an_offset_belongs_to_one_message_and_a_message_to_one_offset() {
 }
 
 #[test]
-fn what_was_acknowledged_is_polled_by_somebody() {
-    fails(
+fn an_acknowledged_message_that_is_never_polled_is_lost() {
+    assert_fails(
         "c1 n0 send k 4 = 3",
         expect![[r#"
         lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 3, and no client ever polled it, although later messages were polled
         int-poll-skip: c9's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" and then 3 (offset 4); it skips 4 (offset 3): c1 sent it to n0 at 0.040s"#]],
     );
-    fails(
+    assert_fails(
         "c1 n0 send k 4 = 5",
         expect![[
             r#"unseen: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 5, and no client ever polled it"#
         ]],
     );
-    let (maelstrom, strict, problems) = says(&format!("{THREE}\n final c9 n0 poll fail"));
+    let (maelstrom, strict, problems) = verdicts(&format!("{THREE_SENDS}\n final c9 n0 poll fail"));
     assert_eq!((maelstrom, strict, problems.len()), (Verdict::Fail, Verdict::Fail, 4), "{problems:?}");
 }
 
 #[test]
-fn what_was_refused_or_comes_later_is_shown_to_nobody() {
-    fails(
+fn polling_a_rejected_or_future_message_fails() {
+    assert_fails(
         "c1 n0 send k 4 fail\n c2 n0 poll k@5 = k 5:4",
         expect![[
             r#"G1a: c2's poll of n0 at 0.050s shows message 4 of key "k", although it was rejected: c1 sent it to n0 at 0.040s"#
         ]],
     );
-    fails(
+    assert_fails(
         "c2 n0 poll k@5 = k 5:4\n c1 n0 send k 4 = 5",
         expect![[r#"
         G1c-realtime: c2's poll of n0 at 0.040s shows message 4 of key "k" before c1 sent it to n0 at 0.050s
         behind: the final polls of n0 lack message 4 of key "k", which other polls showed"#]],
     );
-    passes("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4\n final c8 n0 poll k@5 = k 5:4");
-    passes(
+    assert_passes("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4\n final c8 n0 poll k@5 = k 5:4");
+    assert_passes(
         "50ms..90ms c2 n0 poll k@5 = k 5:4\n 60ms..95ms c1 n0 send k 4 info\n final c8 n0 poll k@5 = k 5:4",
     );
 }
 
 /// A message that a poll showed may not vanish, even if no client knows that it was appended.
 #[test]
-fn what_a_poll_has_shown_stays_in_the_log() {
-    let (maelstrom, strict, problems) = with("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4");
+fn a_polled_message_must_stay_in_the_log() {
+    let (maelstrom, strict, problems) = verdicts_with("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4");
     expect![[r#"behind: the final polls of n0 lack message 4 of key "k", which other polls showed"#]]
         .assert_eq(&problems.join("\n"));
     assert_eq!((maelstrom, strict), (Verdict::Pass, Verdict::Fail));
@@ -218,11 +218,11 @@ fn what_a_poll_has_shown_stays_in_the_log() {
 
 #[test]
 fn only_a_client_can_commit_an_offset() {
-    passes("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k j = k 1");
+    assert_passes("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k j = k 1");
     // An older commit is allowed: the client reads some messages again.
-    passes("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k 1:2\n c2 n0 assign k = k 0");
+    assert_passes("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k 1:2\n c2 n0 assign k = k 0");
     // A poll without a result may have committed any offset of the log.
-    passes("c1 n0 poll k@0 info\n c2 n0 assign k = k 4");
+    assert_passes("c1 n0 poll k@0 info\n c2 n0 assign k = k 4");
     for (answer, advice) in [
         ("k 6", ""),
         ("k 0", ""),
@@ -230,7 +230,7 @@ fn only_a_client_can_commit_an_offset() {
         ("j 0", "; leave a key out that has no committed offset"),
     ] {
         let (maelstrom, strict, problems) =
-            with(&format!("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k = {answer}"));
+            verdicts_with(&format!("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k = {answer}"));
         let (key, offset) = answer.split_once(' ').unwrap();
         let expected = format!(
             "invented commit: n0 answered c2 at 0.051s that offset {offset} of key {key:?} is committed, but no client had committed it{advice}"
@@ -238,31 +238,31 @@ fn only_a_client_can_commit_an_offset() {
         assert_eq!((maelstrom, strict, problems), (Verdict::Pass, Verdict::Fail, vec![expected]));
     }
     let late = "c2 n0 assign k = k 1\n c1 n0 poll k@0 = k 0:1 1:2";
-    assert_eq!(with(late).1, Verdict::Fail, "nobody had committed it yet");
+    assert_eq!(verdicts_with(late).1, Verdict::Fail, "nobody had committed it yet");
 }
 
 /// Where Maelstrom's checker makes a mistake, its verdict is still the one that it would print.
 #[test]
-fn mistakes_of_maelstroms_checker_are_known() {
+fn bugs_of_maelstroms_checker_are_reproduced() {
     // It crashes if all polls of a key are empty.
     let empty = "c0 n0 send k 1 = 0\n final c9 n0 poll k@0 = k";
-    assert_eq!((says(empty).0, says(empty).1), (Verdict::Unknown, Verdict::Fail));
+    assert_eq!((verdicts(empty).0, verdicts(empty).1), (Verdict::Unknown, Verdict::Fail));
     // It takes a message for unseen if the last poll is the first operation that mentions its key.
     let last = "c0 n0 send k 1 = 0\n c0 n0 send j 1 info\n final c9 n0 poll k@0 = k 0:1 j 0:1";
-    assert_eq!((says(last).0, says(last).1), (Verdict::Fail, Verdict::Pass));
+    assert_eq!((verdicts(last).0, verdicts(last).1), (Verdict::Fail, Verdict::Pass));
     let once_more = format!("{last}\n final c9 n0 poll k@1 =");
-    assert_eq!((says(&once_more).0, says(&once_more).1), PASS);
+    assert_eq!((verdicts(&once_more).0, verdicts(&once_more).1), PASS);
     // It does not compare a poll with those before an empty one.
     let skips = "c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k\n c1 n0 poll k@1 = k 4:3";
-    assert_eq!((with(skips).0, with(skips).1), (Verdict::Pass, Verdict::Fail));
+    assert_eq!((verdicts_with(skips).0, verdicts_with(skips).1), (Verdict::Pass, Verdict::Fail));
     // Of two messages with one offset, only one was ever polled.
     let shared = "c0 n0 send k 1 = 0\n c0 n0 send k 2 = 0\n final c9 n0 poll k@0 = k 0:2";
-    assert!(says(shared).2.iter().any(|problem| problem.starts_with("lost-write: message 1")));
+    assert!(verdicts(shared).2.iter().any(|problem| problem.starts_with("lost-write: message 1")));
 }
 
 #[test]
-fn a_message_that_nobody_sent_is_beyond_maelstrom() {
-    let (maelstrom, strict, problems) = with("c1 n0 poll k@0 = k 0:1 1:2 4:3 5:77");
+fn an_invented_message_makes_maelstroms_verdict_unknown() {
+    let (maelstrom, strict, problems) = verdicts_with("c1 n0 poll k@0 = k 0:1 1:2 4:3 5:77");
     assert_eq!((maelstrom, strict), (Verdict::Unknown, Verdict::Fail));
     expect![[
         r#"invented: c1's poll of n0 at 0.040s shows message 77 of key "k" at offset 5, which no client sent"#
@@ -271,14 +271,14 @@ fn a_message_that_nobody_sent_is_beyond_maelstrom() {
 }
 
 #[test]
-fn a_poll_shows_all_in_order() {
-    fails(
+fn a_poll_must_not_skip_or_reorder_messages() {
+    assert_fails(
         "c1 n0 poll k@0 = k 0:1 4:3",
         expect![[
             r#"int-poll-skip: c1's poll of n0 at 0.040s shows message 1 (offset 0) of key "k" and then 3 (offset 4); it skips 2 (offset 1): c0 sent it to n0 at 0.020s"#
         ]],
     );
-    fails(
+    assert_fails(
         "c1 n0 poll k@0 = k 1:2 0:1",
         expect![[
             r#"int-nonmonotonic-poll: c1's poll of n0 at 0.040s shows message 2 (offset 1) of key "k" and then 1 (offset 0), which comes before it in the log"#
@@ -287,28 +287,28 @@ fn a_poll_shows_all_in_order() {
 }
 
 #[test]
-fn a_client_goes_on_where_it_was() {
-    fails(
+fn a_poll_must_continue_from_the_previous_one() {
+    assert_fails(
         "c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k 4:3",
         expect![[
             r#"poll-skip: c1's poll of n0 at 0.050s continues with message 3 (offset 4) of key "k", although the last one that the client saw was 1 (offset 0); it skips 2 (offset 1): c0 sent it to n0 at 0.020s"#
         ]],
     );
-    fails(
+    assert_fails(
         "c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@1 = k 1:2 4:3",
         expect![[
             r#"nonmonotonic-poll: c1's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" to the same client again"#
         ]],
     );
-    fails(
+    assert_fails(
         "c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@0 = k 0:1",
         expect![[
             r#"nonmonotonic-poll: c1's poll of n0 at 0.050s goes back to message 1 (offset 0) of key "k", although the last one that the client saw was 2 (offset 1)"#
         ]],
     );
-    passes("c1 n0 poll k@0 = k 0:1\n c2 n0 poll k@1 = k 4:3");
-    passes("c1 n0 poll k@0 = k 0:1\n c1 n0 assign j\n c1 n0 assign k\n c1 n0 poll k@0 = k 0:1");
-    fails(
+    assert_passes("c1 n0 poll k@0 = k 0:1\n c2 n0 poll k@1 = k 4:3");
+    assert_passes("c1 n0 poll k@0 = k 0:1\n c1 n0 assign j\n c1 n0 assign k\n c1 n0 poll k@0 = k 0:1");
+    assert_fails(
         "c1 n0 poll k@0 = k 0:1\n c1 n0 assign j k\n c1 n0 poll k@0 = k 0:1",
         expect![[
             r#"nonmonotonic-poll: c1's poll of n0 at 0.060s shows message 1 (offset 0) of key "k" to the same client again"#
@@ -317,15 +317,15 @@ fn a_client_goes_on_where_it_was() {
 }
 
 #[test]
-fn what_a_failed_poll_may_have_shown_is_not_left_out() {
+fn a_skip_after_a_failed_poll_passes_strictly() {
     let (maelstrom, strict, problems) =
-        with("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@2 = k 4:3");
+        verdicts_with("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@2 = k 4:3");
     assert_eq!((maelstrom, strict, problems), (Verdict::Fail, Verdict::Pass, vec![]));
 }
 
 #[test]
-fn what_a_client_sends_later_stands_later() {
-    fails(
+fn sends_of_one_client_must_get_increasing_offsets() {
+    assert_fails(
         "c1 n0 send k 4 = 9\n c1 n0 send k 5 = 8\n c2 n0 poll k@5 = k 8:5 9:4",
         expect![[r#"
         nonmonotonic-send: c1 sent message 4 of key "k" first and then 5, but they have offset 9 and offset 8
@@ -334,27 +334,27 @@ fn what_a_client_sends_later_stands_later() {
 }
 
 #[test]
-fn every_node_shows_all_in_the_end() {
+fn final_polls_of_every_node_must_show_all_messages() {
     let members = Members::all(3);
-    let facts = RunContext::new(&members);
-    let text = format!("{THREE}\n{ALL}\n final c10 n1 poll k@0 = k 0:1 1:2");
-    let judged = Kafka::judge(&history(&text), &(), &facts);
+    let run_context = RunContext::new(&members);
+    let text = format!("{THREE_SENDS}\n{FINAL_POLL}\n final c10 n1 poll k@0 = k 0:1 1:2");
+    let judged = Kafka::judge(&history(&text), &(), &run_context);
     assert_eq!((judged.maelstrom, judged.strict), (Verdict::Pass, Verdict::Fail));
-    let told: Vec<String> = judged.problems.into_iter().map(|problem| problem.text).collect();
+    let texts: Vec<String> = judged.problems.into_iter().map(|problem| problem.text).collect();
     expect![[r#"
         the final polls of n1 lack message 3 of key "k", which other polls showed
         n2 did not answer its final poll"#]]
-    .assert_eq(&told.join("\n"));
+    .assert_eq(&texts.join("\n"));
 }
 
 #[test]
-fn what_a_killed_node_had_just_acknowledged_is_forgiven() {
-    let text = format!("{THREE}\n c1 n0 send k 4 = 5\n {ALL}");
+fn a_loss_within_the_grace_period_is_forgiven() {
+    let text = format!("{THREE_SENDS}\n c1 n0 send k 4 = 5\n {FINAL_POLL}");
     let killed = [(NodeId(0), Time::ZERO + Span::from_millis(50))];
     let with_grace = |grace| {
         let members = Members::all(1);
-        let facts = RunContext { wipes: &killed, grace: Some(grace), ..RunContext::new(&members) };
-        let judged = Kafka::judge(&history(&text), &(), &facts);
+        let run_context = RunContext { wipes: &killed, grace: Some(grace), ..RunContext::new(&members) };
+        let judged = Kafka::judge(&history(&text), &(), &run_context);
         (judged.strict, judged.metrics.into_iter().find(|(name, _)| *name == "forgiven").unwrap().1)
     };
     assert_eq!(with_grace(Span::from_millis(20)), (Verdict::Pass, Metric::Count(1)));
@@ -362,8 +362,8 @@ fn what_a_killed_node_had_just_acknowledged_is_forgiven() {
 }
 
 #[test]
-fn without_an_acknowledged_message_it_cannot_be_told() {
-    let (maelstrom, strict, problems) = says("c0 n0 send k 1 info\n final c9 n0 poll =");
+fn without_an_acknowledged_message_the_strict_verdict_is_unknown() {
+    let (maelstrom, strict, problems) = verdicts("c0 n0 send k 1 info\n final c9 n0 poll =");
     assert_eq!((maelstrom, strict, problems), (Verdict::Pass, Verdict::Unknown, vec![]));
 }
 
@@ -371,7 +371,9 @@ fn without_an_acknowledged_message_it_cannot_be_told() {
 fn lag_is_how_long_the_first_missing_message_had_been_known() {
     // Message 2 was known from 21 ms on, message 3 from 31 ms on.
     let lag = |poll: &str| {
-        let judged = judged(&format!("{THREE}\n 100ms..101ms c1 n0 poll {poll}\n 200ms..201ms {ALL}"));
+        let judged = judge_text(&format!(
+            "{THREE_SENDS}\n 100ms..101ms c1 n0 poll {poll}\n 200ms..201ms {FINAL_POLL}"
+        ));
         judged.metrics.into_iter().find(|(name, _)| *name == "lag_max").unwrap().1
     };
     assert_eq!(lag("k@0 = k 0:1"), Metric::Span(Span::from_millis(79)));
@@ -382,13 +384,13 @@ fn lag_is_how_long_the_first_missing_message_had_been_known() {
 }
 
 #[test]
-fn figures_bear_maelstroms_names() {
-    let judged = judged(&format!(
-        "{THREE}\n c1 n0 send k 4 = 1\n c1 n0 poll k@0 = k 0:1 4:3\n c2 n0 send k 5 info\n {ALL}"
+fn figures_use_maelstroms_names() {
+    let judged = judge_text(&format!(
+        "{THREE_SENDS}\n c1 n0 send k 4 = 1\n c1 n0 poll k@0 = k 0:1 4:3\n c2 n0 send k 5 info\n {FINAL_POLL}"
     ));
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
-    let listed = Kafka::METRICS.iter().filter(|figure| figure.name != "lag_within_");
-    assert_eq!(names, listed.map(|figure| figure.name).collect::<Vec<_>>());
+    let declared = Kafka::METRICS.iter().filter(|figure| figure.name != "lag_within_");
+    assert_eq!(names, declared.map(|figure| figure.name).collect::<Vec<_>>());
     let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
     let figures = serde_json::to_string(&judged.figures).unwrap();
     expect![[r#"
@@ -397,17 +399,17 @@ fn figures_bear_maelstroms_names() {
         {"valid":false,"worst_realtime_lag":{"at_ns":50000000,"process":1,"key":"k","lag_ns":0},"bad_error_types":["inconsistent-offsets","int-poll-skip","lost-write","unseen"],"error_types":["inconsistent-offsets","int-poll-skip","lost-write","unseen"],"info_txn_causes":["timeout"],"unseen":{"at_ns":71000000,"unseen":{"k":1},"messages":{"k":[4]}},"inconsistent_offsets":{"count":1,"errs":[{"key":"k","messages":[2,4]}]},"int_poll_skip":{"count":1,"errs":[{"key":"k","messages":[1,3]}]},"lost_write":{"count":1,"errs":[{"key":"k","messages":[4]}]},"strict":{"attempt_count":5,"acknowledged_count":4,"invented_count":0,"forgiven_count":0,"behind":{},"silent":[]}}"#]].assert_eq(&rows.chain([figures]).collect::<Vec<_>>().join("\n"));
 }
 
-fn drawn(written: &str) -> Vec<Operation<Request>> {
-    let knobs: Knobs = serde_json::from_str(written).unwrap();
-    Kafka::draw(&knobs, &Members::all(5), 5, Key::new(1, "load"))
+fn draw_operations(json: &str) -> Vec<Operation<Request>> {
+    let config: Knobs = serde_json::from_str(json).unwrap();
+    Kafka::draw(&config, &Members::all(5), 5, Key::new(1, "load"))
 }
 
 #[test]
 fn sends_and_polls_are_drawn_evenly_and_one_operation_in_64_is_an_assign() {
-    let operations = drawn(r#"{ "rate": 1000, "time_limit": "64s" }"#);
+    let operations = draw_operations(r#"{ "rate": 1000, "time_limit": "64s" }"#);
     let share = |name| {
-        let named = operations.iter().filter(|operation| Kafka::function(&operation.request) == name);
-        named.count() as f64 / operations.len() as f64
+        let matching = operations.iter().filter(|operation| Kafka::function(&operation.request) == name);
+        matching.count() as f64 / operations.len() as f64
     };
     let [sends, polls, assigns] = ["send", "poll", "assign"].map(share);
     assert!(
@@ -423,7 +425,7 @@ fn sends_and_polls_are_drawn_evenly_and_one_operation_in_64_is_an_assign() {
 fn messages_count_up_in_each_log_until_it_is_full() {
     let mut logs: BTreeMap<String, Vec<Value>> = BTreeMap::new();
     let operations =
-        drawn(r#"{ "rate": 1000, "time_limit": "10s", "key_count": 3, "max_writes_per_key": 4 }"#);
+        draw_operations(r#"{ "rate": 1000, "time_limit": "10s", "key_count": 3, "max_writes_per_key": 4 }"#);
     for operation in operations {
         if let Request::Send { key, msg } = operation.request {
             logs.entry(key).or_default().push(msg);
@@ -435,23 +437,23 @@ fn messages_count_up_in_each_log_until_it_is_full() {
 }
 
 #[test]
-fn a_crash_makes_a_fresh_client_of_the_same_turn_and_node() {
-    let operations = drawn(r#"{ "rate": 100, "time_limit": "60s" }"#);
-    let mut lives = [0; 5];
-    for (number, operation) in operations.iter().enumerate() {
-        let turn = number % 5;
-        let life = operation.client.0 / 5;
-        assert_eq!((operation.client.0 % 5, operation.node), (turn as u32, NodeId(turn as u32)));
-        assert!(life >= lives[turn]);
-        lives[turn] = life;
+fn a_crashed_client_is_replaced_on_the_same_worker_and_node() {
+    let operations = draw_operations(r#"{ "rate": 100, "time_limit": "60s" }"#);
+    let mut incarnations = [0; 5];
+    for (index, operation) in operations.iter().enumerate() {
+        let worker = index % 5;
+        let incarnation = operation.client.0 / 5;
+        assert_eq!((operation.client.0 % 5, operation.node), (worker as u32, NodeId(worker as u32)));
+        assert!(incarnation >= incarnations[worker]);
+        incarnations[worker] = incarnation;
     }
-    let crashes: u32 = lives.iter().sum();
+    let crashes: u32 = incarnations.iter().sum();
     assert!((5..=15).contains(&crashes), "one every six seconds: {crashes}");
 }
 
 #[test]
-fn knobs_are_checked() {
-    let problem = |written: &str| Kafka::problem(&serde_json::from_str(written).unwrap()).map(|(key, _)| key);
+fn invalid_settings_are_rejected() {
+    let problem = |json: &str| Kafka::problem(&serde_json::from_str(json).unwrap()).map(|(key, _)| key);
     assert_eq!(problem("{}"), None);
     assert_eq!(problem(r#"{ "key_count": 0 }"#), Some("key_count"));
     assert_eq!(problem(r#"{ "key_count": 33 }"#), Some("key_count"));
@@ -463,7 +465,7 @@ fn knobs_are_checked() {
 }
 
 #[test]
-fn lines_are_maelstroms() {
+fn messages_use_maelstroms_json_format() {
     let poll = Request::Poll { offsets: [("0".to_owned(), 3)].into() };
     assert_eq!(serde_json::to_string(&poll).unwrap(), r#"{"poll":{"offsets":{"0":3}}}"#);
     let answer = r#"{"poll_ok":{"msgs":{"0":[[3,"x"],[4,7]],"1":null}}}"#;

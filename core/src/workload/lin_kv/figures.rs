@@ -7,9 +7,9 @@
 use indexmap::IndexMap;
 use serde::Serialize;
 
-use super::descriptions::impossible;
-use super::keys::Seen;
-use super::register::{Certainty, Found, search};
+use super::descriptions::describe_violation;
+use super::keys::KeyHistory;
+use super::register::{Certainty, Linearization, search};
 use super::{Request, Response};
 use crate::base::figure::Times;
 use crate::base::hash::BuildWordHasher;
@@ -18,7 +18,7 @@ use crate::workload::validity::Validity;
 use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Problem, Verdict};
 
 /// Maximum number of search steps for each key. This takes about one second and 200 MB.
-const MOST_STEPS: u64 = 1_000_000;
+const MAX_SEARCH_STEPS: u64 = 1_000_000;
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] = &[
@@ -60,7 +60,7 @@ pub struct Figures {
     valid: Validity,
     results: IndexMap<String, KeyResult, BuildWordHasher>,
     failures: Vec<Value>,
-    strict: StrictFigures,
+    strict: StrictLinKvFigures,
 }
 
 /// Result of Maelstrom's checkers for one key.
@@ -75,11 +75,11 @@ struct KeyResult {
 struct Linearizable {
     valid: Validity,
     /// Values that the register may hold at the end. Maelstrom shows up to ten.
-    configs: Vec<Config>,
+    configs: Vec<KnossosConfig>,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct Config {
+struct KnossosConfig {
     value: Value,
 }
 
@@ -90,7 +90,7 @@ struct Timeline {
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct StrictFigures {
+struct StrictLinKvFigures {
     attempt_count: u64,
     acknowledged_count: u64,
     indeterminate_count: u64,
@@ -103,27 +103,31 @@ struct KeyVerdict {
     key: Value,
     strict: Verdict,
     maelstrom: Verdict,
-    end: Option<Value>,
+    final_value: Option<Value>,
     problem: Option<Problem>,
 }
 
 impl KeyVerdict {
-    fn judge_key(seen: &Seen<'_>) -> KeyVerdict {
-        let found = search(&seen.ops, MOST_STEPS);
-        let (strict, maelstrom, problem) = match &found {
-            Found::Order(_) => (Verdict::Pass, Verdict::Pass, None),
-            Found::None(last) => (Verdict::Fail, maelstrom_verdict(seen), Some(impossible(seen, *last))),
-            Found::GaveUp(_) => (Verdict::Unknown, Verdict::Unknown, Some(undecided(seen.key))),
+    fn judge_key(history: &KeyHistory<'_>) -> KeyVerdict {
+        let result = search(&history.ops, MAX_SEARCH_STEPS);
+        let (strict, maelstrom, problem) = match &result {
+            Linearization::Valid(_) => (Verdict::Pass, Verdict::Pass, None),
+            Linearization::Invalid(last) => {
+                (Verdict::Fail, maelstrom_verdict(history), Some(describe_violation(history, *last)))
+            }
+            Linearization::GaveUp(_) => {
+                (Verdict::Unknown, Verdict::Unknown, Some(undecided_problem(history.key)))
+            }
         };
-        let end = match found {
-            Found::Order(value) => Some(seen.value(value).clone()),
-            Found::None(_) | Found::GaveUp(_) => None,
+        let final_value = match result {
+            Linearization::Valid(value) => Some(history.value(value).clone()),
+            Linearization::Invalid(_) | Linearization::GaveUp(_) => None,
         };
-        KeyVerdict { key: seen.key.clone(), strict, maelstrom, end, problem }
+        KeyVerdict { key: history.key.clone(), strict, maelstrom, final_value, problem }
     }
 
     fn result(&self) -> KeyResult {
-        let configs = self.end.iter().map(|value| Config { value: value.clone() }).collect();
+        let configs = self.final_value.iter().map(|value| KnossosConfig { value: value.clone() }).collect();
         KeyResult {
             linearizable: Linearizable { valid: self.maelstrom.into(), configs },
             timeline: Timeline { valid: Verdict::Pass.into() },
@@ -133,21 +137,21 @@ impl KeyVerdict {
 }
 
 /// Returns Maelstrom's verdict on a key that is not linearizable.
-fn maelstrom_verdict(seen: &Seen<'_>) -> Verdict {
-    let lenient = seen.without_nulls();
-    if lenient.len() == seen.ops.len() {
+fn maelstrom_verdict(history: &KeyHistory<'_>) -> Verdict {
+    let lenient = history.without_nulls();
+    if lenient.len() == history.ops.len() {
         return Verdict::Fail;
     }
-    match search(&lenient, MOST_STEPS) {
-        Found::Order(_) => Verdict::Pass,
-        Found::None(_) => Verdict::Fail,
-        Found::GaveUp(_) => Verdict::Unknown,
+    match search(&lenient, MAX_SEARCH_STEPS) {
+        Linearization::Valid(_) => Verdict::Pass,
+        Linearization::Invalid(_) => Verdict::Fail,
+        Linearization::GaveUp(_) => Verdict::Unknown,
     }
 }
 
-fn undecided(key: &Value) -> Problem {
+fn undecided_problem(key: &Value) -> Problem {
     let text = format!(
-        "key {key} is undecided: the search for an order of its operations took more than {MOST_STEPS} steps; use fewer \
+        "key {key} is undecided: the search for an order of its operations took more than {MAX_SEARCH_STEPS} steps; use fewer \
          clients, a lower rate or a shorter time limit"
     );
     Problem { kind: "undecided".into(), text, value: None }
@@ -155,108 +159,112 @@ fn undecided(key: &Value) -> Problem {
 
 /// Judges the history of a key-value store.
 pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
-    let keys = Seen::of(history);
-    let mut words: Vec<KeyVerdict> = keys.iter().map(KeyVerdict::judge_key).collect();
+    let keys = KeyHistory::split_by_key(history);
+    let mut verdicts: Vec<KeyVerdict> = keys.iter().map(KeyVerdict::judge_key).collect();
     // Violations come before keys that are undecided.
     let mut problems: Vec<(Verdict, Problem)> =
-        words.iter_mut().filter_map(|word| Some((word.strict, word.problem.take()?))).collect();
+        verdicts.iter_mut().filter_map(|key| Some((key.strict, key.problem.take()?))).collect();
     problems.sort_by_key(|(verdict, _)| std::cmp::Reverse(*verdict));
     let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
-    let waits = acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at)));
-    let tally = Tally {
+    let latencies = acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at)));
+    let stats = LinKvStats {
         attempts: history.len() as u64,
         indeterminate: keys
             .iter()
-            .flat_map(|seen| &seen.ops)
-            .filter(|op| op.certainty == Certainty::Perhaps)
+            .flat_map(|history| &history.ops)
+            .filter(|op| op.certainty == Certainty::Indeterminate)
             .count() as u64,
-        answers: Times::new("time_to_answer", waits),
-        keys: words.len() as u64,
-        impossible: of(&words, Verdict::Fail, |word| word.strict),
-        undecided: of(&words, Verdict::Unknown, |word| word.strict),
+        latencies: Times::new("time_to_answer", latencies),
+        keys: verdicts.len() as u64,
+        impossible: keys_with_verdict(&verdicts, Verdict::Fail, |key| key.strict),
+        undecided: keys_with_verdict(&verdicts, Verdict::Unknown, |key| key.strict),
     };
     let worst =
-        |verdict: fn(&KeyVerdict) -> Verdict| words.iter().map(verdict).max().unwrap_or(Verdict::Pass);
-    let maelstrom = worst(|word| word.maelstrom);
-    let silent = if tally.answers.count() == 0 { Verdict::Unknown } else { Verdict::Pass };
+        |verdict: fn(&KeyVerdict) -> Verdict| verdicts.iter().map(verdict).max().unwrap_or(Verdict::Pass);
+    let maelstrom = worst(|key| key.maelstrom);
+    let baseline = if stats.latencies.count() == 0 { Verdict::Unknown } else { Verdict::Pass };
     Judged {
-        strict: worst(|word| word.strict).max(silent),
+        strict: worst(|key| key.strict).max(baseline),
         maelstrom,
         problems: problems.into_iter().map(|(_, problem)| problem).collect(),
-        metrics: tally.metrics(),
-        rows: tally.rows(),
+        metrics: stats.metrics(),
+        rows: stats.rows(),
         figures: Figures {
             valid: maelstrom.into(),
-            results: words.iter().map(|word| (name(&word.key), word.result())).collect(),
-            failures: words
+            results: verdicts.iter().map(|key| (field_name(&key.key), key.result())).collect(),
+            failures: verdicts
                 .iter()
-                .filter(|it| it.maelstrom != Verdict::Pass)
-                .map(|it| it.key.clone())
+                .filter(|key| key.maelstrom != Verdict::Pass)
+                .map(|key| key.key.clone())
                 .collect(),
-            strict: StrictFigures {
-                attempt_count: tally.attempts,
-                acknowledged_count: tally.answers.count() as u64,
-                indeterminate_count: tally.indeterminate,
-                failures: tally.impossible,
-                undecided: tally.undecided,
+            strict: StrictLinKvFigures {
+                attempt_count: stats.attempts,
+                acknowledged_count: stats.latencies.count() as u64,
+                indeterminate_count: stats.indeterminate,
+                failures: stats.impossible,
+                undecided: stats.undecided,
             },
         },
-        times: vec![tally.answers],
+        times: vec![stats.latencies],
     }
 }
 
-fn of(words: &[KeyVerdict], wanted: Verdict, verdict: fn(&KeyVerdict) -> Verdict) -> Vec<Value> {
-    words.iter().filter(|word| verdict(word) == wanted).map(|word| word.key.clone()).collect()
+fn keys_with_verdict(
+    verdicts: &[KeyVerdict],
+    wanted: Verdict,
+    verdict: fn(&KeyVerdict) -> Verdict,
+) -> Vec<Value> {
+    verdicts.iter().filter(|key| verdict(key) == wanted).map(|key| key.key.clone()).collect()
 }
 
 /// Formats a key as the name of a JSON field.
-fn name(key: &Value) -> String {
+fn field_name(key: &Value) -> String {
     key.text().trim_matches('"').to_owned()
 }
 
 /// Counts for the figures and the report.
-struct Tally {
+struct LinKvStats {
     attempts: u64,
     indeterminate: u64,
-    answers: Times,
+    latencies: Times,
     keys: u64,
     impossible: Vec<Value>,
     undecided: Vec<Value>,
 }
 
-impl Tally {
+impl LinKvStats {
     fn metrics(&self) -> Vec<(&'static str, Metric)> {
         vec![
             ("attempts", Metric::Count(self.attempts)),
-            ("acknowledged", Metric::Count(self.answers.count() as u64)),
+            ("acknowledged", Metric::Count(self.latencies.count() as u64)),
             ("indeterminate", Metric::Count(self.indeterminate)),
             ("keys", Metric::Count(self.keys)),
             ("impossible", Metric::Count(self.impossible.len() as u64)),
             ("undecided", Metric::Count(self.undecided.len() as u64)),
-            ("time_to_answer_p50", self.answers.quantile(500)),
-            ("time_to_answer_p99", self.answers.quantile(990)),
-            ("time_to_answer_max", self.answers.quantile(1_000)),
+            ("time_to_answer_p50", self.latencies.quantile(500)),
+            ("time_to_answer_p99", self.latencies.quantile(990)),
+            ("time_to_answer_max", self.latencies.quantile(1_000)),
         ]
     }
 
     fn rows(&self) -> Vec<(&'static str, String)> {
-        let Tally { attempts, indeterminate, answers, keys, impossible, undecided } = self;
-        let mut sent =
+        let LinKvStats { attempts, indeterminate, latencies, keys, impossible, undecided } = self;
+        let mut summary =
             format!("{keys}, {} of them linearizable", *keys as usize - impossible.len() - undecided.len());
         if !undecided.is_empty() {
-            sent += &format!(", {} undecided", undecided.len());
+            summary += &format!(", {} undecided", undecided.len());
         }
-        let heard = answers.count();
+        let acknowledged = latencies.count();
         let mut rows = vec![
-            ("keys", sent),
+            ("keys", summary),
             (
                 "requests",
-                format!("{attempts} sent, {heard} acknowledged, {indeterminate} with unknown outcome"),
+                format!("{attempts} sent, {acknowledged} acknowledged, {indeterminate} with unknown outcome"),
             ),
         ];
-        if heard > 0 {
-            let [half, most, all] = [500, 990, 1_000].map(|at| answers.quantile(at));
-            rows.push(("answers", format!("50 % within {half}, 99 % within {most}, all within {all}")));
+        if acknowledged > 0 {
+            let [p50, p99, max] = [500, 990, 1_000].map(|permille| latencies.quantile(permille));
+            rows.push(("answers", format!("50 % within {p50}, 99 % within {p99}, all within {max}")));
         }
         rows
     }

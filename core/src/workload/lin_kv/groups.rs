@@ -16,7 +16,7 @@ use crate::workload::{Operation, ReadOrWrite};
 const REQUESTS_PER_KEY: usize = 100;
 
 /// Number of different values: 0 to 4.
-const VALUES: u64 = 5;
+const VALUE_COUNT: u64 = 5;
 
 /// The kinds of requests that a client sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,54 +29,54 @@ enum Role {
 
 /// Draws the operations of a run.
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-    let full = 2 * members.count();
-    let groups = (clients / full).max(1);
+    let group_size = 2 * members.count();
+    let groups = (clients / group_size).max(1);
     // Every operation takes three random draws, so that later draws do not depend on the role of the client.
-    let drawn = load.draw(members, clients, key, |stream| (Draws::of(stream), ReadOrWrite::Reads));
-    let mut asked = vec![0; groups as usize];
+    let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
+    let mut key_uses = vec![0; groups as usize];
     let mut keys: Vec<i64> = (0..i64::from(groups)).collect();
     let mut next_key = i64::from(groups);
-    let operation = |it: Operation<Draws>| {
-        let group = (it.client.0 / full).min(groups - 1);
-        let role = match (it.client.0 - group * full) / members.count() {
-            _ if clients < full => Role::Any,
+    let operation = |op: Operation<RequestDraws>| {
+        let group = (op.client.0 / group_size).min(groups - 1);
+        let role = match (op.client.0 - group * group_size) / members.count() {
+            _ if clients < group_size => Role::Any,
             0 => Role::Reader,
             1 => Role::Writer,
             _ => Role::Any,
         };
         let group = group as usize;
-        if asked[group] == REQUESTS_PER_KEY {
-            (asked[group], keys[group]) = (0, next_key);
+        if key_uses[group] == REQUESTS_PER_KEY {
+            (key_uses[group], keys[group]) = (0, next_key);
             next_key += 1;
         }
-        asked[group] += 1;
-        let request = it.request.request(role, Value::from(keys[group]));
+        key_uses[group] += 1;
+        let request = op.request.to_request(role, Value::from(keys[group]));
         Operation {
-            at: it.at,
-            client: it.client,
-            node: it.node,
+            at: op.at,
+            client: op.client,
+            node: op.node,
             effect: effect(&request),
             request,
-            phase: it.phase,
+            phase: op.phase,
         }
     };
-    drawn.into_iter().map(operation).collect()
+    drafts.into_iter().map(operation).collect()
 }
 
 /// Random draws for one operation. The client of the operation is not known yet.
-struct Draws {
+struct RequestDraws {
     /// A number below 6.
     kind: u64,
     values: [i64; 2],
 }
 
-impl Draws {
-    fn of(stream: &mut Stream) -> Draws {
+impl RequestDraws {
+    fn new(stream: &mut Stream) -> RequestDraws {
         let kind = stream.below(6);
-        Draws { kind, values: [(); 2].map(|()| stream.below(VALUES) as i64) }
+        RequestDraws { kind, values: [(); 2].map(|()| stream.below(VALUE_COUNT) as i64) }
     }
 
-    fn request(&self, role: Role, key: Value) -> Request {
+    fn to_request(&self, role: Role, key: Value) -> Request {
         let [value, to] = self.values.map(Value::from);
         // Kinds 0 to 2 are reads, 3 is a write, 4 and 5 are compare-and-sets. So a writer writes in one of three requests.
         let kind = match role {
@@ -102,59 +102,73 @@ mod tests {
     use crate::workload::Workload as _;
     use crate::workload::lin_kv::LinKv;
 
-    fn drawn(nodes: u32, clients: u32) -> Vec<Operation<Request>> {
+    fn draw_operations(nodes: u32, clients: u32) -> Vec<Operation<Request>> {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(60), ..Load::default() };
         LinKv::draw(&load, &Members::all(nodes), clients, Key::new(1, "ops"))
     }
 
     /// Returns the percentages of reads, writes and compare-and-sets.
-    fn mix<'a>(operations: impl Iterator<Item = &'a Operation<Request>>) -> [usize; 3] {
-        let names: Vec<&str> = operations.map(|it| LinKv::function(&it.request)).collect();
+    fn request_mix<'a>(operations: impl Iterator<Item = &'a Operation<Request>>) -> [usize; 3] {
+        let names: Vec<&str> = operations.map(|op| LinKv::function(&op.request)).collect();
         ["read", "write", "cas"].map(|name| {
-            (names.iter().filter(|it| **it == name).count() * 100 + names.len() / 2) / names.len()
+            (names.iter().filter(|other| **other == name).count() * 100 + names.len() / 2) / names.len()
         })
     }
 
-    fn nearly(shares: [usize; 3], expected: [usize; 3]) -> bool {
+    fn is_close(shares: [usize; 3], expected: [usize; 3]) -> bool {
         shares.iter().zip(expected).all(|(share, expected)| share.abs_diff(expected) <= 5)
     }
 
     #[test]
     fn in_a_group_half_read_and_half_write_at_every_node() {
-        let operations = drawn(3, 12);
+        let operations = draw_operations(3, 12);
         for client in 0..12 {
-            let own = || operations.iter().filter(|it| it.client.0 == client);
+            let client_ops = || operations.iter().filter(|op| op.client.0 == client);
             let expected = if client % 6 < 3 { [100, 0, 0] } else { [0, 33, 67] };
-            assert!(nearly(mix(own()), expected), "client {client}: {:?}", mix(own()));
-            assert!(own().all(|it| it.node == NodeId(client % 3)));
+            assert!(
+                is_close(request_mix(client_ops()), expected),
+                "client {client}: {:?}",
+                request_mix(client_ops())
+            );
+            assert!(client_ops().all(|op| op.node == NodeId(client % 3)));
         }
-        assert!(nearly(mix(operations.iter()), [50, 17, 33]));
+        assert!(is_close(request_mix(operations.iter()), [50, 17, 33]));
     }
 
     #[test]
-    fn with_any_number_of_clients_several_nodes_are_asked_for_each_key() {
+    fn each_key_is_used_at_several_nodes_with_any_number_of_clients() {
         for (nodes, clients) in [(3, 3), (3, 4), (3, 6), (3, 7), (3, 13), (5, 5), (5, 2), (5, 23), (25, 25)] {
-            let operations = drawn(nodes, clients);
-            let mut asked: BTreeMap<&Value, (BTreeSet<NodeId>, usize)> = BTreeMap::new();
+            let operations = draw_operations(nodes, clients);
+            let mut key_uses: BTreeMap<&Value, (BTreeSet<NodeId>, usize)> = BTreeMap::new();
             for operation in &operations {
-                let (nodes, count) = asked.entry(operation.request.key()).or_default();
+                let (nodes, count) = key_uses.entry(operation.request.key()).or_default();
                 nodes.insert(operation.node);
                 *count += 1;
             }
             let case = format!("{nodes} nodes, {clients} clients");
-            assert!(nearly(mix(operations.iter()), [50, 17, 33]), "{case}: {:?}", mix(operations.iter()));
-            assert!(asked.values().all(|(_, count)| *count <= REQUESTS_PER_KEY), "{case}");
-            let full = asked.values().filter(|(_, count)| *count == REQUESTS_PER_KEY);
+            assert!(
+                is_close(request_mix(operations.iter()), [50, 17, 33]),
+                "{case}: {:?}",
+                request_mix(operations.iter())
+            );
+            assert!(key_uses.values().all(|(_, count)| *count <= REQUESTS_PER_KEY), "{case}");
+            let full = key_uses.values().filter(|(_, count)| *count == REQUESTS_PER_KEY);
             assert!(full.clone().count() > 20, "{case}");
-            assert!(full.into_iter().all(|(at, _)| at.len() == nodes.min(clients) as usize), "{case}");
-            assert!(asked.keys().copied().cloned().eq((0..asked.len() as i64).map(Value::from)), "{case}");
+            assert!(
+                full.into_iter().all(|(targets, _)| targets.len() == nodes.min(clients) as usize),
+                "{case}"
+            );
+            assert!(
+                key_uses.keys().copied().cloned().eq((0..key_uses.len() as i64).map(Value::from)),
+                "{case}"
+            );
         }
     }
 
     #[test]
     fn values_are_drawn_evenly() {
         let mut counts: BTreeMap<Value, usize> = BTreeMap::new();
-        for operation in drawn(5, 10) {
+        for operation in draw_operations(5, 10) {
             let values = match operation.request {
                 Request::Read { .. } => vec![],
                 Request::Write { value, .. } => vec![value],

@@ -9,12 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 
-use super::search_paths::{Bits, ParetoFrontier, Way};
+use super::search_paths::{ParetoFrontier, SearchPath, SlotSet};
 use crate::base::hash::BuildWordHasher;
 
 /// Effect of an operation. Values are numbers. A register initially holds [`NULL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Act {
+pub(super) enum RegisterAction {
     /// Reads this value.
     Read(u32),
     /// Writes this value.
@@ -26,20 +26,20 @@ pub(super) enum Act {
 /// Initial value of a register.
 pub(super) const NULL: u32 = 0;
 
-impl Act {
+impl RegisterAction {
     /// Returns the value that the register must hold before the operation.
     pub(super) fn required_value(self) -> Option<u32> {
         match self {
-            Act::Read(value) | Act::Cas(value, _) => Some(value),
-            Act::Write(_) => None,
+            RegisterAction::Read(value) | RegisterAction::Cas(value, _) => Some(value),
+            RegisterAction::Write(_) => None,
         }
     }
 
     /// Returns the value that the operation writes.
     pub(super) fn written_value(self) -> Option<u32> {
         match self {
-            Act::Read(_) => None,
-            Act::Write(value) | Act::Cas(_, value) => Some(value),
+            RegisterAction::Read(_) => None,
+            RegisterAction::Write(value) | RegisterAction::Cas(_, value) => Some(value),
         }
     }
 
@@ -50,8 +50,8 @@ impl Act {
 
     /// Returns the value after the operation, or `None` if it is impossible while the register holds `value`.
     fn apply(self, value: u32) -> Option<u32> {
-        let can = self.required_value().is_none_or(|wanted| wanted == value);
-        can.then(|| self.written_value().unwrap_or(value))
+        let is_enabled = self.required_value().is_none_or(|required| required == value);
+        is_enabled.then(|| self.written_value().unwrap_or(value))
     }
 }
 
@@ -59,17 +59,17 @@ impl Act {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Certainty {
     /// The operation certainly took effect.
-    Happened,
+    Definite,
     /// It is unknown whether the operation took effect.
-    Perhaps,
+    Indeterminate,
 }
 
 /// An operation on the register. Times are positions in the history, so no two are equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Op {
-    pub(super) act: Act,
-    pub(super) begun: u64,
-    /// If the operation took effect, it did so before this time. `None` if it can still take effect at any later time. Operations
+    pub(super) action: RegisterAction,
+    pub(super) invoked: u64,
+    /// If the operation took effect, it did so before this time. `Invalid` if it can still take effect at any later time. Operations
     /// that certainly took effect have an end.
     pub(super) ended: Option<u64>,
     pub(super) certainty: Certainty,
@@ -77,69 +77,69 @@ pub(super) struct Op {
 
 /// Result of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum Linearization {
     /// There is a valid order, after which the register holds this value.
-    Order(u32),
+    Valid(u32),
     /// There is no valid order of the operations up to the end of the operation at this position in the list.
-    None(usize),
+    Invalid(usize),
     /// The search stopped because it reached its maximum number of steps. The furthest that it came is the end of the operation at
     /// this position in the list.
     GaveUp(usize),
 }
 
-/// Searches for a valid order in at most `most_steps` steps. Each step takes some hundred bytes of memory until the search ends.
-pub(super) fn search(ops: &[Op], most_steps: u64) -> Found {
-    let (ends, slots) = ends(ops);
-    let spares = spares(ops);
-    let start = Place { value: NULL, changed: Bits::none(slots) };
-    let way = Way {
-        placed_reads: Bits::none(slots),
-        used_updates: Bits::none(slots),
-        used_unended: vec![0; spares.len()].into(),
+/// Searches for a valid order in at most `max_steps` steps. Each step takes some hundred bytes of memory until the search ends.
+pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
+    let (ends, slots) = op_ends(ops);
+    let unended = unended_ops(ops);
+    let start = RegisterState { value: NULL, placed_updates: SlotSet::empty(slots) };
+    let path = SearchPath {
+        placed_reads: SlotSet::empty(slots),
+        used_updates: SlotSet::empty(slots),
+        used_unended: vec![0; unended.len()].into(),
     };
-    let mut ahead = vec![Stop { end: 0, place: start, way }];
-    let mut visited: IndexMap<(usize, Place), ParetoFrontier, BuildWordHasher> = IndexMap::default();
+    let mut stack = vec![SearchNode { end: 0, state: start, path }];
+    let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier, BuildWordHasher> = IndexMap::default();
     let (mut steps, mut furthest) = (0, 0);
-    while let Some(Stop { end, place, mut way }) = ahead.pop() {
-        let Some(next) = ends.get(end) else { return Found::Order(place.value) };
+    while let Some(SearchNode { end, state, mut path }) = stack.pop() {
+        let Some(next) = ends.get(end) else { return Linearization::Valid(state.value) };
         furthest = furthest.max(end);
         // An operation that changes nothing can be placed as early as possible: this never excludes a valid order.
-        let here = next.pending_reads.iter().filter(|(_, value)| *value == place.value);
-        here.for_each(|(slot, _)| way.placed_reads.set(*slot));
-        let added = visited.entry((end, place.clone())).or_default().add(&way);
-        steps += 1 + added.compared;
-        if steps > most_steps {
-            return Found::GaveUp(ends[furthest].op);
+        let satisfied = next.pending_reads.iter().filter(|(_, value)| *value == state.value);
+        satisfied.for_each(|(slot, _)| path.placed_reads.set(*slot));
+        let insertion = visited.entry((end, state.clone())).or_default().add(&path);
+        steps += 1 + insertion.comparisons;
+        if steps > max_steps {
+            return Linearization::GaveUp(ends[furthest].op);
         }
-        if added.is_new {
-            next.push_successors(&spares, Stop { end, place, way }, &mut ahead);
+        if insertion.is_new {
+            next.push_successors(&unended, SearchNode { end, state, path }, &mut stack);
         }
     }
-    Found::None(ends[furthest].op)
+    Linearization::Invalid(ends[furthest].op)
 }
 
 /// State of a search: the value of the register, and the slots of the open operations that must happen and are already in the
 /// order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Place {
+struct RegisterState {
     value: u32,
-    changed: Bits,
+    placed_updates: SlotSet,
 }
 
-/// A search state, and the path that led to it. `end` is the number of the next end of an operation that the search must process.
+/// A search state, and the path that led to it. `end` is the index of the next [`OpEnd`] to process.
 #[derive(Clone, Debug)]
-struct Stop {
+struct SearchNode {
     end: usize,
-    place: Place,
-    way: Way,
+    state: RegisterState,
+    path: SearchPath,
 }
 
 /// Operations of one kind that have no end. Each may be placed in the order at any time after its beginning, or never.
 #[derive(Clone, Debug)]
 struct UnendedOps {
-    act: Act,
+    action: RegisterAction,
     /// Beginning of each operation, in order.
-    begun: Vec<u64>,
+    invoked: Vec<u64>,
 }
 
 /// An open operation that changes the register. In sorted order, operations that must happen come first, then those that end first.
@@ -147,33 +147,33 @@ struct UnendedOps {
 struct PendingUpdate {
     certainty: Certainty,
     ended: u64,
-    act: Act,
+    action: RegisterAction,
     /// Slot of the operation. Operations that are open at the same time have different slots.
     slot: usize,
 }
 
 /// The end of an operation. If the operation took effect, it must be in the order by then.
-struct End {
+struct OpEnd {
     op: usize,
-    at: u64,
+    time: u64,
     slot: usize,
     certainty: Certainty,
     /// Value that the operation must read.
     required_value: Option<u32>,
     /// Open operations that change nothing, with the values that they must read.
     pending_reads: Vec<(usize, u32)>,
-    movers: Vec<PendingUpdate>,
+    updates: Vec<PendingUpdate>,
 }
 
 /// Returns the ends of all operations in order, each with the operations that are open at that time, and the number of slots.
-fn ends(ops: &[Op]) -> (Vec<End>, usize) {
-    let begins =
-        ops.iter().enumerate().filter(|(_, op)| op.ended.is_some()).map(|(at, op)| (op.begun, at, false));
-    let stops = ops.iter().enumerate().filter_map(|(at, op)| Some((op.ended?, at, true)));
-    let mut moments: Vec<(u64, usize, bool)> = begins.chain(stops).collect();
-    moments.sort_unstable();
-    let (mut open, mut ends): (Vec<Option<usize>>, Vec<End>) = (Vec::new(), Vec::new());
-    for (at, op, is_end) in moments {
+fn op_ends(ops: &[Op]) -> (Vec<OpEnd>, usize) {
+    let starts =
+        ops.iter().enumerate().filter(|(_, op)| op.ended.is_some()).map(|(i, op)| (op.invoked, i, false));
+    let stops = ops.iter().enumerate().filter_map(|(i, op)| Some((op.ended?, i, true)));
+    let mut events: Vec<(u64, usize, bool)> = starts.chain(stops).collect();
+    events.sort_unstable();
+    let (mut open, mut ends): (Vec<Option<usize>>, Vec<OpEnd>) = (Vec::new(), Vec::new());
+    for (time, op, is_end) in events {
         if !is_end {
             match open.iter_mut().find(|slot| slot.is_none()) {
                 Some(slot) => *slot = Some(op),
@@ -183,147 +183,163 @@ fn ends(ops: &[Op]) -> (Vec<End>, usize) {
         }
         let slot =
             open.iter().position(|open| *open == Some(op)).expect("every operation that ends has begun");
-        ends.push(End::new(ops, at, slot, &open));
+        ends.push(OpEnd::new(ops, time, slot, &open));
         open[slot] = None;
     }
     (ends, open.len())
 }
 
-impl End {
-    fn new(ops: &[Op], at: u64, slot: usize, open: &[Option<usize>]) -> End {
-        let (mut lookers, mut movers) = (Vec::new(), Vec::new());
+impl OpEnd {
+    fn new(ops: &[Op], time: u64, slot: usize, open: &[Option<usize>]) -> OpEnd {
+        let (mut reads, mut updates) = (Vec::new(), Vec::new());
         for (slot, op) in open.iter().enumerate().filter_map(|(slot, op)| Some((slot, &ops[(*op)?]))) {
-            match (op.act.required_value(), op.ended) {
-                (Some(value), _) if op.act.is_read_only() => lookers.push((slot, value)),
+            match (op.action.required_value(), op.ended) {
+                (Some(value), _) if op.action.is_read_only() => reads.push((slot, value)),
                 (_, Some(ended)) => {
-                    movers.push(PendingUpdate { certainty: op.certainty, ended, act: op.act, slot })
+                    updates.push(PendingUpdate { certainty: op.certainty, ended, action: op.action, slot })
                 }
                 (_, None) => {}
             }
         }
-        movers.sort_unstable();
+        updates.sort_unstable();
         let op = open[slot].expect("the slot contains the operation that ends");
-        End {
+        OpEnd {
             op,
-            at,
+            time,
             slot,
             certainty: ops[op].certainty,
-            required_value: ops[op].act.required_value(),
-            pending_reads: lookers,
-            movers,
+            required_value: ops[op].action.required_value(),
+            pending_reads: reads,
+            updates,
         }
     }
 
-    /// Adds all successors of a search state to `ahead`. The search continues with the last one, so the most promising is added
+    /// Adds all successors of a search state to `stack`. The search continues with the last one, so the most promising is added
     /// last.
-    fn push_successors(&self, spares: &[UnendedOps], stop: Stop, ahead: &mut Vec<Stop>) {
-        let Stop { end, place, way } = &stop;
-        let is_done = place.changed.has(self.slot)
-            || way.placed_reads.has(self.slot)
-            || way.used_updates.has(self.slot);
-        if !is_done {
-            let before = ahead.len();
-            self.happen(spares, &stop, ahead);
+    fn push_successors(&self, unended: &[UnendedOps], node: SearchNode, stack: &mut Vec<SearchNode>) {
+        let SearchNode { end, state, path } = &node;
+        let is_placed = state.placed_updates.has(self.slot)
+            || path.placed_reads.has(self.slot)
+            || path.used_updates.has(self.slot);
+        if !is_placed {
+            let first_new = stack.len();
+            self.push_placements(unended, &node, stack);
             // Prefer states with the value that this operation must read, and among these, operations that must happen.
-            ahead[before..].reverse();
-            ahead[before..].sort_by_key(|stop| Some(stop.place.value) == self.required_value);
+            stack[first_new..].reverse();
+            stack[first_new..].sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
-        if is_done || self.certainty == Certainty::Perhaps {
-            let mut next = Stop { end: end + 1, ..stop };
-            next.place.changed.clear(self.slot);
-            next.way.placed_reads.clear(self.slot);
-            next.way.used_updates.clear(self.slot);
-            ahead.push(next);
+        if is_placed || self.certainty == Certainty::Indeterminate {
+            let mut next = SearchNode { end: end + 1, ..node };
+            next.state.placed_updates.clear(self.slot);
+            next.path.placed_reads.clear(self.slot);
+            next.path.used_updates.clear(self.slot);
+            stack.push(next);
         }
     }
 
-    /// Adds to `ahead` one search state for each operation that is possible next and can help to explain a read.
-    fn happen(&self, spares: &[UnendedOps], stop: &Stop, ahead: &mut Vec<Stop>) {
-        let Stop { end, place, way } = stop;
-        let is_left =
-            |mover: &&PendingUpdate| !place.changed.has(mover.slot) && !way.used_updates.has(mover.slot);
-        let left: Vec<&PendingUpdate> = self.movers.iter().filter(is_left).collect();
-        let spare = |(kind, spare): (usize, &UnendedOps)| {
-            let begun =
-                spare.begun.get(way.used_unended[kind] as usize).is_some_and(|begun| *begun < self.at);
-            begun.then_some((kind, spare.act))
+    /// Adds to `stack` one search state for each operation that is possible next and can help to explain a read.
+    fn push_placements(&self, unended: &[UnendedOps], node: &SearchNode, stack: &mut Vec<SearchNode>) {
+        let SearchNode { end, state, path } = node;
+        let is_unplaced = |update: &&PendingUpdate| {
+            !state.placed_updates.has(update.slot) && !path.used_updates.has(update.slot)
         };
-        let spares: Vec<(usize, Act)> = spares.iter().enumerate().filter_map(spare).collect();
-        let wanted = self.wanted(&left, &spares, way);
-        let helps = |value: u32| value != place.value && wanted.contains(&value);
-        for (at, mover) in left.iter().enumerate() {
+        let unplaced: Vec<&PendingUpdate> = self.updates.iter().filter(is_unplaced).collect();
+        let group = |(kind, group): (usize, &UnendedOps)| {
+            let invoked = group
+                .invoked
+                .get(path.used_unended[kind] as usize)
+                .is_some_and(|invoked| *invoked < self.time);
+            invoked.then_some((kind, group.action))
+        };
+        let unended: Vec<(usize, RegisterAction)> = unended.iter().enumerate().filter_map(group).collect();
+        let needed = self.needed_values(&unplaced, &unended, path);
+        let is_useful = |value: u32| value != state.value && needed.contains(&value);
+        for (i, update) in unplaced.iter().enumerate() {
             // Of equal operations, only the one that ends first is tried.
-            let alike = |other: &&PendingUpdate| (other.act, other.certainty) == (mover.act, mover.certainty);
-            let Some(value) = mover.act.apply(place.value).filter(|_| !left[..at].iter().any(alike)) else {
+            let is_equal =
+                |other: &&PendingUpdate| (other.action, other.certainty) == (update.action, update.certainty);
+            let Some(value) =
+                update.action.apply(state.value).filter(|_| !unplaced[..i].iter().any(is_equal))
+            else {
                 continue;
             };
-            let (mut place, mut way) = (Place { value, ..place.clone() }, way.clone());
-            match mover.certainty {
+            let (mut state, mut path) = (RegisterState { value, ..state.clone() }, path.clone());
+            match update.certainty {
                 // The operation must happen anyway, so placing it in the order is progress even if the value stays the same.
-                Certainty::Happened => place.changed.set(mover.slot),
-                Certainty::Perhaps if mover.slot == self.slot || helps(value) => {
-                    way.used_updates.set(mover.slot)
+                Certainty::Definite => state.placed_updates.set(update.slot),
+                Certainty::Indeterminate if update.slot == self.slot || is_useful(value) => {
+                    path.used_updates.set(update.slot)
                 }
-                Certainty::Perhaps => continue,
+                Certainty::Indeterminate => continue,
             }
-            ahead.push(Stop { end: *end, place, way });
+            stack.push(SearchNode { end: *end, state, path });
         }
-        for (kind, act) in spares {
+        for (kind, action) in unended {
             // Equal operations with an end are used before those without.
-            let is_last = !left.iter().any(|mover| mover.act == act);
-            if let Some(value) = act.apply(place.value).filter(|value| is_last && helps(*value)) {
-                let (place, mut way) = (Place { value, ..place.clone() }, way.clone());
-                way.used_unended[kind] += 1;
-                ahead.push(Stop { end: *end, place, way });
+            let has_no_pending = !unplaced.iter().any(|update| update.action == action);
+            if let Some(value) = action.apply(state.value).filter(|value| has_no_pending && is_useful(*value))
+            {
+                let (state, mut path) = (RegisterState { value, ..state.clone() }, path.clone());
+                path.used_unended[kind] += 1;
+                stack.push(SearchNode { end: *end, state, path });
             }
         }
     }
 
-    /// Returns the values that open operations still have to read, and the values that other operations can replace with these.
-    fn wanted(&self, left: &[&PendingUpdate], spares: &[(usize, Act)], way: &Way) -> Vec<u32> {
-        let lookers = self
+    /// Returns the values that open operations still have to read, and the values from which compare-and-sets lead to these.
+    fn needed_values(
+        &self,
+        unplaced: &[&PendingUpdate],
+        unended: &[(usize, RegisterAction)],
+        path: &SearchPath,
+    ) -> Vec<u32> {
+        let reads = self
             .pending_reads
             .iter()
-            .filter(|(slot, _)| !way.placed_reads.has(*slot))
+            .filter(|(slot, _)| !path.placed_reads.has(*slot))
             .map(|(_, value)| *value);
-        let must =
-            left.iter().filter(|mover| mover.certainty == Certainty::Happened || mover.slot == self.slot);
-        let mut wanted: Vec<u32> =
-            lookers.chain(must.filter_map(|mover| mover.act.required_value())).collect();
-        let perhaps = left.iter().map(|mover| mover.act);
-        let acts: Vec<Act> = perhaps.chain(spares.iter().map(|(_, act)| *act)).collect();
-        add_reachable_from(&mut wanted, &acts);
-        wanted
+        let mandatory = unplaced
+            .iter()
+            .filter(|update| update.certainty == Certainty::Definite || update.slot == self.slot);
+        let mut needed: Vec<u32> =
+            reads.chain(mandatory.filter_map(|update| update.action.required_value())).collect();
+        let pending = unplaced.iter().map(|update| update.action);
+        let actions: Vec<RegisterAction> = pending.chain(unended.iter().map(|(_, action)| *action)).collect();
+        add_predecessors(&mut needed, &actions);
+        needed
     }
 }
 
 /// Returns the kinds of operations without an end that could help to explain a read.
-fn spares(ops: &[Op]) -> Vec<UnendedOps> {
-    let mut kinds: BTreeMap<Act, Vec<u64>> = BTreeMap::new();
-    for op in ops.iter().filter(|op| op.ended.is_none() && !op.act.is_read_only()) {
-        kinds.entry(op.act).or_default().push(op.begun);
+fn unended_ops(ops: &[Op]) -> Vec<UnendedOps> {
+    let mut kinds: BTreeMap<RegisterAction, Vec<u64>> = BTreeMap::new();
+    for op in ops.iter().filter(|op| op.ended.is_none() && !op.action.is_read_only()) {
+        kinds.entry(op.action).or_default().push(op.invoked);
     }
-    let acts: Vec<Act> = kinds.keys().copied().collect();
-    let found: BTreeSet<u32> =
-        ops.iter().filter(|op| op.ended.is_some()).filter_map(|op| op.act.required_value()).collect();
-    let mut wanted: Vec<u32> = found.into_iter().collect();
-    add_reachable_from(&mut wanted, &acts);
-    kinds.retain(|act, _| act.written_value().is_some_and(|value| wanted.contains(&value)));
-    let spare = |(act, mut begun): (Act, Vec<u64>)| {
-        begun.sort_unstable();
-        UnendedOps { act, begun }
+    let actions: Vec<RegisterAction> = kinds.keys().copied().collect();
+    let observed: BTreeSet<u32> =
+        ops.iter().filter(|op| op.ended.is_some()).filter_map(|op| op.action.required_value()).collect();
+    let mut needed: Vec<u32> = observed.into_iter().collect();
+    add_predecessors(&mut needed, &actions);
+    kinds.retain(|action, _| action.written_value().is_some_and(|value| needed.contains(&value)));
+    let group = |(action, mut invoked): (RegisterAction, Vec<u64>)| {
+        invoked.sort_unstable();
+        UnendedOps { action, invoked }
     };
-    kinds.into_iter().map(spare).collect()
+    kinds.into_iter().map(group).collect()
 }
 
-/// Adds to `wanted` all values that these operations can replace, in one or several steps, with a value in `wanted`.
-fn add_reachable_from(wanted: &mut Vec<u32>, acts: &[Act]) {
+/// Adds every value from which a chain of these actions leads to a value in `needed`.
+fn add_predecessors(needed: &mut Vec<u32>, actions: &[RegisterAction]) {
     loop {
-        let leads = |act: &&Act| act.written_value().is_some_and(|value| wanted.contains(&value));
-        let step =
-            acts.iter().filter(leads).find_map(|act| act.required_value().filter(|it| !wanted.contains(it)));
-        match step {
-            Some(value) => wanted.push(value),
+        let writes_needed =
+            |action: &&RegisterAction| action.written_value().is_some_and(|value| needed.contains(&value));
+        let source = actions
+            .iter()
+            .filter(writes_needed)
+            .find_map(|action| action.required_value().filter(|value| !needed.contains(value)));
+        match source {
+            Some(value) => needed.push(value),
             None => return,
         }
     }

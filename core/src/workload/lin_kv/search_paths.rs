@@ -5,12 +5,12 @@
 
 /// A set of slots.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Bits(Box<[u64]>);
+pub(super) struct SlotSet(Box<[u64]>);
 
-impl Bits {
+impl SlotSet {
     /// Creates an empty set with room for this many slots.
-    pub(super) fn none(slots: usize) -> Bits {
-        Bits(vec![0; slots.div_ceil(64)].into())
+    pub(super) fn empty(slots: usize) -> SlotSet {
+        SlotSet(vec![0; slots.div_ceil(64)].into())
     }
 
     pub(super) fn has(&self, slot: usize) -> bool {
@@ -25,51 +25,51 @@ impl Bits {
         self.0[slot / 64] &= !(1 << (slot % 64));
     }
 
-    fn contains(&self, other: &Bits) -> bool {
+    fn is_superset(&self, other: &SlotSet) -> bool {
         self.0.iter().zip(&*other.0).all(|(ours, theirs)| ours & theirs == *theirs)
     }
 }
 
 /// What distinguishes two paths to the same state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Way {
+pub(super) struct SearchPath {
     /// Slots of the open operations that change nothing and have been placed in the order.
-    pub(super) placed_reads: Bits,
+    pub(super) placed_reads: SlotSet,
     /// Slots of the open operations whose outcome is unknown, and which this order assumes to have happened.
-    pub(super) used_updates: Bits,
+    pub(super) used_updates: SlotSet,
     /// Number of used operations without an end, for each kind.
     pub(super) used_unended: Box<[u32]>,
 }
 
-impl Way {
-    fn is_as_good_as(&self, other: &Way) -> bool {
+impl SearchPath {
+    fn dominates(&self, other: &SearchPath) -> bool {
         self.used_unended.iter().zip(&*other.used_unended).all(|(ours, theirs)| ours <= theirs)
-            && self.placed_reads.contains(&other.placed_reads)
-            && other.used_updates.contains(&self.used_updates)
+            && self.placed_reads.is_superset(&other.placed_reads)
+            && other.used_updates.is_superset(&self.used_updates)
     }
 }
 
 /// Paths to one state. No path in the set is at least as good as another one.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ParetoFrontier(Vec<Way>);
+pub(super) struct ParetoFrontier(Vec<SearchPath>);
 
 /// Result of adding a path.
-pub(super) struct Added {
+pub(super) struct FrontierInsertion {
     /// Whether the path was kept, because no known path is at least as good.
     pub(super) is_new: bool,
     /// Number of known paths that the new path was compared with.
-    pub(super) compared: u64,
+    pub(super) comparisons: u64,
 }
 
 impl ParetoFrontier {
     /// Keeps the new path unless a known path is at least as good. Then drops the known paths that are not better than the new one.
-    pub(super) fn add(&mut self, way: &Way) -> Added {
-        let compared = self.0.len() as u64;
-        let is_new = !self.0.iter().any(|other| other.is_as_good_as(way));
+    pub(super) fn add(&mut self, path: &SearchPath) -> FrontierInsertion {
+        let comparisons = self.0.len() as u64;
+        let is_new = !self.0.iter().any(|other| other.dominates(path));
         if is_new {
-            self.0.retain(|other| !way.is_as_good_as(other));
-            self.0.push(way.clone());
+            self.0.retain(|other| !path.dominates(other));
+            self.0.push(path.clone());
         }
-        Added { is_new, compared }
+        FrontierInsertion { is_new, comparisons }
     }
 }

@@ -13,8 +13,8 @@ use crate::workload::{EntryOf, EventCollector, Outcome, Phase};
 pub struct Log {
     events: Vec<(Time, NodeId, Event)>,
     /// For each node, the times at which it ran again after it was down or paused.
-    rises: IndexMap<NodeId, Vec<Time>, BuildWordHasher>,
-    /// Only for lists that clients read: which times are known.
+    resumes: IndexMap<NodeId, Vec<Time>, BuildWordHasher>,
+    /// Read times, if the events were derived from lists that clients read.
     sampling: Option<Sampling>,
 }
 
@@ -23,7 +23,7 @@ pub struct Log {
 pub(super) struct Sampling {
     /// The first read of each node.
     first_reads: IndexMap<NodeId, Time, BuildWordHasher>,
-    /// The first final read. A change that it is the first to show may have happened long before.
+    /// Time of the first final read. A change that only final reads show may have happened long before.
     final_reads: Time,
 }
 
@@ -44,12 +44,12 @@ impl EventCollector<Event> for Log {
         Some(self.clone())
     }
 
-    fn see(&mut self, at: Time, node: NodeId, event: &Event) {
-        self.events.push((at, node, *event));
+    fn see(&mut self, time: Time, node: NodeId, event: &Event) {
+        self.events.push((time, node, *event));
     }
 
-    fn rise(&mut self, at: Time, node: NodeId) {
-        self.rises.entry(node).or_default().push(at);
+    fn rise(&mut self, time: Time, node: NodeId) {
+        self.resumes.entry(node).or_default().push(time);
     }
 }
 
@@ -63,19 +63,19 @@ impl Log {
         self.sampling.as_ref()
     }
 
-    /// Returns when a node ran again whose outage ended at `end`. This is later than `end` if the node was paused or busy then, and
-    /// [`Time::MAX`] if it did not run again.
-    pub(super) fn next_rise(&self, node: NodeId, end: Time) -> Time {
+    /// Returns when a node resumed after an outage that ended at `end`: later than `end` if it was paused or busy then, and [`Time::MAX`] if it never
+    /// resumed.
+    pub(super) fn next_resume(&self, node: NodeId, end: Time) -> Time {
         if self.sampling.is_some() {
             return end;
         }
-        let rises = self.rises.get(&node).map_or(&[][..], Vec::as_slice);
-        rises.get(rises.partition_point(|time| *time < end)).copied().unwrap_or(Time::MAX)
+        let resumes = self.resumes.get(&node).map_or(&[][..], Vec::as_slice);
+        resumes.get(resumes.partition_point(|time| *time < end)).copied().unwrap_or(Time::MAX)
     }
 
     /// Derives events from the lists that nodes returned to clients, for nodes that report no events. A change counts from the first list that
     /// shows it, so it happened earlier.
-    pub(super) fn of_reads(history: &[EntryOf<Membership>]) -> Log {
+    pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {
         let mut reads: Vec<(Time, NodeId, &Listed, &Listed)> = Vec::new();
         let mut final_reads = Time::MAX;
         for entry in history {
@@ -86,38 +86,38 @@ impl Log {
                 }
             }
         }
-        reads.sort_by_key(|(at, node, ..)| (*at, *node));
+        reads.sort_by_key(|(time, node, ..)| (*time, *node));
         let mut first_reads = IndexMap::default();
         let mut events = Vec::new();
-        let mut last: IndexMap<NodeId, (&Listed, &Listed), BuildWordHasher> = IndexMap::default();
-        for (at, node, alive, suspect) in reads {
-            let Some((was_alive, was_suspect)) = last.insert(node, (alive, suspect)) else {
+        let mut last_lists: IndexMap<NodeId, (&Listed, &Listed), BuildWordHasher> = IndexMap::default();
+        for (time, node, alive, suspect) in reads {
+            let Some((was_alive, was_suspect)) = last_lists.insert(node, (alive, suspect)) else {
                 // The first list is what the node began with.
-                first_reads.insert(node, at);
+                first_reads.insert(node, time);
                 events.push((Time::ZERO, node, Event::Began { everybody: false }));
-                let known = alive.iter().chain(suspect.iter());
-                events.extend(known.map(|peer| (Time::ZERO, node, Event::Joined { peer })));
+                let peers = alive.iter().chain(suspect.iter());
+                events.extend(peers.map(|peer| (Time::ZERO, node, Event::Joined { peer })));
                 continue;
             };
-            let known = |peer| alive.contains(peer) || suspect.contains(peer);
+            let is_known = |peer| alive.contains(peer) || suspect.contains(peer);
             let was_known = |peer| was_alive.contains(peer) || was_suspect.contains(peer);
-            let now = alive.iter().chain(suspect.iter()).filter(|peer| !was_known(*peer));
-            events.extend(now.map(|peer| (at, node, Event::Joined { peer })));
+            let joined = alive.iter().chain(suspect.iter()).filter(|peer| !was_known(*peer));
+            events.extend(joined.map(|peer| (time, node, Event::Joined { peer })));
             let suspected = suspect.iter().filter(|peer| !was_suspect.contains(*peer));
-            events.extend(suspected.map(|peer| (at, node, Event::Suspected { peer })));
+            events.extend(suspected.map(|peer| (time, node, Event::Suspected { peer })));
             let refuted = was_suspect.iter().filter(|peer| alive.contains(*peer));
-            events.extend(refuted.map(|peer| (at, node, Event::Refuted { peer })));
-            let removed = was_alive.iter().chain(was_suspect.iter()).filter(|peer| !known(*peer));
-            events.extend(removed.map(|peer| (at, node, Event::Removed { peer })));
+            events.extend(refuted.map(|peer| (time, node, Event::Refuted { peer })));
+            let removed = was_alive.iter().chain(was_suspect.iter()).filter(|peer| !is_known(*peer));
+            events.extend(removed.map(|peer| (time, node, Event::Removed { peer })));
         }
-        events.sort_by_key(|(at, ..)| *at);
-        Log { events, rises: IndexMap::default(), sampling: Some(Sampling { first_reads, final_reads }) }
+        events.sort_by_key(|(time, ..)| *time);
+        Log { events, resumes: IndexMap::default(), sampling: Some(Sampling { first_reads, final_reads }) }
     }
 }
 
 /// A change of what a node believes about another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum BeliefChange {
     Joined,
     Suspected,
     Refuted,
@@ -125,27 +125,27 @@ pub(super) enum Change {
 }
 
 /// Changes of the beliefs about one node, by the observer.
-type ByObserver = IndexMap<NodeId, Vec<(Time, Change)>, BuildWordHasher>;
+type ByObserver = IndexMap<NodeId, Vec<(Time, BeliefChange)>, BuildWordHasher>;
 
 /// All changes, by the node that the belief is about.
 #[derive(Debug, Default)]
 pub(super) struct Beliefs {
     changes: IndexMap<NodeId, ByObserver, BuildWordHasher>,
     /// For each node, the times at which it began with a new list, and whether the list contained everybody.
-    began: IndexMap<NodeId, Vec<(Time, bool)>, BuildWordHasher>,
+    resets: IndexMap<NodeId, Vec<(Time, bool)>, BuildWordHasher>,
     /// Number of nodes that joined again under a new identity, although no other node had removed them since their last start.
     pub(super) needless_renewals: u64,
 }
 
 impl Beliefs {
-    pub(super) fn of(log: &Log) -> Beliefs {
+    pub(super) fn from_log(log: &Log) -> Beliefs {
         let mut beliefs = Beliefs::default();
         // Nodes that another node has removed since their last start.
         let mut removed: IndexMap<NodeId, (), BuildWordHasher> = IndexMap::default();
-        for (at, node, event) in &log.events {
+        for (time, node, event) in &log.events {
             let (peer, change) = match *event {
                 Event::Began { everybody } => {
-                    beliefs.began.entry(*node).or_default().push((*at, everybody));
+                    beliefs.resets.entry(*node).or_default().push((*time, everybody));
                     removed.swap_remove(node);
                     continue;
                 }
@@ -153,50 +153,53 @@ impl Beliefs {
                     beliefs.needless_renewals += u64::from(removed.swap_remove(node).is_none());
                     continue;
                 }
-                Event::Joined { peer } => (peer, Change::Joined),
-                Event::Suspected { peer } => (peer, Change::Suspected),
-                Event::Refuted { peer } => (peer, Change::Refuted),
+                Event::Joined { peer } => (peer, BeliefChange::Joined),
+                Event::Suspected { peer } => (peer, BeliefChange::Suspected),
+                Event::Refuted { peer } => (peer, BeliefChange::Refuted),
                 Event::Removed { peer } => {
                     removed.insert(peer, ());
-                    (peer, Change::Removed)
+                    (peer, BeliefChange::Removed)
                 }
             };
             if peer != *node {
-                beliefs.changes.entry(peer).or_default().entry(*node).or_default().push((*at, change));
+                beliefs.changes.entry(peer).or_default().entry(*node).or_default().push((*time, change));
             }
         }
         beliefs
     }
 
     /// Iterates over all changes of one kind: when, at which node, and about which node.
-    pub(super) fn all(&self, wanted: Change) -> impl Iterator<Item = (Time, NodeId, NodeId)> {
+    pub(super) fn changes_of_kind(&self, kind: BeliefChange) -> impl Iterator<Item = (Time, NodeId, NodeId)> {
         self.changes.keys().flat_map(move |peer| {
-            self.about(*peer)
-                .filter(move |(.., change)| *change == wanted)
-                .map(|(at, node, _)| (at, node, *peer))
+            self.changes_about(*peer)
+                .filter(move |(.., change)| *change == kind)
+                .map(|(time, node, _)| (time, node, *peer))
         })
     }
 
     /// Iterates over the changes of the beliefs about a node, one observer after the other.
-    pub(super) fn about(&self, peer: NodeId) -> impl Iterator<Item = (Time, NodeId, Change)> {
+    pub(super) fn changes_about(&self, peer: NodeId) -> impl Iterator<Item = (Time, NodeId, BeliefChange)> {
         self.by_observer(peer)
-            .flat_map(|(node, changes)| changes.iter().map(move |(at, change)| (*at, node, *change)))
+            .flat_map(|(node, changes)| changes.iter().map(move |(time, change)| (*time, node, *change)))
     }
 
     /// Iterates over the observers that changed their belief about a node, each with its changes in order of time.
-    pub(super) fn by_observer(&self, peer: NodeId) -> impl Iterator<Item = (NodeId, &[(Time, Change)])> {
+    pub(super) fn by_observer(
+        &self,
+        peer: NodeId,
+    ) -> impl Iterator<Item = (NodeId, &[(Time, BeliefChange)])> {
         self.changes.get(&peer).into_iter().flatten().map(|(node, changes)| (*node, changes.as_slice()))
     }
 
     /// Returns the times at which a node began with a new list, and whether the list contained everybody.
-    pub(super) fn began(&self, node: NodeId) -> &[(Time, bool)] {
-        self.began.get(&node).map_or(&[], Vec::as_slice)
+    pub(super) fn resets(&self, node: NodeId) -> &[(Time, bool)] {
+        self.resets.get(&node).map_or(&[], Vec::as_slice)
     }
     /// Returns whether the list that a node has at this time began with all nodes, and when the node begins with another list.
     pub(super) fn list_at(&self, node: NodeId, time: Time) -> (bool, Time) {
-        let began = self.began(node);
-        let next = began.partition_point(|(from, _)| *from <= time);
-        let has_all = next.checked_sub(1).is_some_and(|last| began[last].1);
-        (has_all, began.get(next).map_or(Time::MAX, |(from, _)| *from))
+        let resets = self.resets(node);
+        let next = resets.partition_point(|(from, _)| *from <= time);
+        let has_all = next.checked_sub(1).is_some_and(|last| resets[last].1);
+        (has_all, resets.get(next).map_or(Time::MAX, |(from, _)| *from))
     }
 }

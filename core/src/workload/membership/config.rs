@@ -13,7 +13,7 @@ use crate::workload::load::{ClientAssignment, Load};
 use crate::workload::{Operation, Phase, ReadOrWrite};
 
 /// Last component of the key of the random stream that chooses the nodes that leave.
-const LEAVES: u64 = 2;
+const LEAVE_STREAM: u64 = 2;
 
 /// Settings of the workload.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -81,7 +81,7 @@ impl AsRef<Load> for Config {
 impl Config {
     /// Draws the requests to leave: other nodes for each seed, in the middle third of the load.
     pub(super) fn draw_leaves(&self, members: &Members, key: Key) -> Vec<Operation<Request>> {
-        let mut stream = key.with(LEAVES).stream();
+        let mut stream = key.with(LEAVE_STREAM).stream();
         let mut nodes: Vec<NodeId> = members.iter().collect();
         stream.shuffle(&mut nodes);
         let third = Span::from_nanos(self.load.time_limit.as_nanos() / 3);

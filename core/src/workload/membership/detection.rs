@@ -1,8 +1,8 @@
 //! How soon nodes learn who failed, who left and who joined, and how often they are wrong.
 
-use super::beliefs::{Beliefs, Change, Log, Sampling};
-use super::listing::{Listers, Observers};
-use super::lives::{Absence, Lives};
+use super::beliefs::{BeliefChange, Beliefs, Log, Sampling};
+use super::listing::{ObserverCounts, Observers};
+use super::lives::{Absence, NodeLiveness};
 use crate::base::figure::{Figure, Metric, Times};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -77,15 +77,15 @@ const COUNTS: [Figure; 9] = [
 /// The figures of the workload.
 pub(super) const FIGURES: &[Figure] = &{
     let mut all = [COUNTS[0]; 29];
-    let mut at = 0;
-    while at < 20 {
+    let mut i = 0;
+    while i < 20 {
         // Tables show how long it takes until all nodes know of a failure.
-        all[at] = if at == 8 || at == 11 { TIMES[at].headline() } else { TIMES[at] };
-        at += 1;
+        all[i] = if i == 8 || i == 11 { TIMES[i].headline() } else { TIMES[i] };
+        i += 1;
     }
-    while at < 29 {
-        all[at] = COUNTS[at - 20];
-        at += 1;
+    while i < 29 {
+        all[i] = COUNTS[i - 20];
+        i += 1;
     }
     all
 };
@@ -94,7 +94,7 @@ pub(super) const FIGURES: &[Figure] = &{
 #[derive(Debug)]
 pub(super) struct Detection {
     times: [Times; 5],
-    falls: u64,
+    failures: u64,
     unnoticed: u64,
     /// Number of starts after which all observers listed the node at once.
     listed_at_start: usize,
@@ -108,121 +108,132 @@ pub(super) struct Detection {
     unknown: Option<usize>,
 }
 
-/// How long it took until something was known, for several failures, leaves or joins.
-struct Learned<'a> {
+/// Delays until observers noticed failures, leaves or joins.
+struct DetectionDelays<'a> {
     times: Vec<Option<Span>>,
     sampling: Option<&'a Sampling>,
     unknown: usize,
 }
 
-impl Learned<'_> {
-    /// Adds a time that ends at `known`, or never. Lists that clients read do not show the time if only the final reads show the change.
-    fn add(&mut self, from: Time, known: Option<Time>, is_measured: bool) {
+impl DetectionDelays<'_> {
+    /// Adds the delay from `from` to `known_at` (`None`: never). It is unknown if it was not measured, or if only final reads show the change.
+    fn add(&mut self, from: Time, known_at: Option<Time>, is_measured: bool) {
         let is_final = |time| self.sampling.is_some_and(|sampling| sampling.is_final(time));
-        if !is_measured || known.is_some_and(is_final) {
+        if !is_measured || known_at.is_some_and(is_final) {
             self.unknown += 1;
         } else {
-            self.times.push(known.map(|time| time.since(from)));
+            self.times.push(known_at.map(|time| time.since(from)));
         }
     }
 }
 
 impl Detection {
-    pub(super) fn of(log: &Log, lives: &Lives<'_>, faults: &[FaultPeriod]) -> Detection {
-        let (beliefs, sampling) = (Beliefs::of(log), log.sampling());
-        let observers = Observers::of(&beliefs, lives);
-        let [mut suspicion, mut removal, mut all, mut left, mut joined] =
-            std::array::from_fn(|_| Learned { times: Vec::new(), sampling, unknown: 0 });
-        let (mut falls, mut unnoticed) = (0, 0);
+    pub(super) fn new(log: &Log, liveness: &NodeLiveness<'_>, faults: &[FaultPeriod]) -> Detection {
+        let (beliefs, sampling) = (Beliefs::from_log(log), log.sampling());
+        let observers = Observers::new(&beliefs, liveness);
+        let [mut suspicion, mut removal, mut all_know, mut leaves, mut joins] =
+            std::array::from_fn(|_| DetectionDelays { times: Vec::new(), sampling, unknown: 0 });
+        let (mut failures, mut unnoticed) = (0, 0);
         // Lists that clients read say nothing about the time before the first read.
         let is_measured = |node: NodeId, from: Time| {
-            let mut others = lives.members.iter().filter(|other| *other != node && lives.is_up(*other, from));
+            let mut others =
+                liveness.members.iter().filter(|other| *other != node && liveness.is_up(*other, from));
             sampling.is_none_or(|sampling| others.all(|other| sampling.has_read(other, from)))
         };
-        for (node, absences) in lives.absences() {
-            let listing = observers.of_node(node);
+        for (node, absences) in liveness.absences() {
+            let listing = observers.listing(node);
             for Absence { from, to, has_left, .. } in absences.iter().copied() {
                 // A node that is down at time 0 joins later. This is not a failure.
                 if from > Time::ZERO {
                     let is_measured = is_measured(node, from);
-                    let forgotten = listing.first(from, to, |Listers { listing, .. }| listing == 0);
+                    let delisted_at =
+                        listing.first_time(from, to, |ObserverCounts { listing, .. }| listing == 0);
                     if has_left {
-                        left.add(from, forgotten, is_measured);
+                        leaves.add(from, delisted_at, is_measured);
                         continue;
                     }
-                    falls += 1;
-                    for (wanted, learned) in
-                        [(Change::Suspected, &mut suspicion), (Change::Removed, &mut removal)]
+                    failures += 1;
+                    for (kind, delays) in
+                        [(BeliefChange::Suspected, &mut suspicion), (BeliefChange::Removed, &mut removal)]
                     {
-                        let changes = beliefs.about(node).filter(|(time, observer, change)| {
-                            *change == wanted && (from..to).contains(time) && lives.is_up(*observer, *time)
+                        let changes = beliefs.changes_about(node).filter(|(time, observer, change)| {
+                            *change == kind && (from..to).contains(time) && liveness.is_up(*observer, *time)
                         });
                         let first = changes.map(|(time, ..)| time).min();
                         if first.is_some() || to == Time::MAX {
-                            learned.add(from, first, is_measured);
+                            delays.add(from, first, is_measured);
                         }
                     }
-                    match forgotten {
+                    match delisted_at {
                         None if to < Time::MAX => unnoticed += 1,
-                        _ => all.add(from, forgotten, is_measured),
+                        _ => all_know.add(from, delisted_at, is_measured),
                     }
                 }
                 if to < Time::MAX {
-                    let until = lives.next_absence(node, to);
-                    let known = listing.first(to, until, |Listers { listing, live }| listing == live);
-                    if known.is_some() || until == Time::MAX {
-                        joined.add(to, known, is_measured(node, to));
+                    let until = liveness.next_absence(node, to);
+                    let known_at =
+                        listing.first_time(to, until, |ObserverCounts { listing, live }| listing == live);
+                    if known_at.is_some() || until == Time::MAX {
+                        joins.add(to, known_at, is_measured(node, to));
                     }
                 }
             }
         }
 
-        let is_false = |(time, observer, node): &(Time, NodeId, NodeId)| {
-            lives.is_up(*observer, *time) && lives.is_up(*node, *time)
+        let is_false_alarm = |(time, observer, node): &(Time, NodeId, NodeId)| {
+            liveness.is_up(*observer, *time) && liveness.is_up(*node, *time)
         };
         let is_healthy = |(time, observer, node): &(Time, NodeId, NodeId)| {
-            let stops = |fault: &&FaultPeriod| matches!(fault.kind, "pause" | "suspend" | "busy");
-            let concerns = |fault: &FaultPeriod| fault.nodes.contains(observer) || fault.nodes.contains(node);
-            let mut faults = faults.iter().filter(stops);
-            !faults.any(|fault| fault.from <= *time && *time <= fault.to && concerns(fault))
+            let is_stall = |fault: &&FaultPeriod| matches!(fault.kind, "pause" | "suspend" | "busy");
+            let affects = |fault: &FaultPeriod| fault.nodes.contains(observer) || fault.nodes.contains(node);
+            let mut faults = faults.iter().filter(is_stall);
+            !faults.any(|fault| fault.from <= *time && *time <= fault.to && affects(fault))
         };
-        let alarms: Vec<_> = beliefs.all(Change::Removed).filter(is_false).collect();
-        let changes = beliefs.all(Change::Removed).chain(beliefs.all(Change::Joined));
+        let alarms: Vec<_> = beliefs.changes_of_kind(BeliefChange::Removed).filter(is_false_alarm).collect();
+        let changes = beliefs
+            .changes_of_kind(BeliefChange::Removed)
+            .chain(beliefs.changes_of_kind(BeliefChange::Joined));
         let last_change =
-            changes.filter(|(_, node, _)| lives.is_up_in_the_end(*node)).map(|(time, ..)| time).max();
+            changes.filter(|(_, node, _)| liveness.is_up_in_the_end(*node)).map(|(time, ..)| time).max();
         let last_change = last_change.unwrap_or(Time::ZERO);
-        let learned = [suspicion, removal, all, left, joined];
-        let unknown = learned.iter().map(|learned| learned.unknown).sum();
-        let listed_at_start = learned[4].times.iter().filter(|time| **time == Some(Span::ZERO)).count();
+        let delays = [suspicion, removal, all_know, leaves, joins];
+        let unknown = delays.iter().map(|delays| delays.unknown).sum();
+        let listed_at_start = delays[4].times.iter().filter(|time| **time == Some(Span::ZERO)).count();
         let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
         let mut names = names.into_iter();
         Detection {
-            times: learned.map(|learned| Times::new(names.next().unwrap_or_default(), learned.times)),
-            falls,
+            times: delays.map(|delays| Times::new(names.next().unwrap_or_default(), delays.times)),
+            failures,
             unnoticed,
             listed_at_start,
             false_alarms: alarms.len() as u64,
             false_alarms_of_healthy: alarms.iter().filter(|alarm| is_healthy(alarm)).count() as u64,
-            wrong_suspicions: beliefs.all(Change::Suspected).filter(is_false).count() as u64,
+            wrong_suspicions: beliefs.changes_of_kind(BeliefChange::Suspected).filter(is_false_alarm).count()
+                as u64,
             needless_renewals: beliefs.needless_renewals,
-            last_change: (!sampling.is_some_and(|it| it.is_final(last_change))).then_some(last_change),
+            last_change: (!sampling.is_some_and(|sampling| sampling.is_final(last_change)))
+                .then_some(last_change),
             unknown: sampling.map(|_| unknown),
         }
     }
 
     /// Adds the figures to the verdict.
-    pub(super) fn report<F>(self, mut judged: Judged<F>, context: &RunContext<'_>) -> Judged<F> {
+    pub(super) fn add_figures<F>(self, mut judged: Judged<F>, context: &RunContext<'_>) -> Judged<F> {
         let last_change = self.last_change.map(|time| Metric::Span(time.since(context.storm_end)));
-        let agreed = match judged.strict {
+        let agreed_after = match judged.strict {
             Verdict::Pass => last_change.unwrap_or(Metric::None),
             Verdict::Fail => Metric::Never,
             Verdict::Unknown => Metric::None,
         };
-        let seconds = f64::from(context.members.present()) * context.ended.since(Time::ZERO).as_secs_f64();
-        let sent =
-            if seconds > 0.0 { Metric::Number(context.messages as f64 / seconds) } else { Metric::None };
+        let node_seconds =
+            f64::from(context.members.present()) * context.ended.since(Time::ZERO).as_secs_f64();
+        let message_rate = if node_seconds > 0.0 {
+            Metric::Number(context.messages as f64 / node_seconds)
+        } else {
+            Metric::None
+        };
         let quantiles = [500, 950, 990, 1_000];
-        let times = self.times.iter().flat_map(|times| quantiles.map(|at| times.quantile(at)));
+        let times = self.times.iter().flat_map(|times| quantiles.map(|permille| times.quantile(permille)));
         let names = TIMES.iter().map(|figure| figure.name);
         judged.metrics = names.zip(times).collect();
         judged.metrics.extend([
@@ -231,52 +242,57 @@ impl Detection {
             ("wrong_suspicions", Metric::Count(self.wrong_suspicions)),
             ("needless_renewals", Metric::Count(self.needless_renewals)),
             ("unnoticed", Metric::Count(self.unnoticed)),
-            ("agreed_after", agreed),
-            ("msgs_per_node_s", sent),
-            ("falls", Metric::Count(self.falls)),
+            ("agreed_after", agreed_after),
+            ("msgs_per_node_s", message_rate),
+            ("falls", Metric::Count(self.failures)),
         ]);
-        judged.rows = rows(&self, agreed, sent);
+        judged.rows = rows(&self, agreed_after, message_rate);
         judged.times = self.times.into();
         // The share of failures that were known in time is over all failures.
-        if let Some(all) = judged.times.iter_mut().find(|times| times.name() == "all_know") {
-            all.add_unfinished(self.unnoticed as usize);
+        if let Some(all_know) = judged.times.iter_mut().find(|times| times.name() == "all_know") {
+            all_know.add_unfinished(self.unnoticed as usize);
         }
         judged
     }
 }
 
-fn rows(of: &Detection, agreed: Metric, sent: Metric) -> Vec<(&'static str, String)> {
-    use crate::workload::time_to_all::{columns, head, millis};
+fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Vec<(&'static str, String)> {
+    use crate::workload::time_to_all::{columns, format_millis, head};
     let mut rows = Vec::new();
     let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
-    for (title, times) in titles.into_iter().zip(&of.times).filter(|(_, times)| times.count() > 0) {
+    for (title, times) in titles.into_iter().zip(&detection.times).filter(|(_, times)| times.count() > 0) {
         if rows.is_empty() {
             rows.push(head());
         }
-        let cells = [500, 950, 990, 999, 1_000].map(|at| millis(times.quantile(at)));
-        let more = match title {
-            "all know" if of.unnoticed > 0 => format!("; {} more were over before", of.unnoticed),
-            "join known" if of.listed_at_start > 0 => {
-                format!("; already listed before: {}", of.listed_at_start)
+        let cells = [500, 950, 990, 999, 1_000].map(|permille| format_millis(times.quantile(permille)));
+        let note = match title {
+            "all know" if detection.unnoticed > 0 => {
+                format!("; {} more were over before", detection.unnoticed)
+            }
+            "join known" if detection.listed_at_start > 0 => {
+                format!("; already listed before: {}", detection.listed_at_start)
             }
             _ => String::new(),
         };
-        rows.push((title, format!("{}  ms, {} of them{more}", columns(cells), times.count())));
+        rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
     }
     rows.push((
         "false alarms",
         format!(
             "{}, among healthy nodes {}; wrong suspicions {}; needless renewals {}",
-            of.false_alarms, of.false_alarms_of_healthy, of.wrong_suspicions, of.needless_renewals
+            detection.false_alarms,
+            detection.false_alarms_of_healthy,
+            detection.wrong_suspicions,
+            detection.needless_renewals
         ),
     ));
-    let agreement = match agreed {
+    let agreement = match agreed_after {
         Metric::None => "not known".to_owned(),
-        agreed => format!("{} after the storm's end", shown(agreed)),
+        agreed_after => format!("{} after the storm's end", format_metric(agreed_after)),
     };
     rows.push(("agreement", agreement));
-    rows.push(("traffic", format!("{sent} messages for each node and second")));
-    if let Some(unknown) = of.unknown {
+    rows.push(("traffic", format!("{message_rate} messages for each node and second")));
+    if let Some(unknown) = detection.unknown {
         rows.push(("", "from the lists that clients read, since the nodes report no events".to_owned()));
         if unknown > 0 {
             let text = format!("{unknown} times are unknown, since clients read too late or too rarely");
@@ -286,7 +302,7 @@ fn rows(of: &Detection, agreed: Metric, sent: Metric) -> Vec<(&'static str, Stri
     rows
 }
 
-fn shown(metric: Metric) -> String {
+fn format_metric(metric: Metric) -> String {
     match metric {
         Metric::Span(span) => format!("{:.1} ms", span.as_nanos() as f64 / 1e6),
         other => other.to_string(),

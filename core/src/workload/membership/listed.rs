@@ -36,8 +36,8 @@ impl Listed {
 
     /// Returns whether the list contains the node.
     pub fn contains(&self, node: NodeId) -> bool {
-        let place = self.0.partition_point(|(_, last)| *last < node.0);
-        self.0.get(place).is_some_and(|(first, _)| *first <= node.0)
+        let index = self.0.partition_point(|(_, last)| *last < node.0);
+        self.0.get(index).is_some_and(|(first, _)| *first <= node.0)
     }
 }
 
@@ -53,8 +53,8 @@ impl Serialize for Listed {
 
 impl<'de> Deserialize<'de> for Listed {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Listed, D::Error> {
-        struct Names;
-        impl<'de> Visitor<'de> for Names {
+        struct NodeNamesVisitor;
+        impl<'de> Visitor<'de> for NodeNamesVisitor {
             type Value = Listed;
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
                 f.write_str("a list of names of nodes, such as [\"n0\", \"n2\"]")
@@ -67,14 +67,14 @@ impl<'de> Deserialize<'de> for Listed {
                 Ok(nodes.into_iter().collect())
             }
         }
-        deserializer.deserialize_seq(Names)
+        deserializer.deserialize_seq(NodeNamesVisitor)
     }
 }
 
 /// For messages that name nodes in ranges.
 impl From<&Listed> for NodeSet {
-    fn from(listed: &Listed) -> NodeSet {
-        NodeSet::of(listed.iter())
+    fn from(list: &Listed) -> NodeSet {
+        NodeSet::of(list.iter())
     }
 }
 
@@ -84,12 +84,12 @@ mod tests {
 
     #[test]
     fn a_list_is_written_as_names() {
-        let listed: Listed = [4, 0, 1, 2, 4].map(NodeId).into_iter().collect();
-        let json = serde_json::to_string(&listed).unwrap();
+        let list: Listed = [4, 0, 1, 2, 4].map(NodeId).into_iter().collect();
+        let json = serde_json::to_string(&list).unwrap();
         assert_eq!(json, r#"["n0","n1","n2","n4"]"#);
-        assert_eq!(serde_json::from_str::<Listed>(&json).unwrap(), listed);
-        assert!([0, 1, 2, 4].map(NodeId).iter().all(|node| listed.contains(*node)));
-        assert!([3, 5].map(NodeId).iter().all(|node| !listed.contains(*node)));
+        assert_eq!(serde_json::from_str::<Listed>(&json).unwrap(), list);
+        assert!([0, 1, 2, 4].map(NodeId).iter().all(|node| list.contains(*node)));
+        assert!([3, 5].map(NodeId).iter().all(|node| !list.contains(*node)));
         assert!(serde_json::from_str::<Listed>(r#"["x"]"#).is_err());
     }
 }

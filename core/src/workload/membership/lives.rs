@@ -9,7 +9,7 @@ use crate::base::time::Time;
 use crate::workload::fault_period::FaultPeriod;
 use crate::workload::{EntryOf, Outcome, Phase};
 
-/// A time without a node: it was down, had not started yet, or had left.
+/// A period in which a node was down, had not started yet, or had left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Absence {
     pub(super) node: NodeId,
@@ -22,35 +22,35 @@ pub(super) struct Absence {
 
 /// The absences of all nodes.
 #[derive(Debug)]
-pub(super) struct Lives<'a> {
+pub(super) struct NodeLiveness<'a> {
     pub(super) members: &'a Members,
     /// For each node with absences: the absences in order of time. They do not overlap.
     absences: BTreeMap<NodeId, Vec<Absence>>,
     /// Nodes that may or may not have left, because there was no response to the request.
-    unclear: BTreeSet<NodeId>,
+    maybe_left: BTreeSet<NodeId>,
 }
 
 /// Joins absences that overlap or follow each other at once.
-fn merged(mut all: Vec<Absence>) -> BTreeMap<NodeId, Vec<Absence>> {
+fn merge_absences(mut all: Vec<Absence>) -> BTreeMap<NodeId, Vec<Absence>> {
     all.sort_by_key(|absence| (absence.node, absence.from));
     let mut absences: BTreeMap<NodeId, Vec<Absence>> = BTreeMap::new();
     for absence in all {
-        let of_node = absences.entry(absence.node).or_default();
-        match of_node.last_mut().filter(|last| absence.from <= last.to) {
+        let merged = absences.entry(absence.node).or_default();
+        match merged.last_mut().filter(|last| absence.from <= last.to) {
             Some(last) => last.to = last.to.max(absence.to),
-            None => of_node.push(absence),
+            None => merged.push(absence),
         }
     }
     absences
 }
 
-impl Lives<'_> {
-    pub(super) fn of<'a>(
+impl NodeLiveness<'_> {
+    pub(super) fn new<'a>(
         faults: &[FaultPeriod],
         history: &[EntryOf<Membership>],
         log: &Log,
         members: &'a Members,
-    ) -> Lives<'a> {
+    ) -> NodeLiveness<'a> {
         // A process that hangs for ever is of no more use than one that has crashed.
         let hangs = |fault: &FaultPeriod| fault.to == Time::MAX && matches!(fault.kind, "pause" | "suspend");
         let is_down =
@@ -65,22 +65,23 @@ impl Lives<'_> {
         });
         let outages: Vec<Absence> = outages.collect();
         // A node that is paused or busy when its outage ends starts later.
-        let until_start = |absence: &Absence| match absence.to {
+        let extend_to_resume = |absence: &Absence| match absence.to {
             Time::MAX => *absence,
-            end => Absence { to: log.next_rise(absence.node, end), ..*absence },
+            end => Absence { to: log.next_resume(absence.node, end), ..*absence },
         };
-        let down: Vec<Absence> = outages.iter().map(until_start).collect();
+        let down: Vec<Absence> = outages.iter().map(extend_to_resume).collect();
         let leaves = history.iter().filter(|entry| entry.request == Request::Leave);
-        let is_unclear =
+        let is_unanswered =
             |entry: &&EntryOf<Membership>| matches!(entry.outcome, Outcome::Info(_) | Outcome::Open);
-        let unclear = leaves.clone().filter(is_unclear).map(|entry| entry.node).collect();
-        let lives = Lives { members, absences: merged(outages), unclear };
+        let maybe_left = leaves.clone().filter(is_unanswered).map(|entry| entry.node).collect();
+        let liveness = NodeLiveness { members, absences: merge_absences(outages), maybe_left };
         // Whether a node lists itself in the end. It does if it never got the request to leave, and also if it has lost its disk since.
-        let lists_itself = |node: NodeId, asked: Time| {
-            let is_wiped =
-                |fault: &FaultPeriod| fault.kind == "wipe" && fault.to > asked && fault.nodes.contains(&node);
-            let shows = log.sampling().is_none() && !faults.iter().any(is_wiped);
-            let mut reads = history.iter().rev().filter(|entry| shows && entry.node == node);
+        let lists_itself = |node: NodeId, invoked: Time| {
+            let is_wiped = |fault: &FaultPeriod| {
+                fault.kind == "wipe" && fault.to > invoked && fault.nodes.contains(&node)
+            };
+            let is_conclusive = log.sampling().is_none() && !faults.iter().any(is_wiped);
+            let mut reads = history.iter().rev().filter(|entry| is_conclusive && entry.node == node);
             reads.find_map(|entry| match &entry.outcome {
                 Outcome::Ok(Response::MembersOk { alive, .. }) if entry.phase == Phase::Final => {
                     Some(alive.contains(node))
@@ -88,26 +89,27 @@ impl Lives<'_> {
                 _ => None,
             })
         };
-        let left = leaves.filter(|entry| match entry.outcome {
+        let departures = leaves.filter(|entry| match entry.outcome {
             Outcome::Ok(_) => true,
             Outcome::Fail(_) => false,
             Outcome::Info(_) | Outcome::Open => {
-                let (node, asked) = (entry.node, entry.invoked.at);
+                let (node, invoked) = (entry.node, entry.invoked.at);
                 // Without such a list: the request was lost if the node was down, or went down before it could handle the request.
                 let is_lost = || {
-                    !lives.is_up(node, asked) || log.next_rise(node, asked) > lives.next_absence(node, asked)
+                    !liveness.is_up(node, invoked)
+                        || log.next_resume(node, invoked) > liveness.next_absence(node, invoked)
                 };
-                !lists_itself(node, asked).unwrap_or_else(is_lost)
+                !lists_itself(node, invoked).unwrap_or_else(is_lost)
             }
         });
-        let left = left.map(|entry| Absence {
+        let departures = departures.map(|entry| Absence {
             node: entry.node,
             from: entry.invoked.at,
             to: Time::MAX,
             has_left: true,
         });
-        let absences = merged(down.into_iter().chain(left).collect());
-        Lives { absences, ..lives }
+        let absences = merge_absences(down.into_iter().chain(departures).collect());
+        NodeLiveness { absences, ..liveness }
     }
 
     /// Returns the nodes with absences, each with its absences in order of time.
@@ -117,22 +119,22 @@ impl Lives<'_> {
 
     /// Returns when the node fails or leaves next.
     pub(super) fn next_absence(&self, node: NodeId, after: Time) -> Time {
-        let all = self.absences.get(&node).into_iter().flatten();
-        all.map(|absence| absence.from).find(|from| *from > after).unwrap_or(Time::MAX)
+        let absences = self.absences.get(&node).into_iter().flatten();
+        absences.map(|absence| absence.from).find(|from| *from > after).unwrap_or(Time::MAX)
     }
 
     /// Returns whether the node was a live member at this time.
-    pub(super) fn is_up(&self, node: NodeId, at: Time) -> bool {
-        self.members.contains(node) && self.absence(node, at).is_none()
+    pub(super) fn is_up(&self, node: NodeId, time: Time) -> bool {
+        self.members.contains(node) && self.absence(node, time).is_none()
     }
 
     /// Returns the absence of the node at this time.
-    pub(super) fn absence(&self, node: NodeId, at: Time) -> Option<&Absence> {
-        self.absences.get(&node)?.iter().find(|absence| absence.from <= at && at < absence.to)
+    pub(super) fn absence(&self, node: NodeId, time: Time) -> Option<&Absence> {
+        self.absences.get(&node)?.iter().find(|absence| absence.from <= time && time < absence.to)
     }
 
     /// Returns the periods in which the node is live.
-    pub(super) fn periods(&self, node: NodeId) -> impl Iterator<Item = (Time, Time)> {
+    pub(super) fn live_periods(&self, node: NodeId) -> impl Iterator<Item = (Time, Time)> {
         let absences = self.absences.get(&node).map_or(&[][..], Vec::as_slice);
         let starts = iter::once(Time::ZERO).chain(absences.iter().map(|absence| absence.to));
         let ends = absences.iter().map(|absence| absence.from).chain([Time::MAX]);
@@ -140,27 +142,35 @@ impl Lives<'_> {
     }
 
     /// Returns the parts of a period in which the node is live.
-    pub(super) fn within(&self, node: NodeId, from: Time, to: Time) -> impl Iterator<Item = (Time, Time)> {
-        let periods = self.periods(node).map(move |(start, end)| (start.max(from), end.min(to)));
+    pub(super) fn periods_within(
+        &self,
+        node: NodeId,
+        from: Time,
+        to: Time,
+    ) -> impl Iterator<Item = (Time, Time)> {
+        let periods = self.live_periods(node).map(move |(start, end)| (start.max(from), end.min(to)));
         periods.filter(|(from, to)| from < to)
     }
 
     /// Returns whether it is not known if the node has left.
-    pub(super) fn is_unclear(&self, node: NodeId) -> bool {
-        self.unclear.contains(&node)
+    pub(super) fn may_have_left(&self, node: NodeId) -> bool {
+        self.maybe_left.contains(&node)
     }
 
     /// Returns whether the node is live in the end.
     pub(super) fn is_up_in_the_end(&self, node: NodeId) -> bool {
-        self.periods(node).last().is_some_and(|(_, to)| to == Time::MAX)
+        self.live_periods(node).last().is_some_and(|(_, to)| to == Time::MAX)
     }
 
     /// Returns the nodes that are certainly live members at the end of the run.
-    pub(super) fn last(&self) -> impl Iterator<Item = NodeId> {
-        let stays = |node: &NodeId| {
-            !self.unclear.contains(node)
-                && self.absences.get(node).is_none_or(|all| all.iter().all(|absence| absence.to < Time::MAX))
+    pub(super) fn survivors(&self) -> impl Iterator<Item = NodeId> {
+        let survives = |node: &NodeId| {
+            !self.maybe_left.contains(node)
+                && self
+                    .absences
+                    .get(node)
+                    .is_none_or(|absences| absences.iter().all(|absence| absence.to < Time::MAX))
         };
-        self.members.iter().filter(stays)
+        self.members.iter().filter(survives)
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::Shown;
+use super::LatencySummary;
 use crate::base::id::NodeId;
 use crate::base::ratio::Quotient;
 use crate::base::time::Span;
@@ -32,7 +32,7 @@ pub struct Figures {
     never_read: Vec<Value>,
     /// Each value that a read shows more than once, with the greatest number of times in one read.
     duplicated: Vec<(Value, u64)>,
-    strict: StrictFigures,
+    strict: StrictSetFigures,
     spread: SpreadFigures,
 }
 
@@ -52,7 +52,7 @@ struct Latencies {
 }
 
 impl Latencies {
-    fn of(millis: Quantiles) -> Option<Latencies> {
+    fn from_millis(millis: Quantiles) -> Option<Latencies> {
         let [p0, p50, p95, p99, max] = millis.map(|millis| Some(Span::from_millis(millis?).as_nanos()));
         Some(Latencies { p0: p0?, p50: p50?, p95: p95?, p99: p99?, max: max? })
     }
@@ -64,21 +64,21 @@ struct WorstStale {
     outcome: &'static str,
     stable_latency_ns: u64,
     lost_latency_ns: Option<u64>,
-    known: Place,
-    last_absent: Place,
+    known: HistoryPosition,
+    last_absent: HistoryPosition,
 }
 
 /// A position in the history.
 #[derive(Clone, Copy, Debug, Serialize)]
-struct Place {
+struct HistoryPosition {
     index: u64,
     /// Time since the start of the run.
     at_ns: u64,
 }
 
-impl From<HistoryIndex> for Place {
-    fn from(stamp: HistoryIndex) -> Place {
-        Place { index: stamp.index, at_ns: stamp.at.as_nanos() }
+impl From<HistoryIndex> for HistoryPosition {
+    fn from(stamp: HistoryIndex) -> HistoryPosition {
+        HistoryPosition { index: stamp.index, at_ns: stamp.at.as_nanos() }
     }
 }
 
@@ -96,23 +96,23 @@ impl From<&Stale> for WorstStale {
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct StrictFigures {
+struct StrictSetFigures {
     acknowledged_count: u64,
-    lost: Vec<Missing>,
-    forgiven: Vec<Missing>,
+    lost: Vec<ValueAtNodes>,
+    forgiven: Vec<ValueAtNodes>,
     silent: Vec<NodeId>,
-    invented: Vec<Missing>,
+    invented: Vec<ValueAtNodes>,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct Missing {
+struct ValueAtNodes {
     value: Value,
     nodes: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, Serialize)]
 struct SpreadFigures {
-    to: Vec<Crossing>,
+    to: Vec<ShareFigures>,
     reached_all_count: u64,
     hops: Vec<u64>,
     deliveries: u64,
@@ -123,7 +123,7 @@ struct SpreadFigures {
 
 /// How long values took to reach a share of the nodes.
 #[derive(Clone, Debug, Serialize)]
-struct Crossing {
+struct ShareFigures {
     percent: u32,
     /// Median over the values.
     median_ns: Option<u64>,
@@ -131,23 +131,26 @@ struct Crossing {
 }
 
 impl Figures {
-    pub(super) fn of(set_full: &SetFull, strict: &Strict, spread: &PropagationLog, shown: &Shown) -> Figures {
+    pub(super) fn new(
+        set_full: &SetFull,
+        strict: &Strict,
+        log: &PropagationLog,
+        summary: &LatencySummary,
+    ) -> Figures {
         let sorted = |values: &mut dyn Iterator<Item = &Value>| {
             let mut values: Vec<Value> = values.cloned().collect();
             values.sort_unstable();
             values
         };
         let missing = |list: &[(Value, Vec<NodeId>)]| {
-            list.iter().map(|(value, nodes)| Missing { value: value.clone(), nodes: nodes.clone() }).collect()
+            list.iter()
+                .map(|(value, nodes)| ValueAtNodes { value: value.clone(), nodes: nodes.clone() })
+                .collect()
         };
-        let to = |(percent, crossing): (u32, super::Crossing)| Crossing {
+        let share_figures = |(percent, latency): (u32, super::ShareLatency)| ShareFigures {
             percent,
-            median_ns: if let Metric::Span(median) = crossing.median {
-                Some(median.as_nanos())
-            } else {
-                None
-            },
-            max_ns: crossing.max.map(Span::as_nanos),
+            median_ns: if let Metric::Span(median) = latency.median { Some(median.as_nanos()) } else { None },
+            max_ns: latency.max.map(Span::as_nanos),
         };
         Figures {
             worst_stale: set_full.worst_stale.iter().map(WorstStale::from).collect(),
@@ -159,12 +162,12 @@ impl Figures {
             stale_count: set_full.stale().count() as u64,
             stale: sorted(&mut set_full.stale().map(|(value, _)| value)),
             never_read_count: set_full.never_read.len() as u64,
-            stable_latencies_ns: Latencies::of(shown.stable),
+            stable_latencies_ns: Latencies::from_millis(summary.stable),
             attempt_count: set_full.attempts,
-            lost_latencies_ns: Latencies::of(set_full.lost_latencies()),
+            lost_latencies_ns: Latencies::from_millis(set_full.lost_latencies()),
             never_read: sorted(&mut set_full.never_read.iter()),
             duplicated: set_full.duplicated.clone(),
-            strict: StrictFigures {
+            strict: StrictSetFigures {
                 acknowledged_count: set_full.acknowledged,
                 lost: missing(&strict.lost),
                 forgiven: missing(&strict.forgiven),
@@ -172,17 +175,17 @@ impl Figures {
                 invented: strict
                     .invented
                     .iter()
-                    .map(|(value, node)| Missing { value: value.clone(), nodes: vec![*node] })
+                    .map(|(value, node)| ValueAtNodes { value: value.clone(), nodes: vec![*node] })
                     .collect(),
             },
             spread: SpreadFigures {
-                to: SHARES.into_iter().zip(shown.crossings).map(to).collect(),
-                reached_all_count: spread.reached_all(),
-                hops: spread.hops.clone(),
-                deliveries: spread.deliveries(),
-                redundant: spread.redundant,
-                repaired: spread.repaired,
-                rmr: Quotient::of(spread.redundant, spread.deliveries()),
+                to: SHARES.into_iter().zip(summary.shares).map(share_figures).collect(),
+                reached_all_count: log.reached_all(),
+                hops: log.hops.clone(),
+                deliveries: log.deliveries(),
+                redundant: log.redundant,
+                repaired: log.repaired,
+                rmr: Quotient::of(log.redundant, log.deliveries()),
             },
         }
     }

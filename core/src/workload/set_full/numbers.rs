@@ -5,23 +5,24 @@ use indexmap::IndexMap;
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 
-/// The index of each element whose value is a small integer, plus 1, or 0 if no element has this value. Most values are such integers, and
-/// the results of large tests contain millions of them. This list takes much less memory than the elements.
+/// Table from small integers to the index of their element plus 1, or 0 if there is no such element. Most values are small integers, and large tests
+/// read millions of them. The table takes much less memory than the elements.
 #[derive(Debug, Default)]
-pub(super) struct Numbers(Vec<u32>);
+pub(super) struct SmallIntIndex(Vec<u32>);
 
-impl Numbers {
-    pub(super) fn of<T>(elements: &IndexMap<&Value, T, BuildWordHasher>) -> Numbers {
-        /// Maximum number of places in the list for each element.
-        const ROOM: usize = 4;
-        let numbers = elements.keys().map(|value| value.small_number());
-        let numbers = (1..).zip(numbers).filter_map(|(at, number)| Some((at, number?)));
-        let mut list = Vec::new();
-        for (at, number) in numbers.filter(|(_, number)| *number < ROOM * elements.len()) {
-            list.resize(list.len().max(number + 1), 0);
-            list[number] = at;
+impl SmallIntIndex {
+    pub(super) fn new<T>(elements: &IndexMap<&Value, T, BuildWordHasher>) -> SmallIntIndex {
+        const MAX_SLOTS_PER_ELEMENT: usize = 4;
+        let numbers = elements.keys().map(|value| value.as_index());
+        let numbers = (1..).zip(numbers).filter_map(|(position, number)| Some((position, number?)));
+        let mut table = Vec::new();
+        for (position, number) in
+            numbers.filter(|(_, number)| *number < MAX_SLOTS_PER_ELEMENT * elements.len())
+        {
+            table.resize(table.len().max(number + 1), 0);
+            table[number] = position;
         }
-        Numbers(list)
+        SmallIntIndex(table)
     }
 
     /// Returns the index of a value's element.
@@ -37,8 +38,8 @@ impl Numbers {
         fn look_up<T>(elements: &IndexMap<&Value, T, BuildWordHasher>, value: &Value) -> Option<usize> {
             elements.get_index_of(value)
         }
-        match value.small_number().and_then(|number| self.0.get(number)) {
-            Some(at) => at.checked_sub(1).map(|at| at as usize),
+        match value.as_index().and_then(|number| self.0.get(number)) {
+            Some(position) => position.checked_sub(1).map(|position| position as usize),
             None => look_up(elements, value),
         }
     }

@@ -32,11 +32,11 @@ pub struct Strict {
 impl Strict {
     /// Returns fail if there is a problem, and unknown if no value was acknowledged.
     pub fn verdict(&self, acknowledged: u64) -> Verdict {
-        let clean = self.lost.is_empty()
+        let is_clean = self.lost.is_empty()
             && self.silent.is_empty()
             && self.duplicated.is_empty()
             && self.invented.is_empty();
-        match (clean, acknowledged) {
+        match (is_clean, acknowledged) {
             (false, _) => Verdict::Fail,
             (true, 0) => Verdict::Unknown,
             (true, _) => Verdict::Pass,
@@ -45,9 +45,13 @@ impl Strict {
 }
 
 impl SetHistory<'_> {
-    /// Applies the strict rules. `spread` returns when the first two nodes got a value.
-    pub fn strict(&self, facts: &RunContext<'_>, spread: impl Fn(&Value) -> Option<FirstTwo>) -> Strict {
-        let (members, gone) = (&facts.survivors(), facts.gone());
+    /// Applies the strict rules. `first_two` returns when the first two nodes got a value.
+    pub fn strict(
+        &self,
+        run_context: &RunContext<'_>,
+        first_two: impl Fn(&Value) -> Option<FirstTwo>,
+    ) -> Strict {
+        let (members, gone) = (&run_context.survivors(), run_context.gone());
         let mut strict = Strict {
             duplicated: self.duplicated.keys().cloned().collect(),
             invented: self.invented.keys().cloned().collect(),
@@ -55,38 +59,39 @@ impl SetHistory<'_> {
         };
         let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
         // Reads need not show values that were not acknowledged.
-        let not_demanded: Vec<bool> =
+        let optional: Vec<bool> =
             self.elements.values().map(|element| element.acknowledgements.is_empty()).collect();
-        let demanded = not_demanded.iter().filter(|is_free| !**is_free).count();
+        let required = optional.iter().filter(|is_optional| !**is_optional).count();
         let finals: BTreeMap<NodeId, &Read<'_>> = last_final_reads(self.reads).collect();
         for node in members.iter() {
-            let Some(last) = finals.get(&node) else {
+            let Some(last_read) = finals.get(&node) else {
                 strict.silent.push(node);
                 continue;
             };
-            let (mut shown, mut left) = (not_demanded.clone(), demanded);
-            for value in last.values.blocks().flatten() {
-                if let Some(at) = self.numbers.find(&self.elements, value) {
-                    left -= usize::from(!std::mem::replace(&mut shown[at], true));
+            let (mut present, mut missing) = (optional.clone(), required);
+            for value in last_read.values.blocks().flatten() {
+                if let Some(index) = self.small_ints.find(&self.elements, value) {
+                    missing -= usize::from(!std::mem::replace(&mut present[index], true));
                 }
             }
-            if left == 0 {
+            if missing == 0 {
                 continue;
             }
             lacking
                 .iter_mut()
-                .zip(shown)
-                .filter(|(_, shown)| !shown)
+                .zip(present)
+                .filter(|(_, present)| !present)
                 .for_each(|(lacking, _)| lacking.push(node));
         }
         // The disk of a node that never returns is as good as lost.
-        let lost: Vec<(NodeId, Time)> = facts.wipes.iter().copied().chain(gone).collect();
-        let wipes = DowntimeIndex::of(&lost);
+        let lost_disks: Vec<(NodeId, Time)> = run_context.wipes.iter().copied().chain(gone).collect();
+        let wipes = DowntimeIndex::of(&lost_disks);
         for (element, lacking) in
             self.elements.values().zip(lacking).filter(|(_, lacking)| !lacking.is_empty())
         {
-            let in_grace = |(node, at): &(NodeId, HistoryIndex)| facts.is_in_grace(&wipes, *node, at.at);
-            let forgiven = lost_before_replication(holders(element), &wipes, spread(element.value))
+            let in_grace =
+                |(node, ack): &(NodeId, HistoryIndex)| run_context.is_in_grace(&wipes, *node, ack.at);
+            let forgiven = lost_before_replication(holders(element), &wipes, first_two(element.value))
                 || element.acknowledgements.iter().all(in_grace);
             let list = if forgiven { &mut strict.forgiven } else { &mut strict.lost };
             list.push((element.value.clone(), lacking));
@@ -100,15 +105,15 @@ impl SetHistory<'_> {
         &self,
         strict: &Strict,
         crashes: &[(NodeId, Time)],
-        spread: impl Fn(&Value) -> Option<FirstTwo>,
+        first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Vec<Value> {
         let crashes = DowntimeIndex::of(crashes);
-        let alone = self.elements.values().filter(|element| !element.acknowledgements.is_empty());
-        let alone = alone
-            .filter(|element| lost_before_replication(holders(element), &crashes, spread(element.value)));
+        let unreplicated = self.elements.values().filter(|element| !element.acknowledgements.is_empty());
+        let unreplicated = unreplicated
+            .filter(|element| lost_before_replication(holders(element), &crashes, first_two(element.value)));
         let lacking: IndexSet<&Value, BuildWordHasher> =
             strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
-        alone
+        unreplicated
             .filter(|element| !lacking.contains(element.value))
             .map(|element| element.value.clone())
             .collect()
@@ -119,9 +124,9 @@ impl SetHistory<'_> {
 pub(super) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> impl Iterator<Item = (NodeId, &'a Read<'a>)> {
     let mut finals: BTreeMap<NodeId, &Read<'_>> = BTreeMap::new();
     for read in reads.iter().filter(|read| read.phase == Phase::Final) {
-        let last = finals.entry(read.node).or_insert(read);
-        if read.invoked > last.invoked {
-            *last = read;
+        let last_read = finals.entry(read.node).or_insert(read);
+        if read.invoked > last_read.invoked {
+            *last_read = read;
         }
     }
     finals.into_iter()
@@ -132,16 +137,17 @@ fn holders(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
     element.acknowledgements.iter().map(|(node, acknowledged)| (*node, acknowledged.at))
 }
 
-/// Returns whether each of these nodes, which had a value at the given time, went down after that, and before any other node had
-/// the value.
+/// Returns whether every holder went down at or after its given time, and before any other node had the value.
 pub(super) fn lost_before_replication(
     mut holders: impl Iterator<Item = (NodeId, Time)>,
-    falls: &DowntimeIndex,
-    spread: Option<FirstTwo>,
+    outages: &DowntimeIndex,
+    first_two: Option<FirstTwo>,
 ) -> bool {
-    let Some(spread) = spread else { return false };
-    holders.all(|(holder, at)| {
-        let others = if spread.first.0 == holder { spread.second } else { Some(spread.first.1) };
-        falls.next(holder, at).is_some_and(|fell| others.is_none_or(|others| others > fell))
+    let Some(first_two) = first_two else { return false };
+    holders.all(|(holder, time)| {
+        let copied_at = if first_two.first.0 == holder { first_two.second } else { Some(first_two.first.1) };
+        outages
+            .next(holder, time)
+            .is_some_and(|down_at| copied_at.is_none_or(|copied_at| copied_at > down_at))
     })
 }

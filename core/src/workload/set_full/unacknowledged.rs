@@ -7,7 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 use super::strict::{last_final_reads, lost_before_replication};
 use super::{FirstTwo, Read};
 use crate::base::hash::BuildWordHasher;
-use crate::base::id::{NodeId, few};
+use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
@@ -21,49 +21,50 @@ struct Unacknowledged<'a> {
     /// Live nodes whose final reads lack the value.
     lacking: Vec<NodeId>,
     /// The first read of each node that shows the value.
-    shown: IndexMap<NodeId, &'a Read<'a>, BuildWordHasher>,
+    first_reads: IndexMap<NodeId, &'a Read<'a>, BuildWordHasher>,
 }
 
-type Values<'a> = IndexMap<&'a Value, Unacknowledged<'a>, BuildWordHasher>;
+type UnackedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>, BuildWordHasher>;
 
-/// Returns the violations of these rules in a history. `added` returns the value that a request adds, and `first_two` when the first
+/// Returns the violations of these rules in a history. `added_value` returns the value that a request adds, and `first_two` when the first
 /// two nodes got a value.
 pub(crate) fn problems<'a, W: Workload>(
     history: &'a [EntryOf<W>],
-    added: impl Fn(&'a W::Request) -> Option<&'a Value>,
+    added_value: impl Fn(&'a W::Request) -> Option<&'a Value>,
     reads: &'a [Read<'a>],
-    facts: &RunContext<'_>,
+    run_context: &RunContext<'_>,
     first_two: impl Fn(&Value) -> Option<FirstTwo>,
 ) -> Vec<Problem> {
-    let mut values = unacknowledged::<W>(history, added);
+    let mut values = unacknowledged::<W>(history, added_value);
     if values.is_empty() {
         return Vec::new();
     }
-    let survivors = facts.survivors();
+    let survivors = run_context.survivors();
     for (node, read) in last_final_reads(reads).filter(|(node, _)| survivors.contains(*node)) {
-        let shown: IndexSet<&Value, BuildWordHasher> =
+        let present: IndexSet<&Value, BuildWordHasher> =
             read.values.iter().filter(|value| values.contains_key(value)).collect();
-        let lacking = values.iter_mut().filter(|(value, _)| !shown.contains(*value));
-        lacking.for_each(|(_, found)| found.lacking.push(node));
+        let lacking = values.iter_mut().filter(|(value, _)| !present.contains(*value));
+        lacking.for_each(|(_, state)| state.lacking.push(node));
     }
-    values.retain(|_, found| found.rejected.is_some() || !found.lacking.is_empty());
-    find_in_reads(reads, &mut values);
-    let lost: Vec<(NodeId, Time)> = facts.wipes.iter().copied().chain(facts.gone()).collect();
-    let wipes = DowntimeIndex::of(&lost);
-    let problem = |(value, found): (&'a Value, Unacknowledged<'a>)| {
+    values.retain(|_, state| state.rejected.is_some() || !state.lacking.is_empty());
+    record_first_reads(reads, &mut values);
+    let lost_disks: Vec<(NodeId, Time)> =
+        run_context.wipes.iter().copied().chain(run_context.gone()).collect();
+    let wipes = DowntimeIndex::of(&lost_disks);
+    let problem = |(value, state): (&'a Value, Unacknowledged<'a>)| {
         // The read may have been answered long before the client received the answer.
-        let holders = || found.shown.iter().map(|(node, read)| (*node, read.invoked.at));
+        let holders = || state.first_reads.iter().map(|(node, read)| (*node, read.invoked.at));
         let is_forgiven = || {
             lost_before_replication(holders(), &wipes, first_two(value))
-                || holders().all(|(node, at)| facts.is_in_grace(&wipes, node, at))
+                || holders().all(|(node, time)| run_context.is_in_grace(&wipes, node, time))
         };
-        let text = match found.rejected {
-            _ if found.shown.is_empty() => return None,
-            Some(rejected) => describe_rejected(value, rejected, &found),
-            None if found.lacking.is_empty() || is_forgiven() => return None,
-            None => describe_vanished(value, &found),
+        let text = match state.rejected {
+            _ if state.first_reads.is_empty() => return None,
+            Some(rejected) => describe_rejected(value, rejected, &state),
+            None if state.lacking.is_empty() || is_forgiven() => return None,
+            None => describe_vanished(value, &state),
         };
-        let kind = if found.rejected.is_some() { "rejected but added" } else { "vanished" };
+        let kind = if state.rejected.is_some() { "rejected but added" } else { "vanished" };
         Some(Problem { kind: kind.into(), text, value: Some(value.clone()) })
     };
     values.into_iter().filter_map(problem).collect()
@@ -72,49 +73,49 @@ pub(crate) fn problems<'a, W: Workload>(
 /// Returns the values that clients tried to add, but that no node acknowledged.
 fn unacknowledged<'a, W: Workload>(
     history: &'a [EntryOf<W>],
-    added: impl Fn(&'a W::Request) -> Option<&'a Value>,
-) -> Values<'a> {
-    let is_open = |entry: &&EntryOf<W>| !matches!(entry.outcome, Outcome::Ok(_));
-    let mut values: Values<'a> = IndexMap::default();
+    added_value: impl Fn(&'a W::Request) -> Option<&'a Value>,
+) -> UnackedValues<'a> {
+    let is_unacked = |entry: &&EntryOf<W>| !matches!(entry.outcome, Outcome::Ok(_));
+    let mut values: UnackedValues<'a> = IndexMap::default();
     let mut undecided = Vec::new();
-    for entry in history.iter().filter(is_open) {
-        let Some(value) = added(&entry.request) else { continue };
-        let found = values.entry(value).or_default();
+    for entry in history.iter().filter(is_unacked) {
+        let Some(value) = added_value(&entry.request) else { continue };
+        let state = values.entry(value).or_default();
         match &entry.outcome {
-            Outcome::Fail(Reason::Rejected(error)) => found.rejected = Some((entry.node, error)),
+            Outcome::Fail(Reason::Rejected(error)) => state.rejected = Some((entry.node, error)),
             Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => undecided.push(value),
         }
     }
     if !values.is_empty() {
-        let acknowledged = history.iter().filter(|entry| !is_open(entry));
-        acknowledged.filter_map(|entry| added(&entry.request)).for_each(|value| {
+        let acknowledged = history.iter().filter(|entry| !is_unacked(entry));
+        acknowledged.filter_map(|entry| added_value(&entry.request)).for_each(|value| {
             values.swap_remove(value);
         });
     }
     for value in undecided {
-        values.entry(value).and_modify(|found| found.rejected = None);
+        values.entry(value).and_modify(|state| state.rejected = None);
     }
     values
 }
 
 /// Finds the first read of each node that shows each of the values.
-fn find_in_reads<'a>(reads: &'a [Read<'a>], values: &mut Values<'a>) {
+fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnackedValues<'a>) {
     if values.is_empty() {
         return;
     }
     // Blocks that two reads of a node share are mostly the same block in memory.
-    let mut last: IndexMap<NodeId, Vec<&[Value]>, BuildWordHasher> = IndexMap::default();
+    let mut last_blocks: IndexMap<NodeId, Vec<&[Value]>, BuildWordHasher> = IndexMap::default();
     for read in reads {
-        let before = last.entry(read.node).or_default();
+        let previous = last_blocks.entry(read.node).or_default();
         for (index, block) in read.values.blocks().enumerate() {
-            if before.get(index).is_some_and(|known| std::ptr::eq(*known, block)) {
+            if previous.get(index).is_some_and(|known| std::ptr::eq(*known, block)) {
                 continue;
             }
-            before.truncate(index);
-            before.push(block);
+            previous.truncate(index);
+            previous.push(block);
             for value in block {
-                if let Some(found) = values.get_mut(value) {
-                    let first = found.shown.entry(read.node).or_insert(read);
+                if let Some(state) = values.get_mut(value) {
+                    let first = state.first_reads.entry(read.node).or_insert(read);
                     if read.completed < first.completed {
                         *first = read;
                     }
@@ -127,9 +128,9 @@ fn find_in_reads<'a>(reads: &'a [Read<'a>], values: &mut Values<'a>) {
 fn describe_rejected(
     value: &Value,
     (node, error): (NodeId, &Rejection),
-    found: &Unacknowledged<'_>,
+    state: &Unacknowledged<'_>,
 ) -> String {
-    let (reader, read) = first_shown(found);
+    let (reader, read) = first_read(state);
     format!(
         "a read of {reader} at {} shows value {}, but {node} had rejected it with error {}, which means that the value was not and will \
          not be added; answer with error 13 if that is unknown",
@@ -139,19 +140,19 @@ fn describe_rejected(
     )
 }
 
-fn describe_vanished(value: &Value, found: &Unacknowledged<'_>) -> String {
-    let (reader, read) = first_shown(found);
+fn describe_vanished(value: &Value, state: &Unacknowledged<'_>) -> String {
+    let (reader, read) = first_read(state);
     format!(
         "value {} is not in the final read of {}, but a read of {reader} at {} had shown it; a value that was shown must not vanish, even \
          if it was never acknowledged",
         value.brief(),
-        few(&found.lacking),
+        abbreviate_nodes(&state.lacking),
         read.invoked.at
     )
 }
 
 /// Returns the read that showed the value first.
-fn first_shown<'a>(found: &Unacknowledged<'a>) -> (NodeId, &'a Read<'a>) {
-    let first = found.shown.iter().min_by_key(|(_, read)| read.completed);
+fn first_read<'a>(state: &Unacknowledged<'a>) -> (NodeId, &'a Read<'a>) {
+    let first = state.first_reads.iter().min_by_key(|(_, read)| read.completed);
     first.map(|(node, read)| (*node, *read)).expect("only values that a read shows are described")
 }

@@ -58,7 +58,7 @@ struct NamedModel(Model);
 impl<'de> Deserialize<'de> for NamedModel {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<NamedModel, D::Error> {
         let name = String::deserialize(deserializer)?;
-        match Model::by_other_name(&name) {
+        match Model::from_alias(&name) {
             Some(model) => Ok(NamedModel(model)),
             None => Model::deserialize(name.into_deserializer()).map(NamedModel),
         }
@@ -123,7 +123,7 @@ impl AsRef<Load> for Config {
 }
 
 /// Maximum for `max_writes_per_key`. More writes make long lists, and each read of a short version depends on all later writes.
-const MOST_WRITES: u32 = 1_000;
+const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 impl Config {
     /// Returns the first invalid setting, as its key and a description.
@@ -131,16 +131,16 @@ impl Config {
         let bounds = [
             ("key_count", self.key_count, 32),
             ("max_txn_length", self.max_txn_length, 100),
-            ("max_writes_per_key", self.max_writes_per_key, MOST_WRITES),
+            ("max_writes_per_key", self.max_writes_per_key, MAX_WRITES_PER_KEY),
         ];
-        let beyond = |(key, value, most): (&'static str, u32, u32)| {
-            let text = || format!("{value} is not possible; write a number from 1 to {most}");
-            (!(1..=most).contains(&value)).then(|| (key, text()))
+        let check_range = |(key, value, max): (&'static str, u32, u32)| {
+            let text = || format!("{value} is not possible; write a number from 1 to {max}");
+            (!(1..=max).contains(&value)).then(|| (key, text()))
         };
-        let unchecked = || {
+        let check_models = || {
             let text = "without a model, nothing would be checked; name one, such as \"strict-serializable\"";
             self.consistency_models.is_empty().then(|| ("consistency_models", text.to_owned()))
         };
-        self.load.problem().or_else(|| bounds.into_iter().find_map(beyond)).or_else(unchecked)
+        self.load.problem().or_else(|| bounds.into_iter().find_map(check_range)).or_else(check_models)
     }
 }

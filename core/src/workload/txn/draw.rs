@@ -9,51 +9,51 @@ use crate::base::rng::Stream;
 use crate::base::value::Value;
 
 /// The keys that are in use, and the next key and values.
-pub(super) struct Keys {
-    slots: Vec<Slot>,
+pub(super) struct TxnKeyPool {
+    slots: Vec<ActiveKey>,
     next_key: i64,
-    most_writes: i64,
-    most_steps: u64,
+    max_writes: i64,
+    max_steps: u64,
 }
 
-struct Slot {
+struct ActiveKey {
     key: i64,
     /// The values of a key are 1, 2, 3 and so on.
     next_value: i64,
 }
 
-impl Keys {
-    pub(super) fn new(config: &Config) -> Keys {
+impl TxnKeyPool {
+    pub(super) fn new(config: &Config) -> TxnKeyPool {
         let count = i64::from(config.key_count);
-        Keys {
-            slots: (0..count).map(|key| Slot { key, next_value: 1 }).collect(),
+        TxnKeyPool {
+            slots: (0..count).map(|key| ActiveKey { key, next_value: 1 }).collect(),
             next_key: count,
-            most_writes: i64::from(config.max_writes_per_key),
-            most_steps: u64::from(config.max_txn_length),
+            max_writes: i64::from(config.max_writes_per_key),
+            max_steps: u64::from(config.max_txn_length),
         }
     }
 
     /// Returns the next transaction. Its values are not used again, even if the transaction fails.
-    pub(super) fn transaction<S: Store>(&mut self, stream: &mut Stream) -> Vec<Step<S>> {
-        let length = 1 + stream.below(self.most_steps);
-        (0..length).map(|_| self.step(stream)).collect()
+    pub(super) fn draw_txn<S: Store>(&mut self, stream: &mut Stream) -> Vec<Step<S>> {
+        let length = 1 + stream.below(self.max_steps);
+        (0..length).map(|_| self.draw_step(stream)).collect()
     }
 
-    fn step<S: Store>(&mut self, stream: &mut Stream) -> Step<S> {
+    fn draw_step<S: Store>(&mut self, stream: &mut Stream) -> Step<S> {
         loop {
-            let reads = stream.below(2) == 0;
+            let is_read = stream.below(2) == 0;
             // Each slot is drawn twice as often as the one before it.
-            let place = (1 + stream.below((1 << self.slots.len()) - 1)).ilog2() as usize;
-            let slot = &mut self.slots[place];
+            let index = (1 + stream.below((1 << self.slots.len()) - 1)).ilog2() as usize;
+            let slot = &mut self.slots[index];
             let key = Value::from(slot.key);
-            if reads {
+            if is_read {
                 return Step::Read { key, seen: None };
             }
-            if slot.next_value <= self.most_writes {
+            if slot.next_value <= self.max_writes {
                 slot.next_value += 1;
                 return Step::Write { key, value: Value::from(slot.next_value - 1) };
             }
-            *slot = Slot { key: self.next_key, next_value: 1 };
+            *slot = ActiveKey { key: self.next_key, next_value: 1 };
             self.next_key += 1;
         }
     }
@@ -67,19 +67,19 @@ mod tests {
     use super::*;
     use crate::base::rng::Key;
 
-    fn drawn(config: &Config, count: usize) -> Vec<Vec<Step<Lists>>> {
-        let (mut keys, mut stream) = (Keys::new(config), Key::new(1, "ops").stream());
-        (0..count).map(|_| keys.transaction(&mut stream)).collect()
+    fn draw_txns(config: &Config, count: usize) -> Vec<Vec<Step<Lists>>> {
+        let (mut keys, mut stream) = (TxnKeyPool::new(config), Key::new(1, "ops").stream());
+        (0..count).map(|_| keys.draw_txn(&mut stream)).collect()
     }
 
     #[test]
-    fn lengths_and_kinds_are_even_and_no_value_comes_twice() {
-        let drawn = drawn(&Config::default(), 20_000);
+    fn lengths_and_kinds_are_uniform_and_values_are_unique() {
+        let txns = draw_txns(&Config::default(), 20_000);
         for length in 1..=4 {
-            let share = drawn.iter().filter(|txn| txn.len() == length).count();
-            assert!((4_800..5_200).contains(&share), "{share} of length {length}");
+            let count = txns.iter().filter(|txn| txn.len() == length).count();
+            assert!((4_800..5_200).contains(&count), "{count} of length {length}");
         }
-        let steps: Vec<&Step<Lists>> = drawn.iter().flatten().collect();
+        let steps: Vec<&Step<Lists>> = txns.iter().flatten().collect();
         let writes = steps.iter().filter(|step| matches!(step, Step::Write { .. })).count();
         // A write to a key that is full is drawn again, and can then become a read.
         assert!((0.47..0.5).contains(&(writes as f64 / steps.len() as f64)), "{writes} of {}", steps.len());
@@ -96,10 +96,10 @@ mod tests {
     }
 
     #[test]
-    fn of_ten_keys_the_last_is_asked_for_half_of_the_time() {
+    fn the_last_of_ten_keys_is_drawn_half_of_the_time() {
         let config = Config { max_writes_per_key: 1_000, ..Config::default() };
         let mut counts = [0_u32; 10];
-        for step in drawn(&config, 400).iter().flatten() {
+        for step in draw_txns(&config, 400).iter().flatten() {
             counts[step.key().text().parse::<usize>().unwrap()] += 1;
         }
         let total: u32 = counts.iter().sum();

@@ -4,7 +4,7 @@
 
 use indexmap::IndexMap;
 
-use super::history::{Fate, History, Key, Read};
+use super::history::{History, KeyAccesses, KeyRead, TxnStatus};
 use super::kind::Kind;
 use super::step::Store;
 use crate::base::hash::BuildWordHasher;
@@ -13,8 +13,8 @@ use crate::base::value::Value;
 /// Dependencies and anomalies of a history.
 #[derive(Clone, Debug, Default)]
 pub struct Evidence<'a> {
-    pub(super) cases: Vec<Case>,
-    pub(super) links: Vec<Link<'a>>,
+    pub(super) anomalies: Vec<Anomaly>,
+    pub(super) links: Vec<TxnLink<'a>>,
     /// Whether a transaction depends on itself. These dependencies are not in `links`.
     pub(super) has_self_link: bool,
 }
@@ -52,14 +52,14 @@ pub enum InElle {
     /// Elle does not notice it.
     Missed,
     /// Elle notices that there is a cycle, but finds none of this kind.
-    OnlyThatItExists,
+    UnclassifiedCycle,
     /// Elle's checker crashes, so that the whole history is undecided.
     Crash,
 }
 
 /// An anomaly.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Case {
+pub(super) struct Anomaly {
     pub(super) kind: Kind,
     /// Numbers of the transactions, starting with the one that shows the anomaly.
     pub(super) txns: Vec<usize>,
@@ -70,43 +70,43 @@ pub(super) struct Case {
 
 /// A dependency: one transaction came before another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Link<'a> {
+pub(super) struct TxnLink<'a> {
     pub(super) from: usize,
     pub(super) to: usize,
-    pub(super) bond: Bond,
+    pub(super) dependency: Dependency,
     pub(super) key: &'a Value,
     /// The version that the first transaction read or wrote; `None` if the key held nothing.
     pub(super) before: Option<&'a Value>,
     /// The version that the second transaction read or wrote.
     pub(super) after: &'a Value,
     /// How the order of the two versions is known, if only real time shows it.
-    pub(super) seen_in_time: Option<InTime>,
+    pub(super) proof: Option<OrderProof>,
     /// Whether no read shows the second version, so that it can only be the newer one.
     pub(super) is_unread: bool,
 }
 
-impl<'a> Link<'a> {
+impl<'a> TxnLink<'a> {
     pub(super) fn new(
         (from, to): (usize, usize),
-        bond: Bond,
+        dependency: Dependency,
         key: &'a Value,
         (before, after): (Option<&'a Value>, &'a Value),
-    ) -> Link<'a> {
-        Link { from, to, bond, key, before, after, seen_in_time: None, is_unread: false }
+    ) -> TxnLink<'a> {
+        TxnLink { from, to, dependency, key, before, after, proof: None, is_unread: false }
     }
 }
 
 /// Two transactions that show the order of two versions: the first one read or wrote the earlier version, and ended before the
 /// second one began, which read or wrote the later version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct InTime {
+pub(super) struct OrderProof {
     pub(super) ended: usize,
     pub(super) began: usize,
 }
 
 /// Type of a dependency, in Adya's terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Bond {
+pub(super) enum Dependency {
     /// Write dependency: the second transaction wrote the version that follows the version of the first transaction.
     Ww,
     /// Read dependency: the second transaction read what the first wrote.
@@ -117,72 +117,76 @@ pub(super) enum Bond {
 
 impl<'a> Evidence<'a> {
     /// Adds an anomaly that Elle reports, too.
-    pub(super) fn case(&mut self, kind: Kind, txns: &[usize], text: String) {
-        self.add_case(kind, txns, text, InElle::Reported);
+    pub(super) fn report(&mut self, kind: Kind, txns: &[usize], text: String) {
+        self.report_with(kind, txns, text, InElle::Reported);
     }
 
-    pub(super) fn add_case(&mut self, kind: Kind, txns: &[usize], text: String, in_elle: InElle) {
-        self.cases.push(Case { kind, txns: txns.to_vec(), description: vec![text], in_elle });
+    pub(super) fn report_with(&mut self, kind: Kind, txns: &[usize], text: String, in_elle: InElle) {
+        self.anomalies.push(Anomaly { kind, txns: txns.to_vec(), description: vec![text], in_elle });
     }
 
     /// Adds a dependency, unless a transaction would depend on itself.
-    pub(super) fn link(&mut self, link: Link<'a>) {
-        match link.from == link.to {
+    pub(super) fn add_link(&mut self, add_link: TxnLink<'a>) {
+        match add_link.from == add_link.to {
             true => self.has_self_link = true,
-            false => self.links.push(link),
+            false => self.links.push(add_link),
         }
     }
 
     /// Finds responses that contain other steps than their requests.
-    pub(super) fn other_steps<S: Store>(&mut self, history: &History<'a, S>) {
-        for (txn, _) in history.txns.iter().enumerate().filter(|(_, it)| it.has_other_steps) {
+    pub(super) fn check_response_steps<S: Store>(&mut self, history: &History<'a, S>) {
+        for (txn, _) in history.txns.iter().enumerate().filter(|(_, txn)| txn.has_wrong_steps) {
             let text = format!(
                 "the response to {} contains other steps than the request",
                 history.describe_transaction(txn)
             );
-            self.case(Kind::OtherSteps, &[txn], text);
+            self.report(Kind::OtherSteps, &[txn], text);
         }
     }
 
     /// Checks which transaction wrote a value that a read shows. `is_newest` says whether the read shows this value as the newest
     /// one of the key, and `if_invented` what Elle does if no client wrote it.
-    pub(super) fn writer<S: Store>(
+    pub(super) fn check_writer<S: Store>(
         &mut self,
         history: &History<'a, S>,
-        (name, key): (&Value, &Key<'a, S>),
-        read: &Read<'a, S>,
+        (name, key): (&Value, &KeyAccesses<'a, S>),
+        read: &KeyRead<'a, S>,
         (value, is_newest): (&Value, bool),
         if_invented: impl FnOnce() -> InElle,
     ) {
-        let who = |txn| history.describe_transaction(txn);
-        let reader = || format!("{} read {value} in key {name}", who(read.txn));
+        let describe = |txn| history.describe_transaction(txn);
+        let describe_read = || format!("{} read {value} in key {name}", describe(read.txn));
         let Some(write) = key.writes.get(value) else {
-            let text = format!("{}, but no client wrote it{}", reader(), S::advice(value));
-            return self.add_case(Kind::Invented, &[read.txn], text, if_invented());
+            let text = format!("{}, but no client wrote it{}", describe_read(), S::advice(value));
+            return self.report_with(Kind::Invented, &[read.txn], text, if_invented());
         };
         let txns = [read.txn, write.txn];
         let is_own = write.txn == read.txn;
-        if history.txns[write.txn].fate == Fate::Fail {
-            let text = format!("{}, which the failed transaction of {} wrote", reader(), who(write.txn));
-            self.case(Kind::G1a, &txns, text);
+        if history.txns[write.txn].status == TxnStatus::Fail {
+            let text =
+                format!("{}, which the failed transaction of {} wrote", describe_read(), describe(write.txn));
+            self.report(Kind::G1a, &txns, text);
         } else if is_own && write.step > read.step {
-            let text = format!("{}, but wrote it only later", reader());
-            self.add_case(Kind::FutureRead, &txns[..1], text, S::FUTURE_READ_IN_ELLE);
+            let text = format!("{}, but wrote it only later", describe_read());
+            self.report_with(Kind::FutureRead, &txns[..1], text, S::FUTURE_READ_IN_ELLE);
         }
         if is_newest && !is_own && !write.is_last {
-            let text =
-                format!("{}, but {} wrote the key again in the same transaction", reader(), who(write.txn));
-            self.case(Kind::G1b, &txns, text);
+            let text = format!(
+                "{}, but {} wrote the key again in the same transaction",
+                describe_read(),
+                describe(write.txn)
+            );
+            self.report(Kind::G1b, &txns, text);
         }
     }
 
     /// Finds lost updates: transactions that first read the same version of a key and then wrote the key. All but one of them
     /// overwrote a version that they had not read.
-    pub(super) fn lost_updates<S: Store>(
+    pub(super) fn check_lost_updates<S: Store>(
         &mut self,
         history: &History<'a, S>,
         name: &Value,
-        key: &Key<'a, S>,
+        key: &KeyAccesses<'a, S>,
     ) {
         let mut writers: Vec<usize> = key.writes.values().map(|write| write.txn).collect();
         writers.sort_unstable();
@@ -194,12 +198,12 @@ impl<'a> Evidence<'a> {
         }
         for (seen, txns) in updates.into_iter().filter(|(_, txns)| txns.len() > 1) {
             let seen = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
-            let who: Vec<String> = txns.iter().map(|txn| history.describe_transaction(*txn)).collect();
+            let labels: Vec<String> = txns.iter().map(|txn| history.describe_transaction(*txn)).collect();
             let text = format!(
                 "several transactions read key {name} as {seen} and then wrote it: {}",
-                who.join("; ")
+                labels.join("; ")
             );
-            self.case(Kind::LostUpdate, &txns, text);
+            self.report(Kind::LostUpdate, &txns, text);
         }
     }
 }

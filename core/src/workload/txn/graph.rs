@@ -4,9 +4,9 @@
 //! *line*, sorted by their beginning. A transaction that has ended comes before all transactions from some position on, so one
 //! position per transaction is enough. This module knows no anomaly.
 
-use super::evidence::{Bond, Link};
+use super::evidence::{Dependency, TxnLink};
 use super::history::History;
-use super::kind::Tie;
+use super::kind::TxnOrdering;
 use super::step::Store;
 
 /// Some transactions of a history, renumbered from 0.
@@ -14,219 +14,238 @@ use super::step::Store;
 pub(super) struct Graph<'a> {
     /// For each transaction, the links to the transactions that must come after it. Links use the numbers of this graph, not those of the
     /// history.
-    pub(super) links: Vec<Vec<Link<'a>>>,
-    pub(super) lines: Lines,
+    pub(super) links: Vec<Vec<TxnLink<'a>>>,
+    pub(super) timelines: Timelines,
     /// Number of each transaction in the history.
-    pub(super) names: Vec<usize>,
+    pub(super) txn_ids: Vec<usize>,
 }
 
 /// The order of transactions in time, whatever keys they use: one order of all transactions, or one for each client.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Lines {
+pub(super) struct Timelines {
     /// Transactions sorted by their beginning: one line for all of them, or one for each client.
     pub(super) lines: Vec<Vec<usize>>,
     /// Position of each transaction on its line.
-    places: Vec<Spot>,
-    /// Each transaction comes before all transactions of its line from this position on.
-    before: Vec<Spot>,
+    positions: Vec<TimelinePosition>,
+    /// For each transaction, the position on its line at which the transactions that come after it begin.
+    successors: Vec<TimelinePosition>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Spot {
+pub(super) struct TimelinePosition {
     pub(super) line: usize,
-    pub(super) place: usize,
+    pub(super) index: usize,
 }
 
-impl Lines {
-    fn of<S: Store>(history: &History<'_, S>, names: &[usize], tie: Tie) -> Lines {
-        let txn = |number: usize| &history.txns[names[number]];
-        let mut order: Vec<usize> = (0..names.len()).collect();
+impl Timelines {
+    fn new<S: Store>(history: &History<'_, S>, txn_ids: &[usize], ordering: TxnOrdering) -> Timelines {
+        let txn = |id: usize| &history.txns[txn_ids[id]];
+        let mut order: Vec<usize> = (0..txn_ids.len()).collect();
         // If each client has its own line, the transactions of a client must be adjacent.
-        let group = |number: usize| (tie == Tie::Process).then(|| txn(number).client);
-        order.sort_by_key(|number| (group(*number), txn(*number).invoked));
-        let lines: Vec<Vec<usize>> = match tie {
-            Tie::Data => return Lines::default(),
-            Tie::Process | Tie::Realtime => {
-                order.chunk_by(|one, other| group(*one) == group(*other)).map(<[usize]>::to_vec).collect()
+        let group = |id: usize| (ordering == TxnOrdering::Process).then(|| txn(id).client);
+        order.sort_by_key(|id| (group(*id), txn(*id).invoked));
+        let lines: Vec<Vec<usize>> = match ordering {
+            TxnOrdering::Data => return Timelines::default(),
+            TxnOrdering::Process | TxnOrdering::Realtime => {
+                order.chunk_by(|a, b| group(*a) == group(*b)).map(<[usize]>::to_vec).collect()
             }
         };
-        let (mut places, mut before) =
-            (vec![Spot::default(); names.len()], vec![Spot::default(); names.len()]);
+        let (mut positions, mut successors) = (
+            vec![TimelinePosition::default(); txn_ids.len()],
+            vec![TimelinePosition::default(); txn_ids.len()],
+        );
         for (line, members) in lines.iter().enumerate() {
-            for (place, number) in members.iter().enumerate() {
-                places[*number] = Spot { line, place };
+            for (index, id) in members.iter().enumerate() {
+                positions[*id] = TimelinePosition { line, index };
                 let after = |end| members.partition_point(|other| txn(*other).invoked <= end);
-                before[*number] = Spot { line, place: txn(*number).ended().map_or(members.len(), after) };
+                successors[*id] =
+                    TimelinePosition { line, index: txn(*id).ended().map_or(members.len(), after) };
             }
         }
-        Lines { lines, places, before }
+        Timelines { lines, positions, successors }
     }
 
     /// Returns whether any transaction comes before another.
-    pub(super) fn order_any(&self) -> bool {
-        self.before.iter().any(|from| from.place < self.lines[from.line].len())
+    pub(super) fn has_edges(&self) -> bool {
+        self.successors.iter().any(|from| from.index < self.lines[from.line].len())
     }
 
-    /// Returns the position on the line from which on all transactions come after this one. `None` if the graph uses only dependencies between
-    /// reads and writes.
-    pub(super) fn after(&self, txn: usize) -> Option<Spot> {
-        self.before.get(txn).copied()
+    /// Returns the position at which the transactions that come after `txn` begin. `None` if the graph has only data dependencies.
+    pub(super) fn first_successor(&self, txn: usize) -> Option<TimelinePosition> {
+        self.successors.get(txn).copied()
     }
 
-    /// Returns whether `one` comes before `other`.
-    pub(super) fn is_before(&self, one: usize, other: usize) -> bool {
-        self.after(one).is_some_and(|from| {
-            let at = self.places[other];
-            from.line == at.line && from.place <= at.place
+    /// Returns whether `a` comes before `b`.
+    pub(super) fn is_before(&self, a: usize, b: usize) -> bool {
+        self.first_successor(a).is_some_and(|from| {
+            let position = self.positions[b];
+            from.line == position.line && from.index <= position.index
         })
     }
 }
 
 /// Which edges a path through the graph may use.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Ways {
-    /// The last type of dependency that a path may use, in the order of [`Bond`].
-    pub(super) most: Bond,
-    /// Whether a path may use the order in real time or of each client (see [`Lines`]).
-    pub(super) tie: bool,
+pub(super) struct EdgeFilter {
+    /// The last type of dependency that a path may use, in the order of [`Dependency`].
+    pub(super) max_dependency: Dependency,
+    /// Whether a path may use the order in real time or of each client (see [`Timelines`]).
+    pub(super) use_timelines: bool,
     /// Whether two anti-dependencies must not be adjacent. Each transaction then has two states: reached by an anti-dependency, or
     /// not.
-    pub(super) apart: bool,
+    pub(super) nonadjacent_rw: bool,
 }
 
-impl Ways {
-    const ALL: Ways = Ways { most: Bond::Rw, tie: true, apart: false };
+impl EdgeFilter {
+    const ALL: EdgeFilter =
+        EdgeFilter { max_dependency: Dependency::Rw, use_timelines: true, nonadjacent_rw: false };
 
-    fn layers(self) -> usize {
-        1 + usize::from(self.apart)
+    fn states_per_txn(self) -> usize {
+        1 + usize::from(self.nonadjacent_rw)
     }
 
     /// Returns the search state of a transaction that a path reached by this dependency.
-    pub(super) fn state(self, txn: usize, bond: Option<Bond>) -> usize {
-        txn * self.layers() + usize::from(self.apart && bond == Some(Bond::Rw))
+    pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
+        txn * self.states_per_txn() + usize::from(self.nonadjacent_rw && dependency == Some(Dependency::Rw))
     }
 
     /// Returns the transaction that a search state belongs to.
     pub(super) fn txn(self, state: usize) -> usize {
-        state / self.layers()
+        state / self.states_per_txn()
     }
 
     /// Returns whether a path that has reached this state may use this dependency next.
-    pub(super) fn allow(self, state: usize, bond: Bond) -> bool {
-        bond <= self.most && !(self.apart && bond == Bond::Rw && state % 2 == 1)
+    pub(super) fn allows(self, state: usize, dependency: Dependency) -> bool {
+        dependency <= self.max_dependency
+            && !(self.nonadjacent_rw && dependency == Dependency::Rw && state % 2 == 1)
     }
 }
 
 impl<'a> Graph<'a> {
     /// Creates the graph of a whole history.
-    pub(super) fn of<S: Store>(history: &History<'_, S>, links: &[Link<'a>], tie: Tie) -> Graph<'a> {
-        let names: Vec<usize> = (0..history.txns.len()).collect();
-        let mut from = vec![Vec::new(); names.len()];
-        links.iter().for_each(|link| from[link.from].push(*link));
-        Graph { links: from, lines: Lines::of(history, &names, tie), names }
+    pub(super) fn new<S: Store>(
+        history: &History<'_, S>,
+        links: &[TxnLink<'a>],
+        ordering: TxnOrdering,
+    ) -> Graph<'a> {
+        let txn_ids: Vec<usize> = (0..history.txns.len()).collect();
+        let mut outgoing = vec![Vec::new(); txn_ids.len()];
+        links.iter().for_each(|link| outgoing[link.from].push(*link));
+        Graph { links: outgoing, timelines: Timelines::new(history, &txn_ids, ordering), txn_ids }
     }
 
     /// Returns the strongly connected components with more than one transaction, each as a separate graph.
-    pub(super) fn cyclic_components<S: Store>(&self, history: &History<'_, S>, tie: Tie) -> Vec<Graph<'a>> {
-        let components = self.components(Ways::ALL);
+    pub(super) fn cyclic_components<S: Store>(
+        &self,
+        history: &History<'_, S>,
+        ordering: TxnOrdering,
+    ) -> Vec<Graph<'a>> {
+        let components = self.components(EdgeFilter::ALL);
         let mut order: Vec<usize> = (0..self.links.len()).collect();
         order.sort_by_key(|txn| (components[*txn], *txn));
-        let knots = order.chunk_by(|one, other| components[*one] == components[*other]);
-        let mut knots: Vec<Graph<'a>> = knots
+        let cyclic = order.chunk_by(|a, b| components[*a] == components[*b]);
+        let mut cyclic: Vec<Graph<'a>> = cyclic
             .filter(|members| members.len() > 1)
-            .map(|members| self.part(members, history, tie))
+            .map(|members| self.subgraph(members, history, ordering))
             .collect();
-        knots.sort_by_key(|knot| knot.names[0]);
-        knots
+        cyclic.sort_by_key(|component| component.txn_ids[0]);
+        cyclic
     }
 
     /// Creates the graph of these transactions, which must be sorted.
-    fn part<S: Store>(&self, members: &[usize], history: &History<'_, S>, tie: Tie) -> Graph<'a> {
-        let inside = |link: &Link<'a>| {
+    fn subgraph<S: Store>(
+        &self,
+        members: &[usize],
+        history: &History<'_, S>,
+        ordering: TxnOrdering,
+    ) -> Graph<'a> {
+        let renumber = |link: &TxnLink<'a>| {
             let to = members.binary_search(&link.to).ok()?;
-            Some(Link { from: members.binary_search(&link.from).ok()?, to, ..*link })
+            Some(TxnLink { from: members.binary_search(&link.from).ok()?, to, ..*link })
         };
-        let links = members.iter().map(|txn| self.links[*txn].iter().filter_map(inside).collect()).collect();
-        let names: Vec<usize> = members.iter().map(|txn| self.names[*txn]).collect();
-        Graph { links, lines: Lines::of(history, &names, tie), names }
+        let links =
+            members.iter().map(|txn| self.links[*txn].iter().filter_map(renumber).collect()).collect();
+        let txn_ids: Vec<usize> = members.iter().map(|txn| self.txn_ids[*txn]).collect();
+        Graph { links, timelines: Timelines::new(history, &txn_ids, ordering), txn_ids }
     }
 
     /// Returns the number of the strongly connected component of each search state. Components that can be reached from a component
     /// have smaller numbers.
-    pub(super) fn components(&self, ways: Ways) -> Vec<u32> {
-        let states = self.links.len() * ways.layers();
-        let mut arcs: Vec<Vec<usize>> = (0..states)
+    pub(super) fn components(&self, filter: EdgeFilter) -> Vec<u32> {
+        let states = self.links.len() * filter.states_per_txn();
+        let mut edges: Vec<Vec<usize>> = (0..states)
             .map(|state| {
-                let links = self.links[ways.txn(state)].iter().filter(|link| ways.allow(state, link.bond));
-                links.map(|link| ways.state(link.to, Some(link.bond))).collect()
+                let links =
+                    self.links[filter.txn(state)].iter().filter(|link| filter.allows(state, link.dependency));
+                links.map(|link| filter.state(link.to, Some(link.dependency))).collect()
             })
             .collect();
-        if ways.tie {
+        if filter.use_timelines {
             // Each position on a line is an extra vertex, with edges to the next position and to the transaction at this position.
-            let firsts: Vec<usize> = self
-                .lines
+            let line_starts: Vec<usize> = self
+                .timelines
                 .lines
                 .iter()
                 .scan(states, |next, line| Some(std::mem::replace(next, *next + line.len())))
                 .collect();
-            for (state, arcs) in arcs.iter_mut().enumerate() {
-                let after = self.lines.after(ways.txn(state));
-                arcs.extend(
+            for (state, edges) in edges.iter_mut().enumerate() {
+                let after = self.timelines.first_successor(filter.txn(state));
+                edges.extend(
                     after
-                        .filter(|from| from.place < self.lines.lines[from.line].len())
-                        .map(|from| firsts[from.line] + from.place),
+                        .filter(|from| from.index < self.timelines.lines[from.line].len())
+                        .map(|from| line_starts[from.line] + from.index),
                 );
             }
-            for line in &self.lines.lines {
-                for (place, txn) in line.iter().enumerate() {
-                    let next = (place + 1 < line.len()).then_some(arcs.len() + 1);
-                    arcs.push([ways.state(*txn, None)].into_iter().chain(next).collect());
+            for line in &self.timelines.lines {
+                for (index, txn) in line.iter().enumerate() {
+                    let next = (index + 1 < line.len()).then_some(edges.len() + 1);
+                    edges.push([filter.state(*txn, None)].into_iter().chain(next).collect());
                 }
             }
         }
-        let mut components = components(&arcs);
+        let mut components = tarjan(&edges);
         components.truncate(states);
         components
     }
 }
 
 /// Finds strongly connected components with Tarjan's algorithm, without recursion.
-fn components(arcs: &[Vec<usize>]) -> Vec<u32> {
-    const NEW: usize = usize::MAX;
-    let (mut found, mut low) = (vec![NEW; arcs.len()], vec![0; arcs.len()]);
-    let (mut component, mut count) = (vec![u32::MAX; arcs.len()], 0);
-    let (mut open, mut path, mut next) = (Vec::new(), Vec::new(), 0);
-    for root in 0..arcs.len() {
-        if found[root] != NEW {
+fn tarjan(edges: &[Vec<usize>]) -> Vec<u32> {
+    const UNVISITED: usize = usize::MAX;
+    let (mut preorder, mut low) = (vec![UNVISITED; edges.len()], vec![0; edges.len()]);
+    let (mut component, mut count) = (vec![u32::MAX; edges.len()], 0);
+    let (mut stack, mut path, mut next) = (Vec::new(), Vec::new(), 0);
+    for root in 0..edges.len() {
+        if preorder[root] != UNVISITED {
             continue;
         }
         path.push((root, 0));
-        while let Some((at, taken)) = path.pop() {
-            if taken == 0 {
-                (found[at], low[at]) = (next, next);
+        while let Some((vertex, next_edge)) = path.pop() {
+            if next_edge == 0 {
+                (preorder[vertex], low[vertex]) = (next, next);
                 next += 1;
-                open.push(at);
+                stack.push(vertex);
             }
-            if let Some(to) = arcs[at].get(taken) {
-                path.push((at, taken + 1));
-                if found[*to] == NEW {
+            if let Some(to) = edges[vertex].get(next_edge) {
+                path.push((vertex, next_edge + 1));
+                if preorder[*to] == UNVISITED {
                     path.push((*to, 0));
                 } else if component[*to] == u32::MAX {
-                    low[at] = low[at].min(found[*to]);
+                    low[vertex] = low[vertex].min(preorder[*to]);
                 }
                 continue;
             }
-            if low[at] == found[at] {
-                while let Some(member) = open.pop() {
+            if low[vertex] == preorder[vertex] {
+                while let Some(member) = stack.pop() {
                     component[member] = count;
-                    if member == at {
+                    if member == vertex {
                         break;
                     }
                 }
                 count += 1;
             }
             if let Some((parent, _)) = path.last() {
-                low[*parent] = low[*parent].min(low[at]);
+                low[*parent] = low[*parent].min(low[vertex]);
             }
         }
     }

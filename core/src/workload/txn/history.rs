@@ -15,7 +15,7 @@ use crate::workload::{Entry, HistoryIndex, Outcome};
 
 /// Outcome of a transaction, in Jepsen's terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum TxnStatus {
     Ok,
     Info,
     Fail,
@@ -29,15 +29,15 @@ pub(super) struct Transaction<'a, S: Store> {
     pub(super) invoked: HistoryIndex,
     /// When the client learned the outcome.
     pub(super) completed: HistoryIndex,
-    pub(super) fate: Fate,
+    pub(super) status: TxnStatus,
     pub(super) steps: &'a [Step<S>],
     /// Whether the response contains other steps than the request.
-    pub(super) has_other_steps: bool,
+    pub(super) has_wrong_steps: bool,
 }
 
 /// A write of a key.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Write {
+pub(super) struct KeyWrite {
     pub(super) txn: usize,
     /// Position of the write among the steps of its transaction.
     pub(super) step: usize,
@@ -47,7 +47,7 @@ pub(super) struct Write {
 
 /// A read of a key that was answered.
 #[derive(Clone, Debug)]
-pub(super) struct Read<'a, S: Store> {
+pub(super) struct KeyRead<'a, S: Store> {
     pub(super) txn: usize,
     pub(super) step: usize,
     pub(super) seen: Option<&'a S::Held>,
@@ -57,10 +57,10 @@ pub(super) struct Read<'a, S: Store> {
 
 /// All writes and reads of a key.
 #[derive(Clone, Debug)]
-pub(super) struct Key<'a, S: Store> {
+pub(super) struct KeyAccesses<'a, S: Store> {
     /// Writes by value.
-    pub(super) writes: IndexMap<&'a Value, Write, BuildWordHasher>,
-    pub(super) reads: Vec<Read<'a, S>>,
+    pub(super) writes: IndexMap<&'a Value, KeyWrite, BuildWordHasher>,
+    pub(super) reads: Vec<KeyRead<'a, S>>,
 }
 
 /// A history of transactions.
@@ -68,42 +68,41 @@ pub(super) struct Key<'a, S: Store> {
 pub struct History<'a, S: Store> {
     /// In the order of invocation.
     pub(super) txns: Vec<Transaction<'a, S>>,
-    pub(super) keys: IndexMap<&'a Value, Key<'a, S>, BuildWordHasher>,
+    pub(super) keys: IndexMap<&'a Value, KeyAccesses<'a, S>, BuildWordHasher>,
     /// A key with a value that was written to it twice. Reads of this value cannot be assigned to one of the writes.
-    pub(super) twice: Option<(&'a Value, &'a Value)>,
+    pub(super) duplicate_write: Option<(&'a Value, &'a Value)>,
 }
 
 impl<'a, S: Store> History<'a, S> {
-    pub(super) fn of(entries: &'a [Entry<Request<S>, Response<S>>]) -> History<'a, S> {
-        let txns = entries.iter().map(Transaction::of).collect();
-        let mut history = History { txns, keys: IndexMap::default(), twice: None };
-        for number in 0..history.txns.len() {
-            history.add(number);
+    pub(super) fn from_entries(entries: &'a [Entry<Request<S>, Response<S>>]) -> History<'a, S> {
+        let txns = entries.iter().map(Transaction::from_entry).collect();
+        let mut history = History { txns, keys: IndexMap::default(), duplicate_write: None };
+        for txn in 0..history.txns.len() {
+            history.index_txn(txn);
         }
         history
     }
 
-    fn add(&mut self, number: usize) {
-        let Transaction { steps, fate, .. } = self.txns[number];
-        for (place, step) in steps.iter().enumerate() {
-            let again = |others: &[Step<S>], writes: bool| {
-                others
-                    .iter()
-                    .any(|it| it.key() == step.key() && (!writes || matches!(it, Step::Write { .. })))
+    fn index_txn(&mut self, txn: usize) {
+        let Transaction { steps, status, .. } = self.txns[txn];
+        for (index, step) in steps.iter().enumerate() {
+            let uses_key = |others: &[Step<S>], writes_only: bool| {
+                others.iter().any(|other| {
+                    other.key() == step.key() && (!writes_only || matches!(other, Step::Write { .. }))
+                })
             };
-            let new = || Key { writes: IndexMap::default(), reads: Vec::new() };
+            let new = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
             let key = self.keys.entry(step.key()).or_insert_with(new);
             match step {
                 Step::Write { value, .. } => {
-                    let write =
-                        Write { txn: number, step: place, is_last: !again(&steps[place + 1..], true) };
+                    let write = KeyWrite { txn, step: index, is_last: !uses_key(&steps[index + 1..], true) };
                     if key.writes.insert(value, write).is_some() {
-                        self.twice.get_or_insert((step.key(), value));
+                        self.duplicate_write.get_or_insert((step.key(), value));
                     }
                 }
-                Step::Read { seen, .. } if fate == Fate::Ok => {
-                    let is_first = !again(&steps[..place], false);
-                    key.reads.push(Read { txn: number, step: place, seen: seen.as_ref(), is_first });
+                Step::Read { seen, .. } if status == TxnStatus::Ok => {
+                    let is_first = !uses_key(&steps[..index], false);
+                    key.reads.push(KeyRead { txn, step: index, seen: seen.as_ref(), is_first });
                 }
                 Step::Read { .. } => {}
             }
@@ -112,10 +111,12 @@ impl<'a, S: Store> History<'a, S> {
 
     /// Describes a transaction in reports by its client, node and time.
     pub(super) fn describe_transaction(&self, txn: usize) -> String {
-        let Transaction { client, node, invoked, completed, fate, .. } = &self.txns[txn];
-        match fate {
-            Fate::Ok | Fate::Fail => format!("{client} at {node}, {} to {}", invoked.at, completed.at),
-            Fate::Info => format!("{client} at {node}, {}, unanswered", invoked.at),
+        let Transaction { client, node, invoked, completed, status, .. } = &self.txns[txn];
+        match status {
+            TxnStatus::Ok | TxnStatus::Fail => {
+                format!("{client} at {node}, {} to {}", invoked.at, completed.at)
+            }
+            TxnStatus::Info => format!("{client} at {node}, {}, unanswered", invoked.at),
         }
     }
 }
@@ -123,26 +124,26 @@ impl<'a, S: Store> History<'a, S> {
 impl<'a, S: Store> Transaction<'a, S> {
     /// Returns when the transaction had certainly taken effect.
     pub(super) fn ended(&self) -> Option<HistoryIndex> {
-        (self.fate == Fate::Ok).then_some(self.completed)
+        (self.status == TxnStatus::Ok).then_some(self.completed)
     }
 
-    fn of(entry: &'a Entry<Request<S>, Response<S>>) -> Transaction<'a, S> {
-        let Request::Txn { txn: asked } = &entry.request;
-        let (fate, steps) = match &entry.outcome {
-            Outcome::Ok(Response::TxnOk { txn }) => (Fate::Ok, txn),
-            Outcome::Fail(_) => (Fate::Fail, asked),
-            Outcome::Info(_) | Outcome::Open => (Fate::Info, asked),
+    fn from_entry(entry: &'a Entry<Request<S>, Response<S>>) -> Transaction<'a, S> {
+        let Request::Txn { txn: requested } = &entry.request;
+        let (status, steps) = match &entry.outcome {
+            Outcome::Ok(Response::TxnOk { txn }) => (TxnStatus::Ok, txn),
+            Outcome::Fail(_) => (TxnStatus::Fail, requested),
+            Outcome::Info(_) | Outcome::Open => (TxnStatus::Info, requested),
         };
-        let is_asked =
-            steps.len() == asked.len() && steps.iter().zip(asked).all(|(step, asked)| step.asks_as(asked));
+        let matches_request = steps.len() == requested.len()
+            && steps.iter().zip(requested).all(|(step, requested)| step.asks_as(requested));
         Transaction {
             client: entry.client,
             node: entry.node,
             invoked: entry.invoked,
             completed: entry.completed,
-            fate,
+            status,
             steps,
-            has_other_steps: !is_asked,
+            has_wrong_steps: !matches_request,
         }
     }
 }

@@ -6,12 +6,12 @@
 //! client if it respects sessions.
 
 use super::config::Config;
-use super::evidence::{Case, InElle, Rigour, VersionOrder};
-use super::findings::Findings;
-use super::history::{Fate, History};
-use super::kind::{Kind, Shape, Tie};
+use super::evidence::{Anomaly, InElle, Rigour, VersionOrder};
+use super::findings::TxnFindings;
+use super::history::{History, TxnStatus};
+use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::{self, Model};
-use super::results::{Figures, counts};
+use super::results::{Figures, count_by_kind};
 use super::step::Store;
 use super::{Request, Response};
 use crate::base::figure::Times;
@@ -50,87 +50,92 @@ pub(super) fn judge<S: Store>(
     config: &Config,
     entries: &[Entry<Request<S>, Response<S>>],
 ) -> Judged<Figures<S>> {
-    let history = History::of(entries);
-    let (models, tie) = (&config.consistency_models[..], model::tie(&config.consistency_models));
-    let found = Findings::of(&history, tie, S::evidence(&history, Rigour::Elle));
-    let elle = found.in_elle();
-    let strict = if S::LEARNS_MORE { learn_more(&history, models, tie) } else { found };
-    let wrong = strict.wrong(models);
-    let acknowledged = history.txns.iter().filter(|txn| txn.fate == Fate::Ok).count();
-    let times = history.txns.iter().filter_map(|txn| Some(Some(txn.ended()?.at.since(txn.invoked.at))));
-    let times = Times::new("time_to_answer", times);
-    let maelstrom = by_elle::<S>(&history, &elle, elle.forbidden(models).is_empty());
+    let history = History::from_entries(entries);
+    let (models, ordering) =
+        (&config.consistency_models[..], model::required_ordering(&config.consistency_models));
+    let findings = TxnFindings::new(&history, ordering, S::evidence(&history, Rigour::Elle));
+    let elle = findings.seen_by_elle();
+    let strict = if S::INFERS_BEYOND_ELLE { strict_findings(&history, models, ordering) } else { findings };
+    let violations = strict.violations(models);
+    let acknowledged = history.txns.iter().filter(|txn| txn.status == TxnStatus::Ok).count();
+    let latencies = history.txns.iter().filter_map(|txn| Some(Some(txn.ended()?.at.since(txn.invoked.at))));
+    let latencies = Times::new("time_to_answer", latencies);
+    let maelstrom = elle_verdict::<S>(&history, &elle, elle.forbidden(models).is_empty());
     Judged {
-        strict: match wrong.is_empty() {
+        strict: match violations.is_empty() {
             false => Verdict::Fail,
-            true if acknowledged == 0 || history.twice.is_some() => Verdict::Unknown,
+            true if acknowledged == 0 || history.duplicate_write.is_some() => Verdict::Unknown,
             true => Verdict::Pass,
         },
         maelstrom,
-        problems: problems(&history, &wrong),
+        problems: problems(&history, &violations),
         metrics: vec![
             ("attempts", Metric::Count(history.txns.len() as u64)),
             ("acknowledged", Metric::Count(acknowledged as u64)),
-            ("anomalies", Metric::Count(wrong.len() as u64)),
-            ("time_to_answer_p50", times.quantile(500)),
-            ("time_to_answer_p99", times.quantile(990)),
-            ("time_to_answer_max", times.quantile(1_000)),
+            ("anomalies", Metric::Count(violations.len() as u64)),
+            ("time_to_answer_p50", latencies.quantile(500)),
+            ("time_to_answer_p99", latencies.quantile(990)),
+            ("time_to_answer_max", latencies.quantile(1_000)),
         ],
-        rows: rows(&history, &wrong, &times),
-        times: vec![times],
-        figures: Figures::new(&history, maelstrom, models, &elle, &wrong),
+        rows: rows(&history, &violations, &latencies),
+        times: vec![latencies],
+        figures: Figures::new(&history, maelstrom, models, &elle, &violations),
     }
 }
 
 /// Returns the anomalies that follow if more is inferred from the history than Elle infers.
-fn learn_more<S: Store>(history: &History<'_, S>, models: &[Model], tie: Tie) -> Findings {
-    let find = |order| Findings::of(history, tie, S::evidence_by_order(history, order));
-    let (by_writes, by_all) = match tie {
-        Tie::Data => return find(VersionOrder::Data),
-        Tie::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
-        Tie::Realtime => (VersionOrder::WriteTimes, VersionOrder::AllTimes),
+fn strict_findings<S: Store>(
+    history: &History<'_, S>,
+    models: &[Model],
+    ordering: TxnOrdering,
+) -> TxnFindings {
+    let find = |order| TxnFindings::new(history, ordering, S::evidence_by_order(history, order));
+    let (by_writes, by_all) = match ordering {
+        TxnOrdering::Data => return find(VersionOrder::Data),
+        TxnOrdering::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
+        TxnOrdering::Realtime => (VersionOrder::WriteTimes, VersionOrder::AllTimes),
     };
     // In weaker models a transaction may read an older version than one that came before it in real time or at the same client.
-    let orders_reads = models.iter().any(|model| model.forbids(Kind::Cycle(tie, Shape::Single)));
+    let orders_reads = models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::Single)));
     let by_all = orders_reads.then(|| find(by_all));
     match by_all {
-        Some(found) if found.wrong(models).is_empty() => found,
+        Some(findings) if findings.violations(models).is_empty() => findings,
         by_all => {
-            let found = find(by_writes);
+            let findings = find(by_writes);
             // Anomalies that show without the times of reads are easier to understand.
-            by_all.filter(|_| found.wrong(models).is_empty()).unwrap_or(found)
+            by_all.filter(|_| findings.violations(models).is_empty()).unwrap_or(findings)
         }
     }
 }
 
 /// Returns Maelstrom's verdict.
-fn by_elle<S: Store>(history: &History<'_, S>, elle: &Findings, passes: bool) -> Verdict {
-    let is_lost = elle.cases.iter().any(|case| case.in_elle == InElle::Crash);
+fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, passes: bool) -> Verdict {
+    let crashes = elle.anomalies.iter().any(|anomaly| anomaly.in_elle == InElle::Crash);
     match passes {
-        _ if is_lost || history.twice.is_some() => Verdict::Unknown,
+        _ if crashes || history.duplicate_write.is_some() => Verdict::Unknown,
         false => Verdict::Fail,
-        true if elle.is_empty => S::EMPTY,
+        true if elle.is_graph_empty => S::EMPTY,
         true => Verdict::Pass,
     }
 }
 
 /// Returns one problem for each kind of anomaly, with its smallest case. For the worst kind, further problems describe the steps of
 /// the cycle.
-fn problems<S: Store>(history: &History<'_, S>, wrong: &[&Case]) -> Vec<Problem> {
+fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
-    for cases in wrong.chunk_by(|one, other| one.kind == other.kind) {
-        let kind = cases[0].kind.to_string();
-        let more = match cases.len() {
+    for anomalies in violations.chunk_by(|a, b| a.kind == b.kind) {
+        let kind = anomalies[0].kind.to_string();
+        let more = match anomalies.len() {
             1 => String::new(),
             count => format!(" (and {} more of this kind)", count - 1),
         };
-        let (first, steps) = cases[0].description.split_first().expect("every anomaly has a description");
+        let (first, steps) = anomalies[0].description.split_first().expect("every anomaly has a description");
         let problem = |text: String| Problem { kind: kind.clone().into(), text, value: None };
         let steps: &[String] = if problems.is_empty() { steps } else { &[] };
         problems.push(problem(format!("{kind}: {first}{more}")));
         problems.extend(steps.iter().cloned().map(problem));
     }
-    if let Some((key, value)) = history.twice {
+    if let Some((key, value)) = history.duplicate_write {
         let text = format!(
             "{value} is written to key {key} twice, so it is unknown which of the writes a read saw; write a different value each time"
         );
@@ -139,23 +144,27 @@ fn problems<S: Store>(history: &History<'_, S>, wrong: &[&Case]) -> Vec<Problem>
     problems
 }
 
-fn rows<S: Store>(history: &History<'_, S>, wrong: &[&Case], times: &Times) -> Vec<(&'static str, String)> {
-    let count = |fate| history.txns.iter().filter(|txn| txn.fate == fate).count();
+fn rows<S: Store>(
+    history: &History<'_, S>,
+    violations: &[&Anomaly],
+    latencies: &Times,
+) -> Vec<(&'static str, String)> {
+    let count = |status| history.txns.iter().filter(|txn| txn.status == status).count();
     let txns = format!(
         "{} requested: {} acknowledged, {} failed, {} with unknown outcome",
         history.txns.len(),
-        count(Fate::Ok),
-        count(Fate::Fail),
-        count(Fate::Info)
+        count(TxnStatus::Ok),
+        count(TxnStatus::Fail),
+        count(TxnStatus::Info)
     );
     let anomalies: Vec<String> =
-        counts(wrong).into_iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
+        count_by_kind(violations).into_iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
     let anomalies = if anomalies.is_empty() { "none".to_owned() } else { anomalies.join(", ") };
-    let [p50, p99, max] = [500, 990, 1_000].map(|at| match times.quantile(at) {
+    let [p50, p99, max] = [500, 990, 1_000].map(|permille| match latencies.quantile(permille) {
         Metric::Span(span) => span.as_millis().to_string(),
         other => other.to_string(),
     });
     let answers = format!("50 % within {p50} ms, 99 % within {p99} ms, all within {max} ms");
-    let answers = (times.count() > 0).then_some(("answers", answers));
+    let answers = (latencies.count() > 0).then_some(("answers", answers));
     [("transactions", txns), ("anomalies", anomalies)].into_iter().chain(answers).collect()
 }

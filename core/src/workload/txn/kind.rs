@@ -3,6 +3,7 @@
 //! Cycles are classified after Adya ("Weak Consistency", 1999): by the number of anti-dependencies (rw), and by whether two of them
 //! are adjacent. This module knows no transaction.
 
+pub use crate::former_names::kind::*;
 use std::fmt;
 
 use serde::{Serialize, Serializer};
@@ -34,12 +35,12 @@ pub enum Kind {
     /// Two transactions read the same version and both wrote the next one.
     LostUpdate,
     /// A dependency cycle: each transaction had to come before the next.
-    Cycle(Tie, Shape),
+    Cycle(TxnOrdering, Shape),
 }
 
 /// Which order a cycle uses in addition to the data dependencies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Tie {
+pub enum TxnOrdering {
     /// No other order: the cycle uses data dependencies only.
     Data,
     /// The order in which each client sent its requests.
@@ -73,24 +74,24 @@ impl Shape {
 }
 
 impl Kind {
-    /// Returns all kinds of cycles, worst first: those with data dependencies only, then those that also use the order `tie`, if
+    /// Returns all kinds of cycles, worst first: those with data dependencies only, then those that also use the order `ordering`, if
     /// there is one.
-    pub(super) fn cycles(tie: Tie) -> impl Iterator<Item = (Tie, Shape)> {
-        let ties = [Some(Tie::Data), (tie != Tie::Data).then_some(tie)];
-        ties.into_iter().flatten().flat_map(|tie| Shape::ALL.map(|shape| (tie, shape)))
+    pub(super) fn cycles(ordering: TxnOrdering) -> impl Iterator<Item = (TxnOrdering, Shape)> {
+        let orderings = [Some(TxnOrdering::Data), (ordering != TxnOrdering::Data).then_some(ordering)];
+        orderings.into_iter().flatten().flat_map(|ordering| Shape::ALL.map(|shape| (ordering, shape)))
     }
 
     /// Returns whether a history with this kind of anomaly also counts as a history with the kind `other`, by the definitions of
     /// the consistency models.
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {
-            (Kind::Cycle(tie, shape), Kind::Cycle(other_tie, other)) => {
-                tie <= other_tie && shape <= other && shape.has_rw() == other.has_rw()
+            (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other)) => {
+                ordering <= other_ordering && shape <= other && shape.has_rw() == other.has_rw()
             }
             (Kind::IncompatibleOrder | Kind::DirtyUpdate, Kind::G1a) => true,
             (Kind::FutureRead, Kind::Cycle(_, Shape::G1c)) => true,
             (Kind::LostUpdate, Kind::Cycle(_, Shape::G2)) => true,
-            (one, other) => one == other,
+            (kind, other) => kind == other,
         }
     }
 }
@@ -109,7 +110,7 @@ impl fmt::Display for Kind {
             Kind::G1b => "G1b",
             Kind::DirtyUpdate => "dirty-update",
             Kind::LostUpdate => "lost-update",
-            Kind::Cycle(tie, shape) => {
+            Kind::Cycle(ordering, shape) => {
                 let name = match shape {
                     Shape::G0 => "G0",
                     Shape::G1c => "G1c",
@@ -117,12 +118,12 @@ impl fmt::Display for Kind {
                     Shape::Nonadjacent => "G-nonadjacent-item",
                     Shape::G2 => "G2-item",
                 };
-                let tie = match tie {
-                    Tie::Data => "",
-                    Tie::Process => "-process",
-                    Tie::Realtime => "-realtime",
+                let ordering = match ordering {
+                    TxnOrdering::Data => "",
+                    TxnOrdering::Process => "-process",
+                    TxnOrdering::Realtime => "-realtime",
                 };
-                return f.pad(&format!("{name}{tie}"));
+                return f.pad(&format!("{name}{ordering}"));
             }
         };
         f.pad(name)

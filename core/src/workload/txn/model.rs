@@ -6,7 +6,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::kind::{Kind, Shape, Tie};
+use super::kind::{Kind, Shape, TxnOrdering};
 
 /// A consistency model. Models for single keys, such as "linearizable", are accepted but forbid nothing here, as in Maelstrom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
@@ -90,9 +90,8 @@ const ALL: [Model; 34] = [
 ];
 
 impl Model {
-    /// Returns the model with one of Elle's other names, most of which are Adya's. The keys of scenario files and Maelstrom's option have
-    /// the names of the variants.
-    pub(super) fn by_other_name(name: &str) -> Option<Model> {
+    /// Returns the model for one of Elle's aliases, most of which are Adya's. Scenario files and Maelstrom's option use the variant names.
+    pub(super) fn from_alias(name: &str) -> Option<Model> {
         Some(match name {
             "PL-1" => ReadUncommitted,
             "PL-2" => ReadCommitted,
@@ -155,10 +154,10 @@ impl Model {
     }
 
     /// Returns the anomalies that this model forbids in addition to those of weaker models.
-    fn forbids_itself(self) -> &'static [Kind] {
+    fn directly_forbidden(self) -> &'static [Kind] {
         use Kind::Cycle;
         use Shape::{G0, G1c, G2, Nonadjacent, Single};
-        use Tie::{Data, Process, Realtime};
+        use TxnOrdering::{Data, Process, Realtime};
         match self {
             ReadUncommitted => &[Cycle(Data, G0), Kind::DuplicateElements, Kind::CyclicVersions],
             ReadCommitted => &[Cycle(Data, G1c), Kind::G1a, Kind::G1b],
@@ -203,12 +202,12 @@ impl Model {
 
     /// Returns whether a history with this kind of anomaly violates the model.
     pub fn forbids(self, kind: Kind) -> bool {
-        self.forbids_itself().iter().any(|forbidden| kind.implies(*forbidden))
+        self.directly_forbidden().iter().any(|forbidden| kind.implies(*forbidden))
             || self.weaker().iter().any(|weaker| weaker.forbids(kind))
     }
 
     /// Returns the name that Maelstrom prints.
-    fn printed(self) -> String {
+    fn maelstrom_name(self) -> String {
         match self {
             StrictSerializable => "strong-serializable".to_owned(),
             other => serde_json::to_string(&other)
@@ -221,23 +220,24 @@ impl Model {
 
 /// Returns which order these models require in addition to the data dependencies. Real time includes the order of each client,
 /// because a client has one transaction at a time.
-pub(super) fn tie(models: &[Model]) -> Tie {
-    let minds = |tie| models.iter().any(|model| model.forbids(Kind::Cycle(tie, Shape::G0)));
-    match (minds(Tie::Realtime), minds(Tie::Process)) {
-        (true, _) => Tie::Realtime,
-        (false, true) => Tie::Process,
-        (false, false) => Tie::Data,
+pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
+    let respects = |ordering| models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::G0)));
+    match (respects(TxnOrdering::Realtime), respects(TxnOrdering::Process)) {
+        (true, _) => TxnOrdering::Realtime,
+        (false, true) => TxnOrdering::Process,
+        (false, false) => TxnOrdering::Data,
     }
 }
 
 /// Returns the names of the models that a history violates: first the weakest of them, then all others.
-pub(super) fn broken(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
-    let broken = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
-    let broken: Vec<Model> = ALL.into_iter().filter(broken).collect();
-    let is_weakest = |model: &Model| !broken.iter().any(|other| other != model && model.is_at_least(*other));
-    let (weakest, rest): (Vec<Model>, Vec<Model>) = broken.iter().partition(|model| is_weakest(model));
+pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
+    let is_violated = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
+    let violated: Vec<Model> = ALL.into_iter().filter(is_violated).collect();
+    let is_weakest =
+        |model: &Model| !violated.iter().any(|other| other != model && model.is_at_least(*other));
+    let (weakest, rest): (Vec<Model>, Vec<Model>) = violated.iter().partition(|model| is_weakest(model));
     let names = |models: Vec<Model>| {
-        let mut names: Vec<String> = models.into_iter().map(Model::printed).collect();
+        let mut names: Vec<String> = models.into_iter().map(Model::maelstrom_name).collect();
         names.sort_unstable();
         names
     };
@@ -248,7 +248,7 @@ pub(super) fn broken(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
 mod tests {
     use super::*;
     use Shape::*;
-    use Tie::*;
+    use TxnOrdering::*;
 
     fn forbidden(model: Model) -> Vec<String> {
         let plain = [
@@ -263,7 +263,7 @@ mod tests {
             Kind::LostUpdate,
         ];
         let cycles = Kind::cycles(Process).chain(Kind::cycles(Realtime).skip(5));
-        let all = plain.into_iter().chain(cycles.map(|(tie, shape)| Kind::Cycle(tie, shape)));
+        let all = plain.into_iter().chain(cycles.map(|(ordering, shape)| Kind::Cycle(ordering, shape)));
         let mut names: Vec<String> =
             all.filter(|kind| model.forbids(*kind)).map(|kind| kind.to_string()).collect();
         names.sort_unstable();
@@ -281,7 +281,7 @@ mod tests {
     const SNAPSHOT: &str = "internal lost-update G-single-item G-nonadjacent-item";
 
     #[test]
-    fn models_forbid_what_elle_says() {
+    fn models_forbid_the_same_anomalies_as_in_elle() {
         let check = |models: &[Model], texts: &[&str]| {
             for model in models {
                 assert_eq!(forbidden(*model), names(&texts.join(" ")), "{model:?}");
@@ -295,11 +295,11 @@ mod tests {
         check(&[SnapshotIsolation], &[UNCOMMITTED, COMMITTED, SNAPSHOT]);
         let serializable = [UNCOMMITTED, COMMITTED, SNAPSHOT, "G2-item"].join(" ");
         check(&[Serializable], &[&serializable]);
-        let with = |tie: &str| {
+        let cycle_names = |ordering: &str| {
             ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"]
-                .map(|name| format!("{name}-{tie}"))
+                .map(|name| format!("{name}-{ordering}"))
         };
-        let (process, realtime) = (with("process").join(" "), with("realtime").join(" "));
+        let (process, realtime) = (cycle_names("process").join(" "), cycle_names("realtime").join(" "));
         check(&[StrongSessionSerializable], &[&serializable, &process]);
         check(&[StrictSerializable], &[&serializable, &process, &realtime]);
         check(&[Linearizable, Sequential, Causal, Pram], &[]);
@@ -307,7 +307,7 @@ mod tests {
 
     #[test]
     fn the_weakest_broken_models_are_named_first() {
-        let not = |kind| broken(&[kind]).0.join(" ");
+        let weakest = |kind| violated_models(&[kind]).0.join(" ");
         for (kind, expected) in [
             (Kind::Cycle(Data, G0), "read-uncommitted"),
             (Kind::Cycle(Data, G1c), "read-committed"),
@@ -323,36 +323,37 @@ mod tests {
             (Kind::Cycle(Realtime, Single), "strong-snapshot-isolation"),
             (Kind::Cycle(Realtime, G2), "strong-serializable"),
         ] {
-            assert_eq!(not(kind), expected, "{kind}");
+            assert_eq!(weakest(kind), expected, "{kind}");
         }
         assert_eq!(
-            broken(&[Kind::Cycle(Data, G2)]).1,
+            violated_models(&[Kind::Cycle(Data, G2)]).1,
             ["serializable", "strong-serializable", "strong-session-serializable"]
         );
-        assert_eq!(broken(&[]), (vec![], vec![]));
+        assert_eq!(violated_models(&[]), (vec![], vec![]));
     }
 
     #[test]
     fn elles_other_names_are_accepted() {
         let config = |name: &str| {
             let json = format!(r#"{{ "consistency_models": ["{name}"] }}"#);
-            serde_json::from_str::<super::super::config::Config>(&json).map(|it| it.consistency_models[0])
+            serde_json::from_str::<super::super::config::Config>(&json)
+                .map(|config| config.consistency_models[0])
         };
         assert_eq!(config("strict-serializable").unwrap(), StrictSerializable);
         assert_eq!(config("strong-serializable").unwrap(), StrictSerializable);
         // What the results of a failed run name can be requested.
         for model in ALL {
-            assert_eq!(config(&model.printed()).unwrap(), model);
+            assert_eq!(config(&model.maelstrom_name()).unwrap(), model);
         }
         assert_eq!(config("PL-2.99").unwrap(), RepeatableRead);
         assert!(config("PL-4").unwrap_err().to_string().contains("expected one of `read-uncommitted`"));
     }
 
     #[test]
-    fn who_minds_time_looks_at_it() {
-        assert_eq!(tie(&[StrictSerializable]), Realtime);
-        assert_eq!(tie(&[StrongSessionSerializable, Serializable]), Process);
-        assert_eq!(tie(&[Serializable]), Data);
+    fn the_strongest_model_decides_the_required_ordering() {
+        assert_eq!(required_ordering(&[StrictSerializable]), Realtime);
+        assert_eq!(required_ordering(&[StrongSessionSerializable, Serializable]), Process);
+        assert_eq!(required_ordering(&[Serializable]), Data);
         assert!(
             ALL.windows(2).all(|pair| pair[0] < pair[1]),
             "ALL has each model once, in the order of the enum"

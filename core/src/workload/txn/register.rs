@@ -6,12 +6,12 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::evidence::{Bond, Evidence, InElle, InTime, Link, Rigour, VersionOrder};
-use super::history::{Fate, History, Key, Read, Write};
+use super::evidence::{Dependency, Evidence, InElle, OrderProof, Rigour, TxnLink, VersionOrder};
+use super::history::{History, KeyAccesses, KeyRead, KeyWrite, TxnStatus};
 use super::kind::Kind;
-use super::sessions::{VersionUse, cyclic_pairs, pairs_of_clients};
+use super::sessions::{VersionUse, find_cycle, session_pairs};
 use super::step::{NULL_IF_UNWRITTEN, Step, Store};
-use super::version_times::{OrderedPair, VersionTimes, contradiction, ordered_pairs};
+use super::version_times::{OrderedPair, VersionTimes, find_contradiction, ordered_pairs};
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 use crate::workload::Verdict;
@@ -30,7 +30,7 @@ impl Store for Registers {
     const EMPTY: Verdict = Verdict::Fail;
     const KEEPS_SELF_LINKS: bool = true;
     const FUTURE_READ_IN_ELLE: InElle = InElle::Missed;
-    const LEARNS_MORE: bool = true;
+    const INFERS_BEYOND_ELLE: bool = true;
     type Held = Value;
 
     fn written(_: Option<Value>, value: Value) -> Value {
@@ -55,42 +55,45 @@ impl Store for Registers {
 
 fn infer<'a>(history: &History<'a, Registers>, rigour: Rigour, order: VersionOrder) -> Evidence<'a> {
     let mut evidence = Evidence::default();
-    evidence.other_steps(history);
-    internal(history, &mut evidence);
-    let happened = happened(history, rigour);
+    evidence.check_response_steps(history);
+    check_internal(history, &mut evidence);
+    let committed = committed_txns(history, rigour);
     for (name, key) in &history.keys {
         for read in &key.reads {
             if let Some(value) = read.seen {
-                evidence.writer(history, (name, key), read, (value, true), || InElle::Missed);
+                evidence.check_writer(history, (name, key), read, (value, true), || InElle::Missed);
             }
         }
-        Versions { history, name, key, happened: &happened }.links(order, &mut evidence);
-        evidence.lost_updates(history, name, key);
+        RegisterVersions { history, name, key, committed: &committed }.add_links(order, &mut evidence);
+        evidence.check_lost_updates(history, name, key);
     }
     evidence
 }
 
 /// Finds reads that contradict the previous step of their transaction on the same key.
-fn internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<'a>) {
-    for (txn, it) in history.txns.iter().enumerate().filter(|(_, it)| it.fate == Fate::Ok) {
-        for (place, step) in it.steps.iter().enumerate() {
+fn check_internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<'a>) {
+    for (txn, transaction) in
+        history.txns.iter().enumerate().filter(|(_, transaction)| transaction.status == TxnStatus::Ok)
+    {
+        for (index, step) in transaction.steps.iter().enumerate() {
             let Step::Read { key, seen } = step else { continue };
-            let before = match it.steps[..place].iter().rev().find(|before| before.key() == key) {
-                Some(Step::Read { seen, .. }) => seen.as_ref(),
-                Some(Step::Write { value, .. }) => Some(value),
-                None => continue,
-            };
-            if before != seen.as_ref() {
-                let shown = |value: Option<&Value>| value.map_or("null".to_owned(), Value::to_string);
+            let previous =
+                match transaction.steps[..index].iter().rev().find(|previous| previous.key() == key) {
+                    Some(Step::Read { seen, .. }) => seen.as_ref(),
+                    Some(Step::Write { value, .. }) => Some(value),
+                    None => continue,
+                };
+            if previous != seen.as_ref() {
+                let display = |value: Option<&Value>| value.map_or("null".to_owned(), Value::to_string);
                 let text = format!(
                     "{} read key {key} as {}, but its own earlier step left {} there",
                     history.describe_transaction(txn),
-                    shown(seen.as_ref()),
-                    shown(before)
+                    display(seen.as_ref()),
+                    display(previous)
                 );
                 // Elle takes a read of null for no information.
-                let in_elle = if before.is_none() { InElle::Missed } else { InElle::Reported };
-                evidence.add_case(Kind::Internal, &[txn], text, in_elle);
+                let in_elle = if previous.is_none() { InElle::Missed } else { InElle::Reported };
+                evidence.report_with(Kind::Internal, &[txn], text, in_elle);
             }
         }
     }
@@ -98,49 +101,51 @@ fn internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<'a>) {
 
 /// Returns which transactions are known to have taken effect. For the strict verdict these include transactions without a response
 /// if one of their writes was read.
-fn happened(history: &History<'_, Registers>, rigour: Rigour) -> Vec<bool> {
-    let mut happened: Vec<bool> = history.txns.iter().map(|it| it.fate == Fate::Ok).collect();
+fn committed_txns(history: &History<'_, Registers>, rigour: Rigour) -> Vec<bool> {
+    let mut committed: Vec<bool> = history.txns.iter().map(|txn| txn.status == TxnStatus::Ok).collect();
     if rigour != Rigour::Elle {
         for key in history.keys.values() {
             for write in key.reads.iter().filter_map(|read| key.writes.get(read.seen?)) {
-                happened[write.txn] |= history.txns[write.txn].fate == Fate::Info;
+                committed[write.txn] |= history.txns[write.txn].status == TxnStatus::Info;
             }
         }
     }
-    happened
+    committed
 }
 
 /// Everything that is known about the versions of a key.
-struct Versions<'a, 'k> {
+struct RegisterVersions<'a, 'k> {
     history: &'k History<'a, Registers>,
     name: &'a Value,
-    key: &'k Key<'a, Registers>,
-    happened: &'k [bool],
+    key: &'k KeyAccesses<'a, Registers>,
+    committed: &'k [bool],
 }
 
-impl<'a> Versions<'a, '_> {
-    fn links(&self, order: VersionOrder, evidence: &mut Evidence<'a>) {
-        let link = |from, bond, before, after, to| Link::new((from, to), bond, self.name, (before, after));
+impl<'a> RegisterVersions<'a, '_> {
+    fn add_links(&self, order: VersionOrder, evidence: &mut Evidence<'a>) {
+        let link = |from, dependency, before, after, to| {
+            TxnLink::new((from, to), dependency, self.name, (before, after))
+        };
         let mut readers: IndexMap<Option<&'a Value>, Vec<usize>, BuildWordHasher> = IndexMap::default();
         for read in self.key.reads.iter().filter(|read| read.is_first) {
             readers.entry(read.seen).or_default().push(read.txn);
             if let Some(value) = read.seen
                 && let Some(from) = self.writer(value)
             {
-                evidence.link(link(from, Bond::Wr, Some(value), value, read.txn));
+                evidence.add_link(link(from, Dependency::Wr, Some(value), value, read.txn));
             }
         }
         let readers = |version: Option<&'a Value>| readers.get(&version).into_iter().flatten().copied();
         // The initial state, in which the key holds nothing, comes before all versions.
         for (after, to) in self.writers() {
-            readers(None).for_each(|from| evidence.link(link(from, Bond::Rw, None, after, to)));
+            readers(None).for_each(|from| evidence.add_link(link(from, Dependency::Rw, None, after, to)));
         }
-        let (follows, circle) = self.follows(evidence);
-        for (after, (before, to)) in follows.iter().filter(|_| !circle) {
-            let ww = self.writer(before).map(|from| (from, Bond::Ww));
-            let rw = readers(Some(before)).map(|from| (from, Bond::Rw));
-            for (from, bond) in ww.into_iter().chain(rw) {
-                evidence.link(link(from, bond, Some(before), after, *to));
+        let (predecessors, has_cycle) = self.predecessors(evidence);
+        for (after, (before, to)) in predecessors.iter().filter(|_| !has_cycle) {
+            let ww = self.writer(before).map(|from| (from, Dependency::Ww));
+            let rw = readers(Some(before)).map(|from| (from, Dependency::Rw));
+            for (from, dependency) in ww.into_iter().chain(rw) {
+                evidence.add_link(link(from, dependency, Some(before), after, *to));
             }
         }
         let times = |version: (&'a Value, usize)| {
@@ -150,28 +155,28 @@ impl<'a> Versions<'a, '_> {
             VersionOrder::Data => return,
             VersionOrder::WriteTimes | VersionOrder::AllTimes => {
                 let mut versions: Vec<VersionTimes<'a>> = self.writers().map(times).collect();
-                if let Some(pairs) = contradiction(&mut versions) {
-                    return self.back_and_forth(&pairs, evidence);
+                if let Some(pairs) = find_contradiction(&mut versions) {
+                    return self.report_cycle(&pairs, evidence);
                 }
                 ordered_pairs(&mut versions)
             }
             VersionOrder::ClientWrites | VersionOrder::ClientUses => {
-                let pairs = pairs_of_clients(self.history, self.uses(order));
-                if let Some(pairs) = cyclic_pairs(&pairs) {
-                    return self.back_and_forth(&pairs, evidence);
+                let pairs = session_pairs(self.history, self.uses(order));
+                if let Some(pairs) = find_cycle(&pairs) {
+                    return self.report_cycle(&pairs, evidence);
                 }
                 pairs
             }
         };
-        for OrderedPair { older, newer, newer_writer: to, in_time } in pairs {
+        for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
             let writer = self.writer(older);
             // If the writers themselves show the order, the graph has their dependency already, as one in real time.
-            let by_writers = writer == Some(in_time.ended) && in_time.began == to;
-            let seen_in_time = (!by_writers).then_some(in_time);
-            let ww = writer.filter(|_| !by_writers).map(|from| (from, Bond::Ww));
-            let rw = readers(Some(older)).map(|from| (from, Bond::Rw));
-            for (from, bond) in ww.into_iter().chain(rw) {
-                evidence.link(Link { seen_in_time, ..link(from, bond, Some(older), newer, to) });
+            let by_writers = writer == Some(proof.ended) && proof.began == to;
+            let proof = (!by_writers).then_some(proof);
+            let ww = writer.filter(|_| !by_writers).map(|from| (from, Dependency::Ww));
+            let rw = readers(Some(older)).map(|from| (from, Dependency::Rw));
+            for (from, dependency) in ww.into_iter().chain(rw) {
+                evidence.add_link(TxnLink { proof, ..link(from, dependency, Some(older), newer, to) });
             }
         }
     }
@@ -189,14 +194,15 @@ impl<'a> Versions<'a, '_> {
     }
 
     /// Describes versions that are all older than the next one, and the last one older than the first.
-    fn back_and_forth(&self, pairs: &[OrderedPair<'a>], evidence: &mut Evidence<'a>) {
-        let used = |txn: usize, version: &Value| {
+    fn report_cycle(&self, pairs: &[OrderedPair<'a>], evidence: &mut Evidence<'a>) {
+        let describe_use = |txn: usize, version: &Value| {
             let verb = if self.writer(version) == Some(txn) { "wrote" } else { "read" };
             format!("{}, {verb} {version}", self.history.describe_transaction(txn))
         };
-        let describe = |OrderedPair { older, newer, in_time: InTime { ended, began }, .. }: &OrderedPair<
-            'a,
-        >| { format!("{}, before {}", used(*ended, older), used(*began, newer)) };
+        let describe =
+            |OrderedPair { older, newer, proof: OrderProof { ended, began }, .. }: &OrderedPair<'a>| {
+                format!("{}, before {}", describe_use(*ended, older), describe_use(*began, newer))
+            };
         let versions: Vec<String> = pairs.iter().map(|pair| pair.older.to_string()).collect();
         let text = format!(
             "key {} went from {} and back, but each value was written only once: {}",
@@ -204,60 +210,61 @@ impl<'a> Versions<'a, '_> {
             versions.join(" to "),
             pairs.iter().map(describe).collect::<Vec<_>>().join("; ")
         );
-        let txns = pairs.iter().flat_map(|pair| [pair.in_time.ended, pair.in_time.began]);
+        let txns = pairs.iter().flat_map(|pair| [pair.proof.ended, pair.proof.began]);
         let txns: IndexSet<usize, BuildWordHasher> = txns.collect();
-        evidence.case(Kind::CyclicVersions, &txns.into_iter().collect::<Vec<usize>>(), text);
+        evidence.report(Kind::CyclicVersions, &txns.into_iter().collect::<Vec<usize>>(), text);
     }
 
     /// Returns the transaction whose last write of the key is this value, if it is known to have taken effect.
     fn writer(&self, value: &Value) -> Option<usize> {
-        self.key.writes.get(value).filter(|write| self.counts(write)).map(|write| write.txn)
+        self.key.writes.get(value).filter(|write| self.is_installed(write)).map(|write| write.txn)
     }
 
-    fn counts(&self, write: &Write) -> bool {
-        write.is_last && self.happened[write.txn]
+    /// Returns whether the write created a version: it is the last write of the key in a committed transaction.
+    fn is_installed(&self, write: &KeyWrite) -> bool {
+        write.is_last && self.committed[write.txn]
     }
 
     fn writers(&self) -> impl Iterator<Item = (&'a Value, usize)> {
-        let last = self.key.writes.iter().filter(|(_, write)| self.counts(write));
-        last.map(|(value, write)| (*value, write.txn))
+        let installed = self.key.writes.iter().filter(|(_, write)| self.is_installed(write));
+        installed.map(|(value, write)| (*value, write.txn))
     }
 
     /// Returns for each version the previous one, which its writer had read first, and whether these versions form a cycle.
-    fn follows(&self, evidence: &mut Evidence<'a>) -> (Follows<'a>, bool) {
-        let first = |read: &&Read<'a, Registers>| read.is_first;
-        let first: IndexMap<usize, &Value, BuildWordHasher> =
-            self.key.reads.iter().filter(first).filter_map(|read| Some((read.txn, read.seen?))).collect();
-        let follows: Follows<'a> = self
+    fn predecessors(&self, evidence: &mut Evidence<'a>) -> (Predecessors<'a>, bool) {
+        let is_first = |read: &&KeyRead<'a, Registers>| read.is_first;
+        let first_reads: IndexMap<usize, &Value, BuildWordHasher> =
+            self.key.reads.iter().filter(is_first).filter_map(|read| Some((read.txn, read.seen?))).collect();
+        let predecessors: Predecessors<'a> = self
             .writers()
-            .filter(|(_, txn)| self.history.txns[*txn].fate == Fate::Ok)
-            .filter_map(|(after, txn)| Some((after, (*first.get(&txn)?, txn))))
+            .filter(|(_, txn)| self.history.txns[*txn].status == TxnStatus::Ok)
+            .filter_map(|(after, txn)| Some((after, (*first_reads.get(&txn)?, txn))))
             .filter(|(after, (before, _))| after != before)
             .collect();
-        let mut sound: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
-        for start in follows.keys() {
-            let (mut path, mut at) = (IndexSet::<&Value, BuildWordHasher>::default(), *start);
-            while !sound.contains(at) && path.insert(at) {
-                let Some((before, _)) = follows.get(at) else { break };
-                at = before;
+        let mut acyclic: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
+        for start in predecessors.keys() {
+            let (mut path, mut current) = (IndexSet::<&Value, BuildWordHasher>::default(), *start);
+            while !acyclic.contains(current) && path.insert(current) {
+                let Some((before, _)) = predecessors.get(current) else { break };
+                current = before;
             }
-            if let Some(from) = path.get_index_of(at).filter(|_| follows.contains_key(at)) {
-                let circle: Vec<&Value> = path.iter().skip(from).copied().collect();
-                let txns: Vec<usize> = circle.iter().map(|version| follows[*version].1).collect();
-                let shown: Vec<String> = circle.iter().rev().map(|version| version.to_string()).collect();
+            if let Some(from) = path.get_index_of(current).filter(|_| predecessors.contains_key(current)) {
+                let cycle: Vec<&Value> = path.iter().skip(from).copied().collect();
+                let txns: Vec<usize> = cycle.iter().map(|version| predecessors[*version].1).collect();
+                let versions: Vec<String> = cycle.iter().rev().map(|version| version.to_string()).collect();
                 let text = format!(
                     "the versions of key {} form a cycle: each of {} was written after the previous one, and the first after the last",
                     self.name,
-                    shown.join(", ")
+                    versions.join(", ")
                 );
-                evidence.case(Kind::CyclicVersions, &txns, text);
-                return (follows, true);
+                evidence.report(Kind::CyclicVersions, &txns, text);
+                return (predecessors, true);
             }
-            sound.extend(path);
+            acyclic.extend(path);
         }
-        (follows, false)
+        (predecessors, false)
     }
 }
 
 /// For each version the previous one, and the transaction that wrote the version.
-type Follows<'a> = IndexMap<&'a Value, (&'a Value, usize), BuildWordHasher>;
+type Predecessors<'a> = IndexMap<&'a Value, (&'a Value, usize), BuildWordHasher>;

@@ -3,8 +3,8 @@
 use indexmap::IndexMap;
 use serde::Serialize;
 
-use super::evidence::{Case, InElle};
-use super::findings::Findings;
+use super::evidence::{Anomaly, InElle};
+use super::findings::TxnFindings;
 use super::history::{History, Transaction};
 use super::kind::{Kind, Shape};
 use super::model::{self, Model};
@@ -15,10 +15,10 @@ use crate::workload::Verdict;
 use crate::workload::validity::Validity;
 
 /// Maximum number of anomalies of one kind that are listed. The counts include all anomalies.
-const MOST_SHOWN: usize = 8;
+const MAX_LISTED_ANOMALIES: usize = 8;
 
 /// Maelstrom's name for a history in which no order between transactions is known.
-const EMPTY: &str = "empty-transaction-graph";
+const EMPTY_GRAPH: &str = "empty-transaction-graph";
 
 /// Maelstrom's results under its names, then our own.
 #[derive(Clone, Debug, Serialize)]
@@ -27,15 +27,15 @@ pub struct Figures<S: Store> {
     valid: Validity,
     /// Absent if the verdict is pass, as in Maelstrom.
     #[serde(flatten)]
-    found: Option<Found<S>>,
-    strict: Strict<S>,
+    found: Option<ElleFigures<S>>,
+    strict: StrictTxnFigures<S>,
 }
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(bound = "")]
-struct Found<S: Store> {
+struct ElleFigures<S: Store> {
     anomaly_types: Vec<String>,
-    anomalies: ByKind<Vec<Shown<S>>>,
+    anomalies: ByKind<Vec<AnomalyExample<S>>>,
     /// The weakest models that the history violates.
     not: Vec<String>,
     /// All stronger models that it therefore violates, too.
@@ -44,9 +44,9 @@ struct Found<S: Store> {
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(bound = "")]
-struct Strict<S: Store> {
+struct StrictTxnFigures<S: Store> {
     counts: ByKind<usize>,
-    anomalies: ByKind<Vec<Shown<S>>>,
+    anomalies: ByKind<Vec<AnomalyExample<S>>>,
 }
 
 type ByKind<T> = IndexMap<String, T, BuildWordHasher>;
@@ -54,14 +54,14 @@ type ByKind<T> = IndexMap<String, T, BuildWordHasher>;
 /// An anomaly: the transactions that are involved, and a description.
 #[derive(Clone, Debug, Serialize)]
 #[serde(bound = "")]
-struct Shown<S: Store> {
-    txns: Vec<ShownTransaction<S>>,
+struct AnomalyExample<S: Store> {
+    txns: Vec<TxnExample<S>>,
     told: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(bound = "")]
-struct ShownTransaction<S: Store> {
+struct TxnExample<S: Store> {
     /// Position in the history.
     index: u64,
     client: ClientId,
@@ -75,21 +75,21 @@ impl<S: Store> Figures<S> {
         history: &History<'_, S>,
         maelstrom: Verdict,
         models: &[Model],
-        elle: &Findings,
-        wrong: &[&Case],
+        elle: &TxnFindings,
+        violations: &[&Anomaly],
     ) -> Figures<S> {
         let forbidden = elle.forbidden(models);
-        let anomalies = shown(history, &forbidden, |case| name_in_elle(case, &elle.cases));
+        let anomalies = examples(history, &forbidden, |anomaly| name_in_elle(anomaly, &elle.anomalies));
         let found = (maelstrom != Verdict::Pass).then(|| {
-            let (not, also_not) = model::broken(&elle.kinds());
+            let (not, also_not) = model::violated_models(&elle.kinds());
             let mut anomaly_types: Vec<String> = anomalies.keys().cloned().collect();
-            anomaly_types.extend(elle.is_empty.then(|| EMPTY.to_owned()));
+            anomaly_types.extend(elle.is_graph_empty.then(|| EMPTY_GRAPH.to_owned()));
             anomaly_types.sort_unstable();
-            Found { anomaly_types, anomalies, not, also_not }
+            ElleFigures { anomaly_types, anomalies, not, also_not }
         });
-        let strict = Strict {
-            counts: counts(wrong),
-            anomalies: shown(history, wrong, |case| Some(case.kind.to_string())),
+        let strict = StrictTxnFigures {
+            counts: count_by_kind(violations),
+            anomalies: examples(history, violations, |anomaly| Some(anomaly.kind.to_string())),
         };
         Figures { valid: maelstrom.into(), found, strict }
     }
@@ -97,47 +97,45 @@ impl<S: Store> Figures<S> {
 
 /// Returns the name of an anomaly in Elle's results. If Elle only knows that a cycle exists, it names the model that this violates, unless
 /// another anomaly in `all` violates the model, too.
-fn name_in_elle(case: &Case, all: &[Case]) -> Option<String> {
-    let Kind::Cycle(_, shape) = case.kind else { return Some(case.kind.to_string()) };
-    let (name, model) = match (case.in_elle, shape) {
-        (InElle::OnlyThatItExists, Shape::G0) => ("strong-PL-1", Model::StrongReadUncommitted),
-        (InElle::OnlyThatItExists, Shape::G1c) => ("strong-PL-2", Model::StrongReadCommitted),
-        (InElle::OnlyThatItExists, Shape::Single | Shape::Nonadjacent) => {
+fn name_in_elle(anomaly: &Anomaly, all: &[Anomaly]) -> Option<String> {
+    let Kind::Cycle(_, shape) = anomaly.kind else { return Some(anomaly.kind.to_string()) };
+    let (name, model) = match (anomaly.in_elle, shape) {
+        (InElle::UnclassifiedCycle, Shape::G0) => ("strong-PL-1", Model::StrongReadUncommitted),
+        (InElle::UnclassifiedCycle, Shape::G1c) => ("strong-PL-2", Model::StrongReadCommitted),
+        (InElle::UnclassifiedCycle, Shape::Single | Shape::Nonadjacent) => {
             ("strong-snapshot-isolation", Model::StrongSnapshotIsolation)
         }
-        (InElle::OnlyThatItExists, Shape::G2) => ("PL-SS", Model::StrictSerializable),
-        (InElle::Reported | InElle::Missed | InElle::Crash, _) => return Some(case.kind.to_string()),
+        (InElle::UnclassifiedCycle, Shape::G2) => ("PL-SS", Model::StrictSerializable),
+        (InElle::Reported | InElle::Missed | InElle::Crash, _) => return Some(anomaly.kind.to_string()),
     };
-    let is_implied = |other: &Case| other.in_elle == InElle::Reported && model.forbids(other.kind);
+    let is_implied = |other: &Anomaly| other.in_elle == InElle::Reported && model.forbids(other.kind);
     (!all.iter().any(is_implied)).then(|| format!("{name}-cycle-exists"))
 }
 
 /// Returns the number of anomalies of each kind.
-pub(super) fn counts(cases: &[&Case]) -> ByKind<usize> {
-    let kinds = cases.chunk_by(|one, other| one.kind == other.kind);
-    kinds.map(|cases| (cases[0].kind.to_string(), cases.len())).collect()
+pub(super) fn count_by_kind(anomalies: &[&Anomaly]) -> ByKind<usize> {
+    let kinds = anomalies.chunk_by(|a, b| a.kind == b.kind);
+    kinds.map(|anomalies| (anomalies[0].kind.to_string(), anomalies.len())).collect()
 }
 
-fn shown<S: Store>(
+fn examples<S: Store>(
     history: &History<'_, S>,
-    cases: &[&Case],
-    name: impl Fn(&Case) -> Option<String>,
-) -> ByKind<Vec<Shown<S>>> {
-    let txn = |number: &usize| {
-        let Transaction { client, node, invoked, steps, .. } = &history.txns[*number];
+    anomalies: &[&Anomaly],
+    name: impl Fn(&Anomaly) -> Option<String>,
+) -> ByKind<Vec<AnomalyExample<S>>> {
+    let txn = |id: &usize| {
+        let Transaction { client, node, invoked, steps, .. } = &history.txns[*id];
         let (client, node) = (*client, *node);
-        ShownTransaction {
-            index: invoked.index,
-            client,
-            node,
-            at_ns: invoked.at.as_nanos(),
-            value: steps.to_vec(),
-        }
+        TxnExample { index: invoked.index, client, node, at_ns: invoked.at.as_nanos(), value: steps.to_vec() }
     };
-    let one =
-        |case: &&Case| Shown { txns: case.txns.iter().map(txn).collect(), told: case.description.clone() };
-    let kinds = cases.chunk_by(|one, other| one.kind == other.kind);
+    let example = |anomaly: &&Anomaly| AnomalyExample {
+        txns: anomaly.txns.iter().map(txn).collect(),
+        told: anomaly.description.clone(),
+    };
+    let kinds = anomalies.chunk_by(|a, b| a.kind == b.kind);
     kinds
-        .filter_map(|cases| Some((name(cases[0])?, cases.iter().take(MOST_SHOWN).map(one).collect())))
+        .filter_map(|anomalies| {
+            Some((name(anomalies[0])?, anomalies.iter().take(MAX_LISTED_ANOMALIES).map(example).collect()))
+        })
         .collect()
 }

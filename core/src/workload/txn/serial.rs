@@ -25,8 +25,8 @@ impl<S: Store> Serial<S> {
         match step {
             Step::Read { key, .. } => Step::Read { key: key.clone(), seen: self.0.get(key).cloned() },
             Step::Write { key, value } => {
-                let written = S::written(self.0.remove(key), value.clone());
-                self.0.insert(key.clone(), written);
+                let content = S::written(self.0.remove(key), value.clone());
+                self.0.insert(key.clone(), content);
                 step.clone()
             }
         }

@@ -6,7 +6,7 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::evidence::InTime;
+use super::evidence::OrderProof;
 use super::history::History;
 use super::register::Registers;
 use super::version_times::OrderedPair;
@@ -23,14 +23,14 @@ pub(super) struct VersionUse<'a> {
 }
 
 /// Returns the pairs of versions that a client used one after the other. Uses by the same transaction must be in its order.
-pub(super) fn pairs_of_clients<'a>(
+pub(super) fn session_pairs<'a>(
     history: &History<'_, Registers>,
     mut uses: Vec<VersionUse<'a>>,
 ) -> Vec<OrderedPair<'a>> {
     let txn = |version: &VersionUse<'_>| &history.txns[version.txn];
     uses.sort_by_key(|version| (txn(version).client, version.txn));
     let mut pairs = Vec::new();
-    for uses in uses.chunk_by(|one, other| txn(one).client == txn(other).client) {
+    for uses in uses.chunk_by(|a, b| txn(a).client == txn(b).client) {
         // An unanswered transaction may take effect later than the next ones of its client.
         let mut last_answered: Option<(&VersionUse<'a>, _)> = None;
         for newer in uses {
@@ -38,12 +38,12 @@ pub(super) fn pairs_of_clients<'a>(
                 && older.value != newer.value
                 && ended < txn(newer).invoked
             {
-                let in_time = InTime { ended: older.txn, began: newer.txn };
+                let proof = OrderProof { ended: older.txn, began: newer.txn };
                 pairs.push(OrderedPair {
                     older: older.value,
                     newer: newer.value,
                     newer_writer: newer.writer,
-                    in_time,
+                    proof,
                 });
             }
             last_answered = txn(newer).ended().map(|ended| (newer, ended)).or(last_answered);
@@ -53,24 +53,26 @@ pub(super) fn pairs_of_clients<'a>(
 }
 
 /// Returns pairs that form a cycle, if there are any: the newer version of each is the older one of the next.
-pub(super) fn cyclic_pairs<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
-    let mut newer: IndexMap<&Value, Vec<&OrderedPair<'a>>, BuildWordHasher> = IndexMap::default();
-    pairs.iter().for_each(|pair| newer.entry(pair.older).or_default().push(pair));
+pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
+    let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>, BuildWordHasher> = IndexMap::default();
+    pairs.iter().for_each(|pair| successors.entry(pair.older).or_default().push(pair));
     // A depth-first search. Versions that are done lead to no cycle.
     let mut done: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
-    for start in newer.keys() {
+    for start in successors.keys() {
         let mut path: Vec<&OrderedPair<'a>> = Vec::new();
         let mut on_path: IndexMap<&Value, usize, BuildWordHasher> = IndexMap::from_iter([(*start, 0)]);
-        while let Some((version, tried)) = on_path.last_mut() {
-            let next =
-                newer.get(*version).and_then(|pairs| pairs.get(*tried)).filter(|_| !done.contains(*version));
+        while let Some((version, next_edge)) = on_path.last_mut() {
+            let next = successors
+                .get(*version)
+                .and_then(|pairs| pairs.get(*next_edge))
+                .filter(|_| !done.contains(*version));
             let Some(pair) = next else {
                 done.insert(*version);
                 on_path.pop();
                 path.pop();
                 continue;
             };
-            *tried += 1;
+            *next_edge += 1;
             path.push(pair);
             match on_path.get_index_of(pair.newer) {
                 Some(first) => return Some(path[first..].iter().map(|pair| **pair).collect()),

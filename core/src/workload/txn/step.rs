@@ -28,12 +28,12 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     const WROTE: &'static str;
     /// Maelstrom's verdict on a history in which no order between transactions is known.
     const EMPTY: Verdict;
-    /// Whether Elle's graph is not empty if it only has transactions that depend on themselves.
+    /// Whether self-dependencies alone make Elle's graph non-empty.
     const KEEPS_SELF_LINKS: bool = false;
     /// What Elle does if a read shows a value that its own transaction writes only later.
     const FUTURE_READ_IN_ELLE: InElle = InElle::Reported;
     /// Whether more can be inferred about the order of versions than Elle infers with Maelstrom's options.
-    const LEARNS_MORE: bool = false;
+    const INFERS_BEYOND_ELLE: bool = false;
     /// Has no effect. Earlier versions had it.
     #[doc(hidden)]
     const INVENTED_IS_FATAL: bool = false;
@@ -44,9 +44,9 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     type Held: Data + Eq;
 
     /// Returns the content of a key after a value is written to it.
-    fn written(held: Option<Self::Held>, value: Value) -> Self::Held;
+    fn written(current: Option<Self::Held>, value: Value) -> Self::Held;
 
-    /// Completes the sentence that no client wrote this value, if the cause is probable.
+    /// Returns a hint at the probable cause, appended to the error that no client wrote this value. May be empty.
     fn advice(_value: &Value) -> &'static str {
         ""
     }
@@ -80,7 +80,7 @@ pub enum Step<S: Store> {
     },
 }
 
-/// What to do about a default value in place of null.
+/// Hint for nodes that return a default value instead of null.
 pub(super) const NULL_IF_UNWRITTEN: &str = "; return null for a key that was never written";
 
 /// JSON name of a read.
@@ -126,19 +126,21 @@ impl<S: Store> Serialize for Step<S> {
 
 impl<'de, S: Store> Deserialize<'de> for Step<S> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Step<S>, D::Error> {
-        let (word, key, last) = <(String, Value, Box<RawValue>)>::deserialize(deserializer)?;
-        match word.as_str() {
-            READ => Ok(Step::Read { key, seen: read(&last).map_err(|error| explain_default(error, &last))? }),
-            word if word == S::WRITE => Ok(Step::Write { key, value: read(&last)? }),
-            word => Err(de::Error::custom(format!(
-                "a step is [\"r\", key, null or what the key holds] or [\"{}\", key, value], but this one begins with {word:?}",
+        let (function, key, raw) = <(String, Value, Box<RawValue>)>::deserialize(deserializer)?;
+        match function.as_str() {
+            READ => {
+                Ok(Step::Read { key, seen: parse_raw(&raw).map_err(|error| explain_default(error, &raw))? })
+            }
+            function if function == S::WRITE => Ok(Step::Write { key, value: parse_raw(&raw)? }),
+            function => Err(de::Error::custom(format!(
+                "a step is [\"r\", key, null or what the key holds] or [\"{}\", key, value], but this one begins with {function:?}",
                 S::WRITE
             ))),
         }
     }
 }
 
-/// Adds the cure to an error if a read probably shows a default for a key that was never written.
+/// Adds a hint to an error if a read probably shows a default for a key that was never written.
 fn explain_default<E: de::Error>(error: E, raw: &RawValue) -> E {
     match Value::parse(raw.get()) {
         Ok(value) if is_default(&value) => E::custom(format!("{error}{NULL_IF_UNWRITTEN}")),
@@ -146,7 +148,7 @@ fn explain_default<E: de::Error>(error: E, raw: &RawValue) -> E {
     }
 }
 
-fn read<T: DeserializeOwned, E: de::Error>(raw: &RawValue) -> Result<T, E> {
+fn parse_raw<T: DeserializeOwned, E: de::Error>(raw: &RawValue) -> Result<T, E> {
     serde_json::from_str(raw.get()).map_err(|error| {
         let text = error.to_string();
         E::custom(text.split(" at line ").next().unwrap_or_default())

@@ -23,22 +23,22 @@ type History<S> = Vec<Entry<Request<S>, Response<S>>>;
 fn entry<S: Store>(
     client: u32,
     (from, to): (u64, u64),
-    fate: &str,
+    status: &str,
     steps: Vec<Step<S>>,
 ) -> Entry<Request<S>, Response<S>> {
     let stamp = |ms: u64| HistoryIndex { index: ms, at: Time::ZERO + Span::from_millis(ms) };
-    let asked = |step: &Step<S>| match step {
+    let to_request = |step: &Step<S>| match step {
         Step::Read { key, .. } => Step::Read { key: key.clone(), seen: None },
         write @ Step::Write { .. } => write.clone(),
     };
     Entry {
         client: ClientId(client),
         node: NodeId(client),
-        request: Request::Txn { txn: steps.iter().map(asked).collect() },
+        request: Request::Txn { txn: steps.iter().map(to_request).collect() },
         phase: Phase::Storm,
         invoked: stamp(from),
         completed: stamp(to),
-        outcome: match fate {
+        outcome: match status {
             "ok" => Outcome::Ok(Response::TxnOk { txn: steps }),
             "fail" => Outcome::Fail(Reason::TimedOut),
             "info" => Outcome::Info(Reason::TimedOut),
@@ -50,41 +50,41 @@ fn entry<S: Store>(
 /// Parses a history with one transaction per line: client, start, end, outcome, and the steps in their JSON format.
 fn history<S: Store>(text: &str) -> History<S> {
     let line = |line: &str| {
-        let [client, from, to, fate, steps] = line.trim().splitn(5, ' ').collect::<Vec<_>>()[..] else {
+        let [client, from, to, status, steps] = line.trim().splitn(5, ' ').collect::<Vec<_>>()[..] else {
             panic!("{line}")
         };
-        let between = (from.parse().unwrap(), to.parse().unwrap());
-        entry(client.parse().unwrap(), between, fate, serde_json::from_str(steps).expect(steps))
+        let interval = (from.parse().unwrap(), to.parse().unwrap());
+        entry(client.parse().unwrap(), interval, status, serde_json::from_str(steps).expect(steps))
     };
     text.lines().map(line).collect()
 }
 
-fn judged_by<S: Store>(model: Model, text: &str) -> Judged<Figures<S>> {
+fn judge_with<S: Store>(model: Model, text: &str) -> Judged<Figures<S>> {
     let config = Config { consistency_models: vec![model], ..Config::default() };
     judge::judge(&config, &history::<S>(text))
 }
 
 /// Returns both verdicts with their kinds of anomalies, Maelstrom's first.
-fn found<S: Store>(model: Model, text: &str) -> String {
-    let judged = judged_by::<S>(model, text);
+fn verdicts<S: Store>(model: Model, text: &str) -> String {
+    let judged = judge_with::<S>(model, text);
     let figures = serde_json::to_value(&judged.figures).unwrap();
-    let words = |kinds: Vec<String>| kinds.join(" ");
+    let join = |kinds: Vec<String>| kinds.join(" ");
     let maelstrom = figures["anomaly_types"].as_array().into_iter().flatten();
     let maelstrom = maelstrom.map(|kind| kind.as_str().unwrap().to_owned()).collect();
     let strict = figures["strict"]["counts"].as_object().unwrap().keys().cloned().collect();
-    let told = |verdict: Verdict, kinds| format!("{verdict} {}", words(kinds)).trim_end().to_owned();
-    format!("{} | {}", told(judged.maelstrom, maelstrom), told(judged.strict, strict))
+    let describe = |verdict: Verdict, kinds| format!("{verdict} {}", join(kinds)).trim_end().to_owned();
+    format!("{} | {}", describe(judged.maelstrom, maelstrom), describe(judged.strict, strict))
 }
 
-fn lists(text: &str) -> String {
-    found::<Lists>(Model::StrictSerializable, text)
+fn judge_lists(text: &str) -> String {
+    verdicts::<Lists>(Model::StrictSerializable, text)
 }
 
-fn registers(text: &str) -> String {
-    found::<Registers>(Model::StrictSerializable, text)
+fn judge_registers(text: &str) -> String {
+    verdicts::<Registers>(Model::StrictSerializable, text)
 }
 
-fn same(kinds: &str) -> String {
+fn both_fail(kinds: &str) -> String {
     format!("fail {kinds} | fail {kinds}")
 }
 
@@ -96,84 +96,87 @@ fn transactions_that_fit_into_one_order_pass() {
         3 22 40 fail [["append",1,4]]
         0 41 50 ok [["r",1,[1,2,3]],["r",2,[1]]]
         1 41 50 ok [["r",3,[]]]"#;
-    assert_eq!(lists(text), "pass | pass");
+    assert_eq!(judge_lists(text), "pass | pass");
     let text = r#"0 0 10 ok [["w",1,1],["r",1,1]]
         1 5 20 ok [["r",1,1],["w",1,2],["r",2,null]]
         2 21 30 info [["w",1,3],["w",2,1]]
         3 22 40 fail [["w",1,4]]
         0 41 50 ok [["r",1,3],["r",2,1]]"#;
-    assert_eq!(registers(text), "pass | pass");
+    assert_eq!(judge_registers(text), "pass | pass");
 }
 
 #[test]
-fn a_read_keeps_to_earlier_steps_of_its_own_transaction() {
+fn a_read_must_match_earlier_steps_of_its_transaction() {
     for text in [
         r#"0 0 10 ok [["append",1,1],["r",1,[]]]"#,
         r#"0 0 10 ok [["append",1,1],["append",1,2],["r",1,[2,1]]]"#,
         r#"0 0 10 ok [["r",1,null],["append",1,1],["r",1,null]]"#,
         "0 0 9 ok [[\"append\",1,1]]\n0 10 20 ok [[\"r\",1,[1]],[\"r\",1,[]]]",
     ] {
-        assert!(lists(text).contains(" internal"), "{text}: {}", lists(text));
+        assert!(judge_lists(text).contains(" internal"), "{text}: {}", judge_lists(text));
     }
     for text in [
         r#"0 0 10 ok [["w",1,1],["r",1,null]]"#,
         r#"0 0 10 ok [["w",1,1],["w",1,2],["r",1,1]]"#,
         "0 0 9 ok [[\"w\",1,1]]\n0 10 20 ok [[\"r\",1,1],[\"r\",1,null]]",
     ] {
-        assert!(registers(text).contains(" internal"), "{text}: {}", registers(text));
+        assert!(judge_registers(text).contains(" internal"), "{text}: {}", judge_registers(text));
     }
 }
 
 #[test]
-fn nobody_reads_what_failed_what_was_written_over_or_what_comes_later() {
+fn aborted_intermediate_and_future_reads_fail() {
     let text = r#"0 0 10 fail [["w",1,1]]
         1 11 20 ok [["r",1,1]]
         1 21 30 ok [["r",2,null]]"#;
-    assert_eq!(registers(text), same("G1a"));
+    assert_eq!(judge_registers(text), both_fail("G1a"));
     assert_eq!(
-        lists(&text.replace("w", "append").replace(",1]]\n        1 21", ",[1]]]\n        1 21")),
-        same("G1a")
+        judge_lists(&text.replace("w", "append").replace(",1]]\n        1 21", ",[1]]]\n        1 21")),
+        both_fail("G1a")
     );
     let text = r#"0 0 10 ok [["append",1,1],["append",1,2]]
         1 11 20 ok [["r",1,[1]]]"#;
-    assert_eq!(lists(text), same("G-single-item G1b"));
-    assert_eq!(registers("0 0 10 ok [[\"w\",1,1],[\"w\",1,2]]\n1 11 20 ok [[\"r\",1,1]]"), same("G1b"));
+    assert_eq!(judge_lists(text), both_fail("G-single-item G1b"));
+    assert_eq!(
+        judge_registers("0 0 10 ok [[\"w\",1,1],[\"w\",1,2]]\n1 11 20 ok [[\"r\",1,1]]"),
+        both_fail("G1b")
+    );
     let text = r#"0 0 10 ok [["append",1,1]]
         1 11 20 ok [["r",1,[1,2]],["append",1,2]]"#;
-    assert_eq!(lists(text), same("future-read"));
+    assert_eq!(judge_lists(text), both_fail("future-read"));
 }
 
 #[test]
 fn lists_show_in_which_order_they_were_written() {
     let appends = "0 0 10 ok [[\"append\",1,1]]\n1 0 10 ok [[\"append\",1,2]]\n";
     let read = |list: &str| format!("2 11 20 ok [[\"r\",1,{list}]]\n");
-    assert_eq!(lists(&[appends, &read("[1,2]")].concat()), "pass | pass");
+    assert_eq!(judge_lists(&[appends, &read("[1,2]")].concat()), "pass | pass");
     assert_eq!(
-        lists(&[appends, &read("[1,2,1]")].concat()).split(" | ").next().unwrap(),
+        judge_lists(&[appends, &read("[1,2,1]")].concat()).split(" | ").next().unwrap(),
         "fail G-single-item G0 duplicate-elements"
     );
     let both = [appends, &read("[1,2]"), &read("[2,1]")].concat();
     assert!(
-        lists(&both).starts_with("fail G") && lists(&both).contains("incompatible-order"),
+        judge_lists(&both).starts_with("fail G") && judge_lists(&both).contains("incompatible-order"),
         "{}",
-        lists(&both)
+        judge_lists(&both)
     );
     let text = r#"0 0 10 fail [["append",1,1]]
         1 11 20 info [["append",1,2]]
         2 21 30 ok [["append",1,3]]
         0 31 40 ok [["r",1,[1,2,3]]]"#;
-    assert_eq!(lists(text), same("G1a dirty-update"));
+    assert_eq!(judge_lists(text), both_fail("G1a dirty-update"));
 }
 
 #[test]
-fn two_that_saw_the_same_version_do_not_both_write_the_next() {
+fn two_updates_of_the_same_version_are_a_lost_update() {
     let text = r#"0 0 10 ok [["r",1,null],["append",1,1]]
         1 0 10 ok [["r",1,null],["append",1,2]]
         2 11 20 ok [["r",1,[1,2]]]"#;
-    assert_eq!(lists(text), same("G-single-item lost-update"));
+    assert_eq!(judge_lists(text), both_fail("G-single-item lost-update"));
     let text = r#"0 0 10 ok [["r",1,null],["w",1,1]]
         1 0 10 ok [["r",1,null],["w",1,2]]"#;
-    assert_eq!(registers(text), same("G2-item lost-update"));
+    assert_eq!(judge_registers(text), both_fail("G2-item lost-update"));
 }
 
 /// Elle prefers dependencies between data to real time, also if the cycle then has another kind.
@@ -183,70 +186,73 @@ fn some_cycles_in_real_time_have_other_names_in_elle() {
         1 11 20 ok [["r",2,null],["append",1,1]]"#;
     let expected =
         "fail G2-item strong-snapshot-isolation-cycle-exists | fail G-single-item-realtime G2-item";
-    assert_eq!(lists(text), expected);
+    assert_eq!(judge_lists(text), expected);
 }
 
 /// Each shape of a cycle, with lists that show it.
 #[test]
-fn circles_are_named_by_their_anti_dependencies() {
+fn cycles_are_named_by_their_anti_dependencies() {
     let reads = |x: &str, y: &str| format!("\n9 20 30 ok [[\"r\",1,{x}],[\"r\",2,{y}]]");
     let text = r#"0 0 10 ok [["append",1,1],["append",2,1]]
         1 0 10 ok [["append",1,2],["append",2,2]]"#;
-    assert_eq!(lists(&[text, &reads("[1,2]", "[2,1]")].concat()), same("G0"));
+    assert_eq!(judge_lists(&[text, &reads("[1,2]", "[2,1]")].concat()), both_fail("G0"));
     let text = r#"0 0 10 ok [["append",1,1],["r",2,[1]]]
         1 0 10 ok [["append",2,1],["r",1,[1]]]"#;
-    assert_eq!(lists(text), same("G1c"));
+    assert_eq!(judge_lists(text), both_fail("G1c"));
     let text = r#"0 0 10 ok [["append",1,1],["append",2,1]]
         1 0 10 ok [["r",1,[1]],["r",2,null]]"#;
-    assert_eq!(lists(text), same("G-single-item"));
+    assert_eq!(judge_lists(text), both_fail("G-single-item"));
     let text = r#"0 0 10 ok [["r",1,null],["append",2,1]]
         1 0 10 ok [["r",2,null],["append",1,1]]"#;
-    assert_eq!(lists(text), same("G2-item"));
+    assert_eq!(judge_lists(text), both_fail("G2-item"));
     // Two readers see two independent writes in opposite orders.
     let text = r#"0 0 10 ok [["append",1,1]]
         1 0 10 ok [["append",2,1]]
         2 0 10 ok [["r",1,[1]],["r",2,null]]
         3 0 10 ok [["r",1,null],["r",2,[1]]]"#;
-    assert_eq!(lists(text), same("G-nonadjacent-item"));
+    assert_eq!(judge_lists(text), both_fail("G-nonadjacent-item"));
 }
 
 #[test]
-fn who_had_ended_came_first() {
+fn stale_reads_fail_only_in_real_time_or_session_models() {
     let stale = r#"0 0 10 ok [["append",1,1]]
         1 11 20 ok [["r",1,null]]"#;
-    assert_eq!(lists(stale), same("G-single-item-realtime"));
-    assert_eq!(found::<Lists>(Model::Serializable, stale), "pass | pass");
-    assert_eq!(found::<Lists>(Model::StrongSessionSerializable, stale), "pass | pass");
-    let own = stale.replace("1 11 20", "0 11 20");
+    assert_eq!(judge_lists(stale), both_fail("G-single-item-realtime"));
+    assert_eq!(verdicts::<Lists>(Model::Serializable, stale), "pass | pass");
+    assert_eq!(verdicts::<Lists>(Model::StrongSessionSerializable, stale), "pass | pass");
+    let same_client = stale.replace("1 11 20", "0 11 20");
     let process = "fail G-single-item-process | fail G-single-item-process";
-    assert_eq!(found::<Lists>(Model::StrongSessionSerializable, &own), process);
-    assert_eq!(found::<Lists>(Model::Linearizable, stale), "pass | pass");
+    assert_eq!(verdicts::<Lists>(Model::StrongSessionSerializable, &same_client), process);
+    assert_eq!(verdicts::<Lists>(Model::Linearizable, stale), "pass | pass");
     // Concurrent transactions can have any order.
-    assert_eq!(lists(&stale.replace("1 11 20", "1 9 20")), "pass | pass");
+    assert_eq!(judge_lists(&stale.replace("1 11 20", "1 9 20")), "pass | pass");
     let text = r#"0 0 10 ok [["append",1,1]]
         1 11 20 ok [["append",1,2]]
         2 21 30 ok [["r",1,[2,1]]]"#;
-    assert_eq!(lists(text), "fail strong-PL-1-cycle-exists | fail G0-realtime");
+    assert_eq!(judge_lists(text), "fail strong-PL-1-cycle-exists | fail G0-realtime");
 }
 
 /// Histories that fail strictly, but pass in Maelstrom.
 #[test]
-fn gaps_of_elle_are_closed() {
-    assert_eq!(lists("0 0 10 ok [[\"r\",1,[7]]]"), "unknown empty-transaction-graph | fail invented");
-    assert_eq!(registers("0 0 10 ok [[\"r\",1,7]]\n0 11 12 ok [[\"r\",2,null]]"), "pass | fail invented");
+fn the_strict_verdict_catches_anomalies_that_elle_misses() {
+    assert_eq!(judge_lists("0 0 10 ok [[\"r\",1,[7]]]"), "unknown empty-transaction-graph | fail invented");
+    assert_eq!(
+        judge_registers("0 0 10 ok [[\"r\",1,7]]\n0 11 12 ok [[\"r\",2,null]]"),
+        "pass | fail invented"
+    );
     // Elle does not know the order of blind writes.
     let stale = r#"0 0 10 ok [["w",1,1]]
         0 11 20 ok [["w",1,2]]
         1 21 30 ok [["r",1,1]]"#;
-    assert_eq!(registers(stale), "pass | fail G-single-item-realtime");
+    assert_eq!(judge_registers(stale), "pass | fail G-single-item-realtime");
     // A write that was read has taken effect, even if no response arrived.
     let text = r#"0 0 10 info [["w",1,1],["w",2,1]]
         1 11 20 ok [["r",1,1],["r",2,null]]
         1 21 30 ok [["r",3,null]]"#;
-    assert_eq!(registers(text), "pass | fail G-single-item");
-    let mut other = history::<Lists>("0 0 10 ok [[\"r\",1,null]]\n0 11 12 ok [[\"r\",2,null]]");
-    other[0].request = Request::Txn { txn: serde_json::from_str(r#"[["append",1,1]]"#).unwrap() };
-    let judged = judge::judge(&Config::default(), &other);
+    assert_eq!(judge_registers(text), "pass | fail G-single-item");
+    let mut entries = history::<Lists>("0 0 10 ok [[\"r\",1,null]]\n0 11 12 ok [[\"r\",2,null]]");
+    entries[0].request = Request::Txn { txn: serde_json::from_str(r#"[["append",1,1]]"#).unwrap() };
+    let judged = judge::judge(&Config::default(), &entries);
     assert_eq!((judged.maelstrom, judged.strict), (Verdict::Pass, Verdict::Fail));
     assert_eq!(judged.problems[0].kind, "other-steps");
 }
@@ -255,11 +261,11 @@ fn gaps_of_elle_are_closed() {
 fn an_acknowledged_append_is_not_lost() {
     let text = r#"0 0 10 ok [["append",1,1],["append",1,2]]
         0 11 20 ok [["r",1,[2]]]"#;
-    assert_eq!(lists(text), same("G-single-item"));
+    assert_eq!(judge_lists(text), both_fail("G-single-item"));
     let text = r#"0 0 10 ok [["append",1,1],["append",1,2]]
         1 11 20 ok [["append",1,3]]
         2 21 30 ok [["r",1,[1,3]]]"#;
-    assert_eq!(lists(text), same("G-single-item G0"));
+    assert_eq!(judge_lists(text), both_fail("G-single-item G0"));
 }
 
 /// The elements of a transaction are in the order of its steps. Elle does not check this.
@@ -268,26 +274,26 @@ fn appends_of_one_transaction_stay_in_order() {
     let text = r#"0 0 10 ok [["append",1,1],["append",1,2]]
         1 11 20 ok [["append",1,3]]
         2 21 30 ok [["r",1,[2,1,3]]]"#;
-    assert_eq!(lists(text), "pass | fail incompatible-order");
-    assert_eq!(lists(&text.replace("[2,1,3]", "[1,2,3]")), "pass | pass");
+    assert_eq!(judge_lists(text), "pass | fail incompatible-order");
+    assert_eq!(judge_lists(&text.replace("[2,1,3]", "[1,2,3]")), "pass | pass");
 }
 
 /// After two concurrent writes, the times of reads show which one was the last.
 #[test]
 fn a_register_does_not_go_back_to_an_older_value() {
     let writes = "0 0 20 ok [[\"w\",1,1]]\n1 10 30 ok [[\"w\",1,2]]\n";
-    let read = |at: u64, value: &str| format!("0 {at} {} ok [[\"r\",1,{value}]]\n", at + 5);
+    let read = |start: u64, value: &str| format!("0 {start} {} ok [[\"r\",1,{value}]]\n", start + 5);
     let text = |values: [&str; 3]| {
         [writes.to_owned(), read(40, values[0]), read(50, values[1]), read(60, values[2])].concat()
     };
-    assert_eq!(registers(&text(["2", "2", "2"])), "pass | pass");
-    assert_eq!(registers(&text(["1", "1", "1"])), "pass | pass");
+    assert_eq!(judge_registers(&text(["2", "2", "2"])), "pass | pass");
+    assert_eq!(judge_registers(&text(["1", "1", "1"])), "pass | pass");
     for values in [["1", "2", "1"], ["1", "2", "2"], ["2", "2", "1"]] {
-        assert_eq!(registers(&text(values)), "pass | fail cyclic-versions", "{values:?}");
+        assert_eq!(judge_registers(&text(values)), "pass | fail cyclic-versions", "{values:?}");
     }
     // A read that is concurrent with the writes can show either value, but not after another client saw the newer one.
     let early = [writes, &read(12, "2"), &read(40, "1")].concat();
-    assert_eq!(registers(&early), "pass | pass");
+    assert_eq!(judge_registers(&early), "pass | pass");
     let text = text(["1", "2", "1"]);
     for (model, verdict) in [
         (Model::Serializable, "pass | pass"),
@@ -296,7 +302,7 @@ fn a_register_does_not_go_back_to_an_older_value() {
         (Model::StrongSnapshotIsolation, "pass | fail cyclic-versions"),
     ] {
         let text = text.replace("0 40", "2 40").replace("0 50", "3 50").replace("0 60", "4 60");
-        assert_eq!(found::<Registers>(model, &text), verdict, "{model:?}");
+        assert_eq!(verdicts::<Registers>(model, &text), verdict, "{model:?}");
     }
 }
 
@@ -313,9 +319,9 @@ fn a_client_does_not_go_back_to_an_older_version() {
         (Model::StrongSessionSnapshotIsolation, "pass | fail G-single-item-process"),
         (Model::StrongSessionSerializable, "pass | fail G-single-item-process"),
     ] {
-        assert_eq!(found::<Registers>(model, text), verdict, "{model:?}");
+        assert_eq!(verdicts::<Registers>(model, text), verdict, "{model:?}");
     }
-    let session = |text: &str| found::<Registers>(Model::StrongSessionSerializable, text);
+    let session = |text: &str| verdicts::<Registers>(Model::StrongSessionSerializable, text);
     // Two readers do not show an order, and neither does a write that may take effect later.
     assert_eq!(session(&text.replace("1 31", "2 31")), "pass | pass");
     assert_eq!(session(&text.replace("0 0 10 ok", "0 0 10 info")), "pass | pass");
@@ -327,7 +333,7 @@ fn a_client_does_not_go_back_to_an_older_version() {
         1 11 20 ok [["r",1,3]]
         2 11 20 ok [["r",1,1]]"#;
     assert_eq!(session(text), "pass | fail cyclic-versions");
-    let problem = &judged_by::<Registers>(Model::StrongSessionSerializable, text).problems[0].text;
+    let problem = &judge_with::<Registers>(Model::StrongSessionSerializable, text).problems[0].text;
     expect!["cyclic-versions: key 1 went from 1 to 2 to 3 and back, but each value was written only once: c0 at n0, 0.000s to 0.010s, wrote 1, before c0 at n0, 0.011s to 0.020s, read 2; c1 at n1, 0.000s to 0.010s, wrote 2, before c1 at n1, 0.011s to 0.020s, read 3; c2 at n2, 0.000s to 0.010s, wrote 3, before c2 at n2, 0.011s to 0.020s, read 1"]
         .assert_eq(problem);
 }
@@ -339,8 +345,8 @@ fn reads_show_in_which_order_concurrent_transactions_took_effect() {
         1 10 30 ok [["w",1,2],["w",2,2]]
         2 40 50 ok [["r",1,1]]
         3 40 50 ok [["r",2,2]]"#;
-    assert_eq!(registers(text), "pass | fail G0");
-    let judged = judged_by::<Registers>(Model::StrictSerializable, text);
+    assert_eq!(judge_registers(text), "pass | fail G0");
+    let judged = judge_with::<Registers>(Model::StrictSerializable, text);
     let problems: Vec<&str> = judged.problems.iter().map(|problem| &problem.text[..]).collect();
     expect![[r#"
         G0: each of these transactions must come before the other: T1 (c0 at n0, 0.000s to 0.020s), T2 (c1 at n1, 0.010s to 0.030s)
@@ -352,27 +358,27 @@ fn reads_show_in_which_order_concurrent_transactions_took_effect() {
 /// Histories of one transaction that Elle accepts, although no store should answer so.
 #[test]
 fn elle_misses_some_contradictions_within_a_transaction() {
-    assert_eq!(registers(r#"0 0 10 ok [["r",1,1],["w",1,1]]"#), "pass | fail future-read");
+    assert_eq!(judge_registers(r#"0 0 10 ok [["r",1,1],["w",1,1]]"#), "pass | fail future-read");
     let text = "0 0 20 ok [[\"w\",1,1]]\n1 10 30 ok [[\"r\",1,null],[\"r\",1,1]]";
-    assert_eq!(registers(text), "pass | fail internal");
+    assert_eq!(judge_registers(text), "pass | fail internal");
     let text = text.replace("\"w\"", "\"append\"");
     // Of a list, Elle also compares the reads with the appends.
     let expected = "fail G-single-item | fail G-single-item internal";
-    assert_eq!(lists(&text.replace("[\"r\",1,1]", "[\"r\",1,[1]]")), expected);
+    assert_eq!(judge_lists(&text.replace("[\"r\",1,1]", "[\"r\",1,[1]]")), expected);
     // A transaction that depends only on itself is enough for a verdict.
-    assert_eq!(registers(r#"0 0 10 ok [["r",1,null],["w",1,1]]"#), "pass | pass");
+    assert_eq!(judge_registers(r#"0 0 10 ok [["r",1,null],["w",1,1]]"#), "pass | pass");
 }
 
 #[test]
 fn a_value_of_a_failed_transaction_can_also_be_an_intermediate_one() {
     let text = "0 0 40 fail [[\"w\",1,1],[\"w\",1,2]]\n1 10 20 ok [[\"r\",1,1]]";
-    assert_eq!(registers(text), "fail G1a G1b empty-transaction-graph | fail G1a G1b");
+    assert_eq!(judge_registers(text), "fail G1a G1b empty-transaction-graph | fail G1a G1b");
 }
 
 #[test]
 fn a_default_for_a_key_that_was_never_written_is_explained() {
     let problem = |value: &str| {
-        let judged = judged_by::<Registers>(
+        let judged = judge_with::<Registers>(
             Model::ReadUncommitted,
             &format!("0 0 10 ok [[\"r\",6,{value}]]\n0 11 12 ok [[\"w\",6,8]]"),
         );
@@ -384,28 +390,28 @@ fn a_default_for_a_key_that_was_never_written_is_explained() {
 }
 
 #[test]
-fn of_nothing_nothing_is_known() {
-    assert_eq!(lists("0 0 10 info [[\"append\",1,1]]"), "unknown empty-transaction-graph | unknown");
-    assert_eq!(registers("0 0 10 info [[\"w\",1,1]]"), "fail empty-transaction-graph | unknown");
+fn unanswered_or_duplicate_writes_make_the_strict_verdict_unknown() {
+    assert_eq!(judge_lists("0 0 10 info [[\"append\",1,1]]"), "unknown empty-transaction-graph | unknown");
+    assert_eq!(judge_registers("0 0 10 info [[\"w\",1,1]]"), "fail empty-transaction-graph | unknown");
     let text = "0 0 10 ok [[\"append\",1,1]]\n0 11 20 ok [[\"append\",1,1]]";
-    let judged = judged_by::<Lists>(Model::StrictSerializable, text);
+    let judged = judge_with::<Lists>(Model::StrictSerializable, text);
     assert_eq!((judged.maelstrom, judged.strict), (Verdict::Unknown, Verdict::Unknown));
     assert_eq!(judged.problems[0].kind, "written twice");
 }
 
 #[test]
-fn versions_in_a_circle_are_told_and_not_used() {
+fn cyclic_versions_are_reported_and_add_no_dependencies() {
     let text = r#"0 0 10 ok [["r",1,2],["w",1,1]]
         1 0 10 ok [["r",1,1],["w",1,2]]"#;
-    assert_eq!(registers(text), same("G1c cyclic-versions"));
+    assert_eq!(judge_registers(text), both_fail("G1c cyclic-versions"));
 }
 
 #[test]
-fn a_circle_is_told_step_by_step_and_figures_bear_maelstroms_names() {
+fn a_cycle_is_described_step_by_step_under_maelstroms_names() {
     let text = r#"0 0 10 ok [["append",3,1]]
         1 11 20 ok [["append",3,2],["append",4,7]]
         2 12 25 ok [["r",3,[1]],["r",4,[7]]]"#;
-    let judged = judged_by::<Lists>(Model::StrictSerializable, text);
+    let judged = judge_with::<Lists>(Model::StrictSerializable, text);
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     assert!(judge::METRICS.iter().map(|figure| figure.name).take(names.len()).eq(names));
     let problems = judged.problems.iter().map(|problem| problem.text.clone());

@@ -4,7 +4,7 @@
 //! The rule holds if the store respects real time, and if each value is written only once. It is that of Elle's option
 //! `:linearizable-keys?`. This module knows no graph.
 
-use super::evidence::{InTime, VersionOrder};
+use super::evidence::{OrderProof, VersionOrder};
 use super::history::History;
 use super::register::Registers;
 use crate::base::value::Value;
@@ -27,7 +27,7 @@ pub(super) struct OrderedPair<'a> {
     pub(super) older: &'a Value,
     pub(super) newer: &'a Value,
     pub(super) newer_writer: usize,
-    pub(super) in_time: InTime,
+    pub(super) proof: OrderProof,
 }
 
 impl<'a> VersionTimes<'a> {
@@ -53,14 +53,13 @@ impl<'a> VersionTimes<'a> {
     }
 
     fn pair(&self, newer: &VersionTimes<'a>) -> Option<OrderedPair<'a>> {
-        let in_time = InTime { ended: self.first_ended?.1, began: newer.last_began.1 };
-        Some(OrderedPair { older: self.value, newer: newer.value, newer_writer: newer.writer, in_time })
+        let proof = OrderProof { ended: self.first_ended?.1, began: newer.last_began.1 };
+        Some(OrderedPair { older: self.value, newer: newer.value, newer_writer: newer.writer, proof })
     }
 }
 
-/// Returns two versions that are both older than each other, if there are any. If versions are ordered in a cycle, some two of them
-/// are, so it is enough to look for these.
-pub(super) fn contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
+/// Returns two versions that are each older than the other, if any. Every longer cycle of versions contains such a pair.
+pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
     versions.sort_by_key(|version| version.first_ended.map_or((true, None), |end| (false, Some(end))));
     let ended = versions.partition_point(|version| version.first_ended.is_some());
     // For each prefix of `versions`, the index of the version that was in use last. If any version of the prefix contradicts a later one,
@@ -84,20 +83,19 @@ pub(super) fn contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[Or
 /// Returns the pairs of versions whose order is known. Pairs that follow from other pairs are left out.
 pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<OrderedPair<'a>> {
     versions.sort_by_key(|version| version.last_began);
-    let mut found = Vec::new();
+    let mut pairs = Vec::new();
     for older in &*versions {
         let Some((end, _)) = older.first_ended else { continue };
         let newer = versions.partition_point(|other| other.last_began.0 <= end);
-        // Once a transaction has ended that used one of the newer versions, pairs with versions that were used after its end follow from
-        // other pairs.
+        // Versions used after the earliest end of a newer version are ordered by transitivity, so they need no pair.
         let mut first_end: Option<HistoryIndex> = None;
         for newer in versions[newer..].iter().filter(|newer| newer.value != older.value) {
             if first_end.is_some_and(|end| newer.last_began.0 > end) {
                 break;
             }
-            found.extend(older.pair(newer));
+            pairs.extend(older.pair(newer));
             first_end = [first_end, newer.first_ended.map(|(end, _)| end)].into_iter().flatten().min();
         }
     }
-    found
+    pairs
 }

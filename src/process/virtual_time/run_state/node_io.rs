@@ -1,18 +1,18 @@
 //! Gives inputs to external programs, and translates their output into the effects of a simulated node.
 
-use super::{Shared, SharedRunState, TIMER, startup_client};
+use super::{ProgramRunState, SharedRunState, TIMER_SENDER, startup_client};
 use crate::base::id::ClientId;
 use crate::base::time::Span;
-use crate::node::service::{Service, read};
+use crate::node::service::{Service, parse_request};
 use crate::node::{Call, Context};
-use crate::process::external_node::{Body, ExternalNode, SELF_SEND_LATENCY, Start, Timer};
-use crate::process::host::show;
-use crate::process::line::{Address, Heard, parse_line, shorten_line};
-use crate::process::open_requests::What;
-use crate::process::startup::{self, Stage};
-use crate::process::stderr::last_words;
+use crate::process::external_node::{Body, ExternalNode, SELF_SEND_LATENCY, StartupState, Timer};
+use crate::process::host::log_message;
+use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
+use crate::process::open_requests::RequestKind;
+use crate::process::startup::{self, StartupStage};
+use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::Unfit;
-use crate::process::virtual_time::stepped_process::{Done, ProcessFailure, StepOutput};
+use crate::process::virtual_time::stepped_process::{ProcessFailure, StepOutput, TimerUpdates};
 use crate::process::{guard, open_file_limit};
 use crate::watch::descriptions::seconds;
 
@@ -20,99 +20,101 @@ impl ExternalNode {
     /// Starts the node's process, and sends it `init`.
     pub(in crate::process) fn start_process(
         &mut self,
-        play: &SharedRunState,
+        state: &SharedRunState,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
         let me = ctx.me();
         let init = {
-            let shared = &mut *play.shared();
-            match shared.next_life(me) {
-                Ok(part) => self.part = Some((part, shared.pool)),
-                Err(Unfit::NotStarted(error)) if open_file_limit::is_short(&error) => {
-                    return shared.not_started(me, ctx.host_time(), error);
+            let shared = &mut *state.lock();
+            match shared.next_process(me) {
+                Ok(process) => self.process = Some((process, shared.pool)),
+                Err(Unfit::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
+                    return shared.report_spawn_failure(me, ctx.host_time(), error);
                 }
-                Err(unfit) => {
-                    return shared.report_violation(me, ctx.host_time(), "ended", unfit.to_string());
+                Err(error) => {
+                    return shared.report_violation(me, ctx.host_time(), "ended", error.to_string());
                 }
             }
             [0, 1].into_iter().for_each(|round| shared.open_requests.reset_client(startup_client(me, round)));
-            shared.stages.insert(me, Stage::Unnamed);
-            let is_told = self.part.as_ref().is_some_and(|(part, _)| part.is_lockstep());
-            let more = if is_told { ",\"lockstep\":1" } else { "" };
-            let fields = format!("{}{more}", startup::init(me, &shared.members));
-            shared.greeting(startup_client(me, 0), What::Init, &fields)
+            shared.stages.insert(me, StartupStage::AwaitsInit);
+            let is_lockstep = self.process.as_ref().is_some_and(|(process, _)| process.is_lockstep());
+            let extra = if is_lockstep { ",\"lockstep\":1" } else { "" };
+            let fields = format!("{}{extra}", startup::init_fields(me, &shared.members));
+            shared.register_startup_request(startup_client(me, 0), RequestKind::Init, &fields)
         };
         self.step(&startup_client(me, 0).to_string(), &init, ctx);
     }
 
     /// Sends the program a client's request. As in Maelstrom, requests wait until the node has answered `init` and, if the workload has
     /// one, `topology`. After a restart of the node, requests do not wait.
-    pub(in crate::process) fn ask(
+    pub(in crate::process) fn send_request(
         &mut self,
         client: ClientId,
         request: Body,
         call: Call,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
-        if self.start != Start::Over && ctx.config().shared().start_counts.get(&ctx.me()) == Some(&1) {
-            return self.requests.push((client, request, call));
+        if self.startup != StartupState::Started
+            && ctx.config().lock().start_counts.get(&ctx.me()) == Some(&1)
+        {
+            return self.queued_requests.push((client, request, call));
         }
-        let (src, body) = ctx.config().shared().ask(client, request, call, ctx.host_time());
+        let (src, body) = ctx.config().lock().register_request(client, request, call, ctx.host_time());
         self.step(&src, &body, ctx);
     }
 
     /// Continues the startup of a node according to its answers: first sends `topology`, then the queued requests.
-    fn go_on_with_start(&mut self, ctx: &mut Context<'_, ExternalNode>) {
+    fn continue_startup(&mut self, ctx: &mut Context<'_, ExternalNode>) {
         let me = ctx.me();
-        let stage = ctx.config().shared().stages.get(&me).copied().unwrap_or_default();
-        match (self.start, stage) {
-            (Start::AwaitsInit, Stage::Named) => {
-                self.start = Start::AwaitsTopology;
+        let stage = ctx.config().lock().stages.get(&me).copied().unwrap_or_default();
+        match (self.startup, stage) {
+            (StartupState::AwaitsInit, StartupStage::AwaitsTopology) => {
+                self.startup = StartupState::AwaitsTopology;
                 let topology = {
-                    let shared = &mut *ctx.config().shared();
+                    let shared = &mut *ctx.config().lock();
                     let fields = shared.topology.clone();
-                    shared.greeting(startup_client(me, 1), What::Topology, &fields)
+                    shared.register_startup_request(startup_client(me, 1), RequestKind::Topology, &fields)
                 };
                 self.step(&startup_client(me, 1).to_string(), &topology, ctx);
             }
-            (_, Stage::Ready | Stage::Refuses) => {
-                self.start = Start::Over;
-                for (client, request, call) in std::mem::take(&mut self.requests) {
-                    self.ask(client, request, call, ctx);
+            (_, StartupStage::Ready | StartupStage::Failed) => {
+                self.startup = StartupState::Started;
+                for (client, request, call) in std::mem::take(&mut self.queued_requests) {
+                    self.send_request(client, request, call, ctx);
                 }
             }
-            (_, Stage::Unnamed | Stage::Named) => {}
+            (_, StartupStage::AwaitsInit | StartupStage::AwaitsTopology) => {}
         }
     }
 
     /// Sends the program an input, waits until the program has handled it, and carries out the program's output.
     pub(in crate::process) fn step(&mut self, src: &str, body: &str, ctx: &mut Context<'_, ExternalNode>) {
-        let Some((part, _)) = &mut self.part else { return };
+        let Some((process, _)) = &mut self.process else { return };
         // The seed is below 2^53, so that no JSON parser rounds it.
-        let (me, at, seed) = (ctx.me(), ctx.now(), ctx.rng().word() >> 11);
-        let mut shared = ctx.config().shared();
-        let is_told = part.is_lockstep();
-        let line = match is_told {
-            true => Some(shared.line(src, me, Some((at, seed)), body)),
+        let (me, now, seed) = (ctx.me(), ctx.now(), ctx.rng().word() >> 11);
+        let mut shared = ctx.config().lock();
+        let is_lockstep = process.is_lockstep();
+        let line = match is_lockstep {
+            true => Some(shared.format_line(src, me, Some((now, seed)), body)),
             // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
-            false if src == TIMER => None,
-            false => Some(shared.line(src, me, None, body)),
+            false if src == TIMER_SENDER => None,
+            false => Some(shared.format_line(src, me, None, body)),
         };
         if let Some(line) = &line
             && shared.program.wire.received
         {
-            show(at, "recv", me, line.as_bytes());
+            log_message(now, "recv", me, line.as_bytes());
         }
         if let Some(processor) = &mut shared.processor {
-            part.follow(processor.number());
+            process.pin_to(processor.cpu());
         }
-        let said = part.step(at, line.as_deref().map(str::as_bytes));
-        if self.start != Start::Over {
-            shared.unfinished.insert(me, part.unfinished().to_vec());
+        let result = process.step(now, line.as_deref().map(str::as_bytes));
+        if self.startup != StartupState::Started {
+            shared.partial_lines.insert(me, process.pending_output().to_vec());
         }
-        match said {
+        match result {
             Ok(StepOutput { stray, lines, done, hint }) => {
-                if let Some(error) = part.journal().take_error() {
+                if let Some(error) = process.stderr_log().take_error() {
                     shared
                         .errors
                         .add(&format!("{me} wrote to stderr at {}", seconds(ctx.host_time())), error);
@@ -124,64 +126,69 @@ impl ExternalNode {
                     );
                     shared.report_violation(me, ctx.host_time(), "prints between steps", text);
                 }
-                lines.iter().for_each(|line| self.carry_out(line, &mut shared, ctx));
+                lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
                 if let Some(hint) = hint {
                     shared.report_violation(me, ctx.host_time(), "runs in a sandbox", hint.to_owned());
                 }
-                if let Some(wrong) = &done.wrong {
-                    shared.report_violation(me, ctx.host_time(), "wrong timers", wrong.clone());
+                if let Some(error) = &done.error {
+                    shared.report_violation(me, ctx.host_time(), "wrong timers", error.clone());
                 }
-                ExternalNode::set_timers(is_told, &done, ctx);
+                ExternalNode::set_timers(is_lockstep, &done, ctx);
                 drop(shared);
-                if self.start != Start::Over {
-                    self.go_on_with_start(ctx);
+                if self.startup != StartupState::Started {
+                    self.continue_startup(ctx);
                 }
             }
-            Err(broken) => {
-                if let Some(error) = part.refusal() {
-                    shared.not_started(me, ctx.host_time(), error);
-                    self.part = None;
+            Err(failure) => {
+                if let Some(error) = process.spawn_error() {
+                    shared.report_spawn_failure(me, ctx.host_time(), error);
+                    self.process = None;
                     return;
                 }
-                let text = part.describe_failure(broken);
-                let kind = match broken {
+                let text = process.describe_failure(failure);
+                let kind = match failure {
                     ProcessFailure::Ended => "ended",
-                    ProcessFailure::Hangs | ProcessFailure::Restless => "hangs",
+                    ProcessFailure::Hangs | ProcessFailure::Polls => "hangs",
                     ProcessFailure::Floods => "floods",
-                    ProcessFailure::TakesMemory => "takes memory",
+                    ProcessFailure::OutOfMemory => "takes memory",
                     ProcessFailure::Forks => "forks",
                 };
-                let words = part.journal().last_lines();
-                shared.last_words.extend(last_words(&format!("{me}'s"), &words));
+                let tail = process.stderr_log().last_lines();
+                shared.stderr_tails.extend(format_stderr_tail(&format!("{me}'s"), &tail));
                 shared.report_violation(me, ctx.host_time(), kind, text);
-                self.part = None;
+                self.process = None;
             }
         }
     }
 
-    fn set_timers(is_told: bool, done: &Done, ctx: &mut Context<'_, ExternalNode>) {
-        let named = |id: u64| if is_told { Timer::Own(id) } else { Timer::Tick };
+    fn set_timers(is_lockstep: bool, done: &TimerUpdates, ctx: &mut Context<'_, ExternalNode>) {
+        let timer = |id: u64| if is_lockstep { Timer::Own(id) } else { Timer::Tick };
         // Cancel first, because a timer may be cancelled and set again in one step.
-        done.cancel.iter().for_each(|id| ctx.cancel_timer(named(*id)));
+        done.cancel.iter().for_each(|id| ctx.cancel_timer(timer(*id)));
         for (id, millis) in &done.timers {
-            ctx.set_timer(named(*id), Span::from_nanos((millis * 1e6).round().max(0.0) as u64));
+            ctx.set_timer(timer(*id), Span::from_nanos((millis * 1e6).round().max(0.0) as u64));
         }
     }
 
     /// Carries out one output line of the program.
-    fn carry_out(&mut self, line: &[u8], shared: &mut Shared, ctx: &mut Context<'_, ExternalNode>) {
-        if let Some(error) = guard::refusal(line) {
-            return shared.not_started(ctx.me(), ctx.host_time(), error);
+    fn handle_line(
+        &mut self,
+        line: &[u8],
+        shared: &mut ProgramRunState,
+        ctx: &mut Context<'_, ExternalNode>,
+    ) {
+        if let Some(error) = guard::parse_spawn_error(line) {
+            return shared.report_spawn_failure(ctx.me(), ctx.host_time(), error);
         }
         let (me, now) = (ctx.me(), ctx.host_time());
         if shared.program.wire.sent {
-            show(ctx.now(), "send", me, line);
+            log_message(ctx.now(), "send", me, line);
         }
-        let Heard { src, dest, body, remarks } = match parse_line(line, me, &shared.members) {
-            Ok(heard) => heard,
+        let ParsedMessage { src, dest, body, warnings } = match parse_line(line, me, &shared.members) {
+            Ok(message) => message,
             Err((kind, text)) => return shared.report_violation(me, now, kind, text),
         };
-        remarks.into_iter().for_each(|(kind, text)| shared.report_violation(me, now, kind, text));
+        warnings.into_iter().for_each(|(kind, text)| shared.report_violation(me, now, kind, text));
         let client = if let Address::Client(client) = src { Some(client) } else { None };
         if let Some(client) = client.filter(|client| !shared.open_requests.is_connected(*client)) {
             let text = format!(
@@ -197,9 +204,9 @@ impl ExternalNode {
                 if dst != me {
                     return ctx.send(dst, message);
                 }
-                let note = self.number();
-                self.notes.insert(note, message);
-                ctx.set_timer(Timer::Note(note), SELF_SEND_LATENCY);
+                let id = self.allocate_id();
+                self.self_messages.insert(id, message);
+                ctx.set_timer(Timer::Note(id), SELF_SEND_LATENCY);
             }
             Address::Service(service) => self.ask_service(service, body, client, ctx),
             Address::Client(client) => shared.handle_reply(client, &body.text, ctx),
@@ -215,15 +222,15 @@ impl ExternalNode {
         client: Option<ClientId>,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
-        if let Some(ask) = read(&body.text).filter(|ask| service.answers(ask)) {
-            let question = self.number();
-            self.service_requests.insert(question, (body, client));
-            ctx.ask(service, question, ask);
+        if let Some(request) = parse_request(&body.text).filter(|request| service.answers(request)) {
+            let id = self.allocate_id();
+            self.service_requests.insert(id, (body, client));
+            ctx.ask(service, id, request);
         }
     }
 
-    fn number(&mut self) -> u64 {
-        self.next += 1;
-        self.next
+    fn allocate_id(&mut self) -> u64 {
+        self.next_id += 1;
+        self.next_id
     }
 }

@@ -8,20 +8,20 @@ use std::collections::BTreeMap;
 
 use super::memory::Memory;
 use super::signals::Recipient;
-use super::time::{Clock, ClockKind};
+use super::time::{ClockKind, VdsoClock};
 
 /// All timers of a process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alarms {
-    armed: BTreeMap<Timer, Armed>,
+    armed: BTreeMap<KernelTimer, ArmedTimer>,
     /// Timers that were created with timer_create(2), by id.
-    created: BTreeMap<i32, Created>,
+    created: BTreeMap<i32, PosixTimer>,
     /// Id of the next created timer.
-    next: i32,
+    next_id: i32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Timer {
+pub(super) enum KernelTimer {
     /// One of the three timers of setitimer(2), by its argument `which`. alarm(2) uses the first of these timers.
     OfProcess(u64),
     /// A timer of timer_create(2), by id.
@@ -33,14 +33,14 @@ pub(super) enum Timer {
 /// When a timer expires next, in virtual time, and the interval after that, in nanoseconds. With an interval of 0 the timer expires only
 /// once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Armed {
-    until: u64,
+struct ArmedTimer {
+    deadline: u64,
     interval: u64,
 }
 
 /// Arguments of timer_create(2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Created {
+struct PosixTimer {
     clock: ClockKind,
     signal: i32,
     /// `sigev_value`, which the program receives with the signal.
@@ -49,25 +49,25 @@ struct Created {
     recipient: Option<Recipient>,
 }
 
-/// A system call that concerns timers. The fields `new`, `old`, `at`, `event` and `id` are addresses in the memory of the process.
+/// A system call that concerns timers. The fields `new`, `old`, `address`, `event` and `id` are addresses in the memory of the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AlarmCall {
     /// alarm(2): sets the first timer of the process, in seconds.
     SetSeconds(u64),
     /// Sets a timer to the time at `new`, and writes the remaining time to `old`. An address of 0 means that there is no such value.
-    /// `part`: unit of the fraction of a second in both values, in nanoseconds.
+    /// `unit`: unit of the fraction of a second in both values, in nanoseconds.
     Set {
-        timer: Timer,
+        timer: KernelTimer,
         is_absolute: bool,
         new: u64,
         old: u64,
-        part: u64,
+        unit: u64,
     },
-    /// Writes the remaining time of a timer to `at`.
+    /// Writes the remaining time of a timer to `address`.
     Get {
-        timer: Timer,
-        at: u64,
-        part: u64,
+        timer: KernelTimer,
+        address: u64,
+        unit: u64,
     },
     /// Creates a timer from the `struct sigevent` at `event`, and writes its id to `id`.
     Create {
@@ -82,7 +82,7 @@ pub(super) enum AlarmCall {
 
 /// Result of a system call that concerns timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum AlarmResult {
     Returns(i64),
     /// The kernel disarms the timerfd, so that its file descriptor is not readable until the timer expires in virtual time.
     Disarms,
@@ -104,78 +104,78 @@ pub(super) enum Expiry {
 
 const SECOND: u64 = 1_000_000_000;
 
-/// Error results of system calls: EFAULT, EINVAL.
-const BAD_ADDRESS: i64 = -14;
-const INVALID: i64 = -22;
+/// Error results of system calls.
+const EFAULT: i64 = -14;
+const EINVAL: i64 = -22;
 
 impl Alarms {
     /// Carries out a system call that concerns timers. `file_clock` returns the clock of a timerfd, by file descriptor.
-    pub(super) fn answer(
+    pub(super) fn emulate(
         &mut self,
         call: &AlarmCall,
         memory: &Memory,
-        clock: &Clock,
+        clock: &VdsoClock,
         file_clock: impl FnOnce(i32) -> ClockKind,
-    ) -> Answer {
-        self.try_answer(call, memory, clock, file_clock).unwrap_or_else(Answer::Returns)
+    ) -> AlarmResult {
+        self.try_emulate(call, memory, clock, file_clock).unwrap_or_else(AlarmResult::Returns)
     }
 
-    fn try_answer(
+    fn try_emulate(
         &mut self,
         call: &AlarmCall,
         memory: &Memory,
-        clock: &Clock,
+        clock: &VdsoClock,
         file_clock: impl FnOnce(i32) -> ClockKind,
-    ) -> Result<Answer, i64> {
+    ) -> Result<AlarmResult, i64> {
         let now = clock.now();
         let result = match *call {
             AlarmCall::SetSeconds(seconds) => {
-                let before = self.left(ALARM, now).value;
-                self.arm(ALARM, now, Time { value: seconds * SECOND, interval: 0 });
+                let previous = self.remaining(ALARM, now).value;
+                self.arm(ALARM, now, TimerSpec { value: seconds * SECOND, interval: 0 });
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
-                ((before + SECOND / 2) / SECOND).max(u64::from(before > 0)).cast_signed()
+                ((previous + SECOND / 2) / SECOND).max(u64::from(previous > 0)).cast_signed()
             }
-            AlarmCall::Set { timer, is_absolute, new, old, part } => {
-                let mut time = Time::read(memory, new, part)?;
-                let clock_of = match timer {
-                    Timer::OfProcess(_) => ClockKind::Monotonic,
-                    Timer::Created(id) => self.created.get(&id).ok_or(INVALID)?.clock,
-                    Timer::File(file) => file_clock(file),
+            AlarmCall::Set { timer, is_absolute, new, old, unit } => {
+                let mut time = TimerSpec::read(memory, new, unit)?;
+                let clock_kind = match timer {
+                    KernelTimer::OfProcess(_) => ClockKind::Monotonic,
+                    KernelTimer::Created(id) => self.created.get(&id).ok_or(EINVAL)?.clock,
+                    KernelTimer::File(fd) => file_clock(fd),
                 };
                 if is_absolute && time.value > 0 {
                     // A deadline in the past expires at once.
-                    time.value = clock.when(clock_of, time.value).saturating_sub(now).max(1);
+                    time.value = clock.to_virtual_time(clock_kind, time.value).saturating_sub(now).max(1);
                 }
-                let before = self.left(timer, now);
+                let previous = self.remaining(timer, now);
                 self.arm(timer, now, time);
-                before.write(memory, old, part)?;
-                if let Timer::File(_) = timer {
-                    return Ok(Answer::Disarms);
+                previous.write(memory, old, unit)?;
+                if let KernelTimer::File(_) = timer {
+                    return Ok(AlarmResult::Disarms);
                 }
                 0
             }
-            AlarmCall::Get { timer, at, part } => {
-                self.left(timer, now).write(memory, at, part)?;
+            AlarmCall::Get { timer, address, unit } => {
+                self.remaining(timer, now).write(memory, address, unit)?;
                 0
             }
             AlarmCall::Create { clock, event, id } => {
-                let created = Created::read(memory, event, clock, self.next)?;
-                memory.write(id, &self.next.to_le_bytes()).map_err(|_| BAD_ADDRESS)?;
-                self.created.insert(self.next, created);
-                self.next += 1;
+                let created = PosixTimer::read(memory, event, clock, self.next_id)?;
+                memory.write(id, &self.next_id.to_le_bytes()).map_err(|_| EFAULT)?;
+                self.created.insert(self.next_id, created);
+                self.next_id += 1;
                 0
             }
             AlarmCall::Delete(id) => {
-                self.armed.remove(&Timer::Created(id));
-                self.created.remove(&id).map(|_| 0).ok_or(INVALID)?
+                self.armed.remove(&KernelTimer::Created(id));
+                self.created.remove(&id).map(|_| 0).ok_or(EINVAL)?
             }
-            AlarmCall::Overruns(id) => self.created.get(&id).map(|_| 0).ok_or(INVALID)?,
+            AlarmCall::Overruns(id) => self.created.get(&id).map(|_| 0).ok_or(EINVAL)?,
         };
-        Ok(Answer::Returns(result))
+        Ok(AlarmResult::Returns(result))
     }
 
     /// Returns the timers of a fork of the process. The fork has a single thread, whose id is `pid`.
-    pub(super) fn of_fork(&self, pid: i32) -> Alarms {
+    pub(super) fn for_fork(&self, pid: i32) -> Alarms {
         let mut alarms = self.clone();
         let recipients = alarms.created.values_mut().filter_map(|created| created.recipient.as_mut());
         for recipient in recipients.filter(|recipient| matches!(recipient, Recipient::Thread(_))) {
@@ -185,124 +185,124 @@ impl Alarms {
     }
 
     /// Returns the timer that expires first, and its deadline in virtual time.
-    pub(super) fn first(&self) -> Option<(u64, Timer)> {
-        self.armed.iter().map(|(timer, armed)| (armed.until, *timer)).min()
+    pub(super) fn first_deadline(&self) -> Option<(u64, KernelTimer)> {
+        self.armed.iter().map(|(timer, armed)| (armed.deadline, *timer)).min()
     }
 
     /// Expires a timer, and arms it again if it has an interval.
-    pub(super) fn expire(&mut self, timer: Timer) -> Expiry {
-        if let Some(Armed { until, interval }) = self.armed.remove(&timer)
+    pub(super) fn expire(&mut self, timer: KernelTimer) -> Expiry {
+        if let Some(ArmedTimer { deadline, interval }) = self.armed.remove(&timer)
             && interval > 0
         {
-            self.armed.insert(timer, Armed { until: until + interval, interval });
+            self.armed.insert(timer, ArmedTimer { deadline: deadline + interval, interval });
         }
         match timer {
-            Timer::OfProcess(number) => {
+            KernelTimer::OfProcess(number) => {
                 // SIGALRM, SIGVTALRM, SIGPROF
                 const SIGNALS: [i32; 3] = [14, 26, 27];
-                const FROM_KERNEL: i32 = 128;
+                const SI_KERNEL: i32 = 128;
                 let signal = SIGNALS[number as usize];
                 Expiry::Signal {
                     signal,
                     recipient: Recipient::Process,
-                    info: info(signal, FROM_KERNEL, 0, 0),
+                    info: siginfo(signal, SI_KERNEL, 0, 0),
                 }
             }
-            Timer::Created(id) => match self.created.get(&id) {
-                Some(Created { signal, value, recipient: Some(recipient), .. }) => {
-                    const FROM_TIMER: i32 = -2;
-                    let info = info(*signal, FROM_TIMER, id, *value);
+            KernelTimer::Created(id) => match self.created.get(&id) {
+                Some(PosixTimer { signal, value, recipient: Some(recipient), .. }) => {
+                    const SI_TIMER: i32 = -2;
+                    let info = siginfo(*signal, SI_TIMER, id, *value);
                     Expiry::Signal { signal: *signal, recipient: *recipient, info }
                 }
                 _ => Expiry::Nothing,
             },
-            Timer::File(file) => Expiry::File(file),
+            KernelTimer::File(fd) => Expiry::File(fd),
         }
     }
 
     /// Removes the timers of closed files, because their descriptors may be reused.
     pub(super) fn forget_closed(&mut self, is_open: impl Fn(i32) -> bool) {
-        self.armed.retain(|timer, _| if let Timer::File(file) = timer { is_open(*file) } else { true });
+        self.armed.retain(|timer, _| if let KernelTimer::File(fd) = timer { is_open(*fd) } else { true });
     }
 
     /// Updates the timers after exec: timers of timer_create(2) are deleted, and those of timerfd_create(2) and setitimer(2) stay.
-    pub(super) fn exec(&mut self) {
-        self.armed.retain(|timer, _| !matches!(timer, Timer::Created(_)));
+    pub(super) fn on_exec(&mut self) {
+        self.armed.retain(|timer, _| !matches!(timer, KernelTimer::Created(_)));
         self.created.clear();
     }
 
-    /// Adapts all deadlines after virtual time has been reset to 0. `passed` is the virtual time before the reset, in nanoseconds.
-    pub(super) fn start_again(&mut self, passed: u64) {
-        self.armed.values_mut().for_each(|armed| armed.until = armed.until.saturating_sub(passed));
+    /// Adapts all deadlines after virtual time has been reset to 0. `elapsed` is the virtual time before the reset, in nanoseconds.
+    pub(super) fn rebase(&mut self, elapsed: u64) {
+        self.armed.values_mut().for_each(|armed| armed.deadline = armed.deadline.saturating_sub(elapsed));
     }
 
-    fn arm(&mut self, timer: Timer, now: u64, Time { value, interval }: Time) {
+    fn arm(&mut self, timer: KernelTimer, now: u64, TimerSpec { value, interval }: TimerSpec) {
         if value == 0 {
             self.armed.remove(&timer);
         } else {
-            self.armed.insert(timer, Armed { until: now.saturating_add(value), interval });
+            self.armed.insert(timer, ArmedTimer { deadline: now.saturating_add(value), interval });
         }
     }
 
-    fn left(&self, timer: Timer, now: u64) -> Time {
-        self.armed.get(&timer).map_or(Time::default(), |armed| Time {
-            value: armed.until.saturating_sub(now).max(1),
+    fn remaining(&self, timer: KernelTimer, now: u64) -> TimerSpec {
+        self.armed.get(&timer).map_or(TimerSpec::default(), |armed| TimerSpec {
+            value: armed.deadline.saturating_sub(now).max(1),
             interval: armed.interval,
         })
     }
 }
 
 /// The timer of alarm(2).
-const ALARM: Timer = Timer::OfProcess(0);
+const ALARM: KernelTimer = KernelTimer::OfProcess(0);
 
 /// The value of a timer, in nanoseconds: the time until it expires, and the interval after that.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Time {
+struct TimerSpec {
     value: u64,
     interval: u64,
 }
 
-impl Time {
+impl TimerSpec {
     /// Reads a `struct itimerspec` or `struct itimerval`, both of which begin with the interval.
-    fn read(memory: &Memory, at: u64, part: u64) -> Result<Time, i64> {
-        if at == 0 {
-            return Ok(Time::default());
+    fn read(memory: &Memory, address: u64, unit: u64) -> Result<TimerSpec, i64> {
+        if address == 0 {
+            return Ok(TimerSpec::default());
         }
-        let nanos = |at| memory.nanos(at, part).ok_or(BAD_ADDRESS);
-        Ok(Time { interval: nanos(at)?, value: nanos(at + 16)? })
+        let nanos = |address| memory.read_nanos(address, unit).ok_or(EFAULT);
+        Ok(TimerSpec { interval: nanos(address)?, value: nanos(address + 16)? })
     }
 
-    fn write(self, memory: &Memory, at: u64, part: u64) -> Result<(), i64> {
-        if at == 0 {
+    fn write(self, memory: &Memory, address: u64, unit: u64) -> Result<(), i64> {
+        if address == 0 {
             return Ok(());
         }
         let [interval, value] =
-            [self.interval, self.value].map(|nanos| [nanos / SECOND, nanos % SECOND / part]);
-        memory.write_words(at, &[interval, value].concat()).map_err(|_| BAD_ADDRESS)
+            [self.interval, self.value].map(|nanos| [nanos / SECOND, nanos % SECOND / unit]);
+        memory.write_words(address, &[interval, value].concat()).map_err(|_| EFAULT)
     }
 }
 
-impl Created {
+impl PosixTimer {
     /// Reads a `struct sigevent`. If the address is 0, the process receives SIGALRM with the timer's id as its value.
-    fn read(memory: &Memory, at: u64, clock: ClockKind, id: i32) -> Result<Created, i64> {
-        if at == 0 {
+    fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
+        if address == 0 {
             let value = u64::from(id.cast_unsigned());
-            return Ok(Created { clock, signal: 14, value, recipient: Some(Recipient::Process) });
+            return Ok(PosixTimer { clock, signal: 14, value, recipient: Some(Recipient::Process) });
         }
-        let word = |offset| memory.word(at + offset).ok_or(BAD_ADDRESS);
+        let word = |offset| memory.read_u32(address + offset).ok_or(EFAULT);
         let recipient = match word(12)? {
             0 => Some(Recipient::Process),
             1 => None,
             4 => Some(Recipient::Thread(word(16)?.cast_signed())),
-            _ => return Err(INVALID),
+            _ => return Err(EINVAL),
         };
         let value = u64::from(word(0)?) | u64::from(word(4)?) << 32;
-        Ok(Created { clock, signal: word(8)?.cast_signed(), value, recipient })
+        Ok(PosixTimer { clock, signal: word(8)?.cast_signed(), value, recipient })
     }
 }
 
 /// Returns the `siginfo_t` of a timer's signal.
-fn info(signal: i32, code: i32, timer: i32, value: u64) -> Vec<u8> {
+fn siginfo(signal: i32, code: i32, timer: i32, value: u64) -> Vec<u8> {
     /// Size of `siginfo_t`, in bytes.
     const SIZE: usize = 128;
     let mut info: Vec<u8> =

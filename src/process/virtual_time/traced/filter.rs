@@ -10,55 +10,58 @@ use seccompiler::{
     TargetArch, apply_filter,
 };
 
-use super::calls::{NAMING_A_PROCESS, OF_THREADS, trapped_calls};
+use super::calls::{PID_CALLS, SCHEDULER_CALLS, trapped_calls};
 use super::environment::FIRST_VIRTUAL_PID;
 
 /// Makes this process stop for its tracer at system calls that ask for the time, random numbers or its process id. Also turns off the
 /// randomization of memory addresses for the program that it executes, because some programs sort by address.
 ///
 /// # Errors
-/// If the system refuses the filter or the fixed memory addresses. [`refused`] later returns a warning with the consequences.
+/// If the system refuses the filter or the fixed memory addresses. [`sandbox_warning`] later returns a warning with the consequences.
 pub(in crate::process) fn trap_environment_calls() -> io::Result<()> {
-    let fixed = personality::get().and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE));
-    stop_at_calls()?;
-    fixed?;
+    let aslr_result =
+        personality::get().and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE));
+    install_filter()?;
+    aslr_result?;
     Ok(())
 }
 
-fn stop_at_calls() -> io::Result<()> {
+fn install_filter() -> io::Result<()> {
     // Process ids that the simulator has invented must be translated before the kernel sees them.
-    let is_ours = SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID);
-    let is_ours = SeccompRule::new(vec![is_ours.map_err(io::Error::other)?]).map_err(io::Error::other)?;
-    let naming = NAMING_A_PROCESS.iter().map(|number| (*number, vec![is_ours.clone()]));
-    let filter = stops_at(trapped_calls().map(|number| (number, Vec::new())).chain(naming))?;
+    let is_virtual_pid =
+        SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID);
+    let is_virtual_pid =
+        SeccompRule::new(vec![is_virtual_pid.map_err(io::Error::other)?]).map_err(io::Error::other)?;
+    let pid_rules = PID_CALLS.iter().map(|number| (*number, vec![is_virtual_pid.clone()]));
+    let filter = build_filter(trapped_calls().map(|number| (number, Vec::new())).chain(pid_rules))?;
     apply_filter(&filter).map_err(io::Error::other)
 }
 
-/// Returns a warning if the system refused the seccomp filter or the fixed memory addresses, as a predicate that follows the program's
-/// name.
-pub(super) fn refused(pid: i32) -> Option<&'static str> {
-    let about = |process: &str, what: &str| std::fs::read_to_string(format!("/proc/{process}/{what}"));
+/// Returns a warning if the system refused the seccomp filter or the fixed memory addresses. The text continues a sentence that begins with the
+/// program's name.
+pub(super) fn sandbox_warning(pid: i32) -> Option<&'static str> {
+    let read_proc = |process: &str, name: &str| std::fs::read_to_string(format!("/proc/{process}/{name}"));
     let pid = pid.to_string();
     // The number of filters includes those of a container. Older kernels do not report this number.
-    let filters = |process: &str| {
-        let status = about(process, "status").ok()?;
+    let filter_count = |process: &str| {
+        let status = read_proc(process, "status").ok()?;
         let count = status.lines().find_map(|line| line.strip_prefix("Seccomp_filters:"))?;
         count.trim().parse::<u32>().ok()
     };
-    if filters(&pid).is_some_and(|count| Some(count) == filters("self")) {
-        return Some(REAL_CHANCE);
+    if filter_count(&pid).is_some_and(|count| Some(count) == filter_count("self")) {
+        return Some(NO_SECCOMP_WARNING);
     }
-    let persona = about(&pid, "personality").ok()?;
+    let persona = read_proc(&pid, "personality").ok()?;
     let persona = u32::from_str_radix(persona.trim(), 16).ok()?;
-    (persona & Persona::ADDR_NO_RANDOMIZE.bits().cast_unsigned() == 0).then_some(RANDOM_ADDRESSES)
+    (persona & Persona::ADDR_NO_RANDOMIZE.bits().cast_unsigned() == 0).then_some(ASLR_WARNING)
 }
 
 /// Warning if the system refuses seccomp(2).
-const REAL_CHANCE: &str = "uses real random numbers, because this system or its container forbids seccomp filters; everything that depends \
+const NO_SECCOMP_WARNING: &str = "uses real random numbers, because this system or its container forbids seccomp filters; everything that depends \
                            on them differs from run to run";
 
 /// Warning if the system refuses personality(2).
-const RANDOM_ADDRESSES: &str = "has its memory at random addresses, because this system or its container forbids the system call \
+const ASLR_WARNING: &str = "has its memory at random addresses, because this system or its container forbids the system call \
                                 `personality`; everything that depends on addresses differs from run to run, such as the order of a set \
                                 of objects; allow the call (in Docker: --security-opt seccomp=unconfined), or sort what the node sends";
 
@@ -67,21 +70,21 @@ const RANDOM_ADDRESSES: &str = "has its memory at random addresses, because this
 ///
 /// # Errors
 /// If the filter cannot be compiled, which does not happen for this fixed list.
-pub(super) fn of_threads(address: u64) -> io::Result<Vec<u8>> {
+pub(super) fn scheduler_filter(address: u64) -> io::Result<Vec<u8>> {
     const HEADER: u64 = 16;
-    let filter = stops_at(OF_THREADS.map(|number| (number, Vec::new())))?;
+    let filter = build_filter(SCHEDULER_CALLS.map(|number| (number, Vec::new())))?;
     let header = [filter.len() as u64, address + HEADER].map(u64::to_le_bytes).concat();
-    let instructions = filter.iter().flat_map(|it| {
-        let [low, high] = it.code.to_le_bytes();
-        let [first, second, third, fourth] = it.k.to_le_bytes();
-        [low, high, it.jt, it.jf, first, second, third, fourth]
+    let instructions = filter.iter().flat_map(|op| {
+        let [low, high] = op.code.to_le_bytes();
+        let [first, second, third, fourth] = op.k.to_le_bytes();
+        [low, high, op.jt, op.jf, first, second, third, fourth]
     });
     Ok(header.into_iter().chain(instructions).collect())
 }
 
 /// Builds a filter that stops a process at these system calls. If a system call has rules, it stops the process only if its arguments match
 /// one of the rules.
-fn stops_at(calls: impl IntoIterator<Item = (i64, Vec<SeccompRule>)>) -> io::Result<BpfProgram> {
+fn build_filter(calls: impl IntoIterator<Item = (i64, Vec<SeccompRule>)>) -> io::Result<BpfProgram> {
     let calls = calls.into_iter().collect::<BTreeMap<_, _>>();
     let filter = SeccompFilter::new(calls, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64);
     BpfProgram::try_from(filter.map_err(io::Error::other)?).map_err(io::Error::other)

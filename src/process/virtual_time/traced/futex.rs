@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::calls::Call;
+use super::calls::Syscall;
 
 /// A word in memory at which threads wait. As in the kernel, a private and a shared futex at the same address are different.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,7 +16,7 @@ pub(super) struct Futex {
 
 /// What a futex call does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Operation {
+pub(super) enum FutexOp {
     /// Waits if the word at the futex still has this value. `mask` selects the calls that can wake the thread.
     Wait { value: u32, mask: u32 },
     /// Wakes up to `count` threads whose mask has a bit in common with `mask`.
@@ -24,23 +24,23 @@ pub(super) enum Operation {
     /// Wakes some threads, and moves others to a second futex. `expected`: does nothing unless the word at the first futex has this value.
     Requeue { wake: u32, requeue: u32, to: Futex, expected: Option<u32> },
     /// Changes the word of the second futex, and wakes threads at both futexes.
-    WakeAndChange { wake: u32, wake_other: u32, other: Futex, change: Change },
+    WakeAndChange { wake: u32, wake_other: u32, other: Futex, change: WakeOp },
 }
 
 /// How FUTEX_WAKE_OP changes the word at the second futex, and which old values of the word make it wake threads there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Change(u32);
+pub(super) struct WakeOp(u32);
 
 const PRIVATE: u64 = 128;
 const CLOCK_REALTIME: u64 = 256;
 
 /// The mask that matches every other mask.
-pub(super) const ANY: u32 = u32::MAX;
+pub(super) const MATCH_ANY: u32 = u32::MAX;
 
-impl Operation {
+impl FutexOp {
     /// Decodes a futex call. Returns `None` for calls that are left to the kernel: those with priority inheritance, and those with invalid
     /// arguments.
-    pub(super) fn of(call: &Call) -> Option<(Futex, Operation)> {
+    pub(super) fn decode(call: &Syscall) -> Option<(Futex, FutexOp)> {
         if !call.is_futex() {
             return None;
         }
@@ -51,27 +51,27 @@ impl Operation {
         // The kernel wakes one thread even if the count is 0.
         let count = value.cast_signed().max(1).cast_unsigned();
         let is_valid = value.cast_signed() >= 0 && fourth.cast_signed() >= 0;
-        let requeue = |expected| Operation::Requeue { wake: value, requeue: fourth, to: other, expected };
+        let requeue = |expected| FutexOp::Requeue { wake: value, requeue: fourth, to: other, expected };
         let operation = match operation & !(PRIVATE | CLOCK_REALTIME) {
-            0 => Operation::Wait { value, mask: ANY },
-            1 => Operation::Wake { count, mask: ANY },
+            0 => FutexOp::Wait { value, mask: MATCH_ANY },
+            1 => FutexOp::Wake { count, mask: MATCH_ANY },
             3 if is_valid => requeue(None),
             4 if is_valid => requeue(Some(third)),
             5 => {
                 let wake_other = fourth.cast_signed().max(1).cast_unsigned();
-                Operation::WakeAndChange { wake: count, wake_other, other, change: Change(third) }
+                FutexOp::WakeAndChange { wake: count, wake_other, other, change: WakeOp(third) }
             }
-            9 if third != 0 => Operation::Wait { value, mask: third },
-            10 if third != 0 => Operation::Wake { count, mask: third },
+            9 if third != 0 => FutexOp::Wait { value, mask: third },
+            10 if third != 0 => FutexOp::Wake { count, mask: third },
             _ => return None,
         };
         Some((Futex { address, is_shared }, operation))
     }
 }
 
-impl Change {
+impl WakeOp {
     /// Returns the new value of a word, and whether threads that wait at this word are woken.
-    pub(super) fn of(self, word: u32) -> (u32, bool) {
+    pub(super) fn apply(self, word: u32) -> (u32, bool) {
         let signed = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
         let (operand, compared) = (signed(12), signed(0));
         let (operation, comparison) = (self.0 >> 28, self.0 >> 24 & 15);
@@ -102,7 +102,7 @@ impl Change {
 pub(super) struct Futexes {
     queues: BTreeMap<Futex, VecDeque<Waiter>>,
     /// The futex of each waiting thread.
-    places: BTreeMap<i32, Futex>,
+    by_thread: BTreeMap<i32, Futex>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -115,13 +115,13 @@ struct Waiter {
 impl Futexes {
     /// Adds a waiting thread.
     pub(super) fn add(&mut self, thread: i32, futex: Futex, value: u32, mask: u32) {
-        self.places.insert(thread, futex);
+        self.by_thread.insert(thread, futex);
         self.queues.entry(futex).or_default().push_back(Waiter { thread, value, mask });
     }
 
     /// Removes a waiting thread.
     pub(super) fn remove(&mut self, thread: i32) {
-        if let Some(futex) = self.places.remove(&thread) {
+        if let Some(futex) = self.by_thread.remove(&thread) {
             self.retain(futex, |waiter| waiter.thread != thread);
         }
     }
@@ -136,18 +136,18 @@ impl Futexes {
             }
             !is_woken
         });
-        woken.iter().for_each(|thread| _ = self.places.remove(thread));
+        woken.iter().for_each(|thread| _ = self.by_thread.remove(thread));
         woken
     }
 
     /// Moves up to `count` waiting threads to another futex. Returns the number of moved threads.
     pub(super) fn requeue(&mut self, from: Futex, count: u32, to: Futex) -> usize {
         let mut moved = self.queues.remove(&from).unwrap_or_default();
-        let stay = moved.split_off(moved.len().min(count as usize));
-        if !stay.is_empty() {
-            self.queues.insert(from, stay);
+        let remaining = moved.split_off(moved.len().min(count as usize));
+        if !remaining.is_empty() {
+            self.queues.insert(from, remaining);
         }
-        moved.iter().for_each(|waiter| _ = self.places.insert(waiter.thread, to));
+        moved.iter().for_each(|waiter| _ = self.by_thread.insert(waiter.thread, to));
         let count = moved.len();
         if count > 0 {
             self.queues.entry(to).or_default().append(&mut moved);
@@ -157,18 +157,18 @@ impl Futexes {
 
     /// Removes and returns the threads at shared futexes whose word has changed. When a thread ends, the kernel itself changes such words
     /// and wakes the threads that join it, and those that wait for a robust mutex that it held.
-    pub(super) fn wake_changed(&mut self, word: impl Fn(u64) -> Option<u32>) -> Vec<i32> {
+    pub(super) fn wake_changed(&mut self, read_word: impl Fn(u64) -> Option<u32>) -> Vec<i32> {
         let shared = self.queues.iter().filter(|(futex, _)| futex.is_shared);
         let waiters = shared.flat_map(|(futex, queue)| queue.iter().map(move |waiter| (futex, waiter)));
-        let changed = waiters.filter(|(futex, waiter)| word(futex.address) != Some(waiter.value));
+        let changed = waiters.filter(|(futex, waiter)| read_word(futex.address) != Some(waiter.value));
         let woken: Vec<i32> = changed.map(|(_, waiter)| waiter.thread).collect();
         woken.iter().for_each(|thread| self.remove(*thread));
         woken
     }
 
-    fn retain(&mut self, futex: Futex, stays: impl FnMut(&Waiter) -> bool) {
+    fn retain(&mut self, futex: Futex, keep: impl FnMut(&Waiter) -> bool) {
         if let Some(queue) = self.queues.get_mut(&futex) {
-            queue.retain(stays);
+            queue.retain(keep);
             if queue.is_empty() {
                 self.queues.remove(&futex);
             }
@@ -180,56 +180,59 @@ impl Futexes {
 mod tests {
     use super::*;
 
-    const HERE: Futex = Futex { address: 64, is_shared: false };
-    const THERE: Futex = Futex { address: 128, is_shared: false };
+    const FIRST: Futex = Futex { address: 64, is_shared: false };
+    const SECOND: Futex = Futex { address: 128, is_shared: false };
 
     fn futexes(threads: &[i32]) -> Futexes {
         let mut futexes = Futexes::default();
-        threads.iter().for_each(|thread| futexes.add(*thread, HERE, 0, ANY));
+        threads.iter().for_each(|thread| futexes.add(*thread, FIRST, 0, MATCH_ANY));
         futexes
     }
 
     #[test]
     fn threads_are_woken_in_the_order_in_which_they_began_to_wait() {
         let mut futexes = futexes(&[3, 1, 2]);
-        assert_eq!(futexes.wake(HERE, 2, ANY), [3, 1]);
-        assert_eq!(futexes.wake(THERE, 2, ANY), [0; 0]);
+        assert_eq!(futexes.wake(FIRST, 2, MATCH_ANY), [3, 1]);
+        assert_eq!(futexes.wake(SECOND, 2, MATCH_ANY), [0; 0]);
         futexes.remove(2);
-        assert_eq!(futexes.wake(HERE, 2, ANY), [0; 0]);
+        assert_eq!(futexes.wake(FIRST, 2, MATCH_ANY), [0; 0]);
     }
 
     #[test]
     fn only_threads_with_a_common_bit_are_woken() {
         let mut futexes = Futexes::default();
         for (thread, mask) in [(1, 1), (2, 2), (3, 3)] {
-            futexes.add(thread, HERE, 0, mask);
+            futexes.add(thread, FIRST, 0, mask);
         }
-        assert_eq!(futexes.wake(HERE, 9, 2), [2, 3]);
+        assert_eq!(futexes.wake(FIRST, 9, 2), [2, 3]);
     }
 
     #[test]
     fn a_moved_thread_is_woken_at_its_new_futex_alone() {
         let mut futexes = futexes(&[1, 2, 3]);
-        futexes.add(4, THERE, 0, ANY);
-        assert_eq!((futexes.wake(HERE, 1, ANY), futexes.requeue(HERE, 1, THERE)), (vec![1], 1));
-        assert_eq!((futexes.wake(HERE, 9, ANY), futexes.wake(THERE, 9, ANY)), (vec![3], vec![4, 2]));
+        futexes.add(4, SECOND, 0, MATCH_ANY);
+        assert_eq!((futexes.wake(FIRST, 1, MATCH_ANY), futexes.requeue(FIRST, 1, SECOND)), (vec![1], 1));
+        assert_eq!(
+            (futexes.wake(FIRST, 9, MATCH_ANY), futexes.wake(SECOND, 9, MATCH_ANY)),
+            (vec![3], vec![4, 2])
+        );
     }
 
     #[test]
     fn threads_at_shared_futexes_are_woken_when_the_word_has_changed() {
         let mut futexes = futexes(&[1]);
-        let shared = Futex { is_shared: true, ..HERE };
-        futexes.add(2, shared, 7, ANY);
+        let shared = Futex { is_shared: true, ..FIRST };
+        futexes.add(2, shared, 7, MATCH_ANY);
         assert_eq!(futexes.wake_changed(|_| Some(7)), [0; 0]);
         assert_eq!(futexes.wake_changed(|_| Some(0)), [2]);
     }
 
     #[test]
-    fn a_word_is_changed_and_compared_as_the_call_says() {
+    fn wake_op_changes_and_compares_the_word() {
         // FUTEX_OP(FUTEX_OP_ADD, -1, FUTEX_OP_CMP_GT, 1)
-        let add = Change(1 << 28 | 4 << 24 | 0xfff << 12 | 1);
-        assert_eq!([1, 2].map(|word| add.of(word)), [(0, false), (1, true)]);
+        let add = WakeOp(1 << 28 | 4 << 24 | 0xfff << 12 | 1);
+        assert_eq!([1, 2].map(|word| add.apply(word)), [(0, false), (1, true)]);
         // FUTEX_OP(FUTEX_OP_OR | FUTEX_OP_OPARG_SHIFT, 3, FUTEX_OP_CMP_EQ, 0)
-        assert_eq!(Change(10 << 28 | 3 << 12).of(0), (8, true));
+        assert_eq!(WakeOp(10 << 28 | 3 << 12).apply(0), (8, true));
     }
 }

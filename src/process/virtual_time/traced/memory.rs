@@ -8,40 +8,40 @@ use std::os::unix::fs::FileExt as _;
 pub(super) struct Memory(File);
 
 impl Memory {
-    pub(super) fn of(pid: i32) -> io::Result<Memory> {
+    pub(super) fn open(pid: i32) -> io::Result<Memory> {
         File::options().read(true).write(true).open(format!("/proc/{pid}/mem")).map(Memory)
     }
 
-    pub(super) fn read(&self, at: u64, length: usize) -> io::Result<Vec<u8>> {
+    pub(super) fn read(&self, address: u64, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
-        self.0.read_exact_at(&mut bytes, at)?;
+        self.0.read_exact_at(&mut bytes, address)?;
         Ok(bytes)
     }
 
     /// Reads a word of four bytes, if the address is valid.
-    pub(super) fn word(&self, at: u64) -> Option<u32> {
+    pub(super) fn read_u32(&self, address: u64) -> Option<u32> {
         let mut bytes = [0; 4];
-        self.0.read_exact_at(&mut bytes, at).ok()?;
+        self.0.read_exact_at(&mut bytes, address).ok()?;
         Some(u32::from_le_bytes(bytes))
     }
 
-    pub(super) fn write(&self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        self.0.write_all_at(bytes, at)
+    pub(super) fn write(&self, address: u64, bytes: &[u8]) -> io::Result<()> {
+        self.0.write_all_at(bytes, address)
     }
 
-    pub(super) fn write_words(&self, at: u64, words: &[u64]) -> io::Result<()> {
+    pub(super) fn write_words(&self, address: u64, words: &[u64]) -> io::Result<()> {
         let bytes: Vec<u8> = words.iter().flat_map(|word| word.to_le_bytes()).collect();
-        self.write(at, &bytes)
+        self.write(address, &bytes)
     }
 
-    /// Reads a time of two words, and returns it in nanoseconds. The first word has seconds, the second a fraction in units of `part`
+    /// Reads a time of two words, and returns it in nanoseconds. The first word has seconds, the second a fraction in units of `unit`
     /// nanoseconds.
-    pub(super) fn nanos(&self, at: u64, part: u64) -> Option<u64> {
-        let bytes = self.read(at, 16).ok()?;
-        let word = |at: usize| {
-            let word: [u8; 8] = bytes[at..at + 8].try_into().expect("the range has eight bytes");
+    pub(super) fn read_nanos(&self, address: u64, unit: u64) -> Option<u64> {
+        let bytes = self.read(address, 16).ok()?;
+        let word = |offset: usize| {
+            let word: [u8; 8] = bytes[offset..offset + 8].try_into().expect("the range has eight bytes");
             u64::try_from(i64::from_le_bytes(word)).unwrap_or(0)
         };
-        Some(word(0).saturating_mul(1_000_000_000).saturating_add(word(8).saturating_mul(part)))
+        Some(word(0).saturating_mul(1_000_000_000).saturating_add(word(8).saturating_mul(unit)))
     }
 }

@@ -19,7 +19,7 @@ const WORDS: usize = 624;
 pub(super) const SEED_LENGTH: u64 = 4 * WORDS as u64;
 
 /// Maximum size of the memory in which a state is searched for, in bytes. A larger program stops before its first random number.
-const MOST_SEARCHED: u64 = 256 << 20;
+const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
 /// The index of an unused generator, and its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,21 +30,21 @@ impl Generator {
     fn seeded(seed: &[u32; WORDS]) -> Generator {
         let mut state = [0; WORDS];
         state[0] = 19_650_218;
-        let mix = |before: u32, factor: u32| (before ^ (before >> 30)).wrapping_mul(factor);
-        for at in 1..WORDS {
-            state[at] = mix(state[at - 1], 1_812_433_253).wrapping_add(at as u32);
+        let mix = |previous: u32, factor: u32| (previous ^ (previous >> 30)).wrapping_mul(factor);
+        for index in 1..WORDS {
+            state[index] = mix(state[index - 1], 1_812_433_253).wrapping_add(index as u32);
         }
         // The seed is mixed in during the first 624 steps. The first word only carries the last one over to the next round.
-        let mut at = 1;
+        let mut index = 1;
         for step in 0..2 * WORDS - 1 {
             let (factor, added) = match seed.get(step) {
                 Some(word) => (1_664_525, word.wrapping_add(step as u32)),
-                None => (1_566_083_941, (at as u32).wrapping_neg()),
+                None => (1_566_083_941, (index as u32).wrapping_neg()),
             };
-            state[at] = (state[at] ^ mix(state[at - 1], factor)).wrapping_add(added);
-            at += 1;
-            if at == WORDS {
-                (state[0], at) = (state[WORDS - 1], 1);
+            state[index] = (state[index] ^ mix(state[index - 1], factor)).wrapping_add(added);
+            index += 1;
+            if index == WORDS {
+                (state[0], index) = (state[WORDS - 1], 1);
             }
         }
         state[0] = 1 << 31;
@@ -67,30 +67,30 @@ impl Generator {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Generators {
     /// Each generator with its address.
-    found: Vec<(u64, Generator)>,
+    located: Vec<(u64, Generator)>,
     /// The generator that was seeded last. Its address is not known yet.
     last: Option<Generator>,
-    is_lost: bool,
+    has_lost_track: bool,
 }
 
 impl Generators {
     /// Records that Python seeds a generator with these random bytes.
     pub(super) fn seed(&mut self, bytes: &[u8], pid: i32, memory: &Memory) {
-        self.find_last(pid, memory);
+        self.locate_last(pid, memory);
         self.last = Generator::from_bytes(bytes);
-        self.is_lost |= self.last.is_none();
+        self.has_lost_track |= self.last.is_none();
     }
 
     /// Forgets the memory of a process that has executed another program.
-    pub(super) fn exec(&mut self) {
-        self.is_lost |= self.last.is_some() || !self.found.is_empty();
+    pub(super) fn on_exec(&mut self) {
+        self.has_lost_track |= self.last.is_some() || !self.located.is_empty();
     }
 
-    fn find_last(&mut self, pid: i32, memory: &Memory) {
+    fn locate_last(&mut self, pid: i32, memory: &Memory) {
         if let Some(generator) = self.last.take() {
             match find(&generator, pid, memory) {
-                Ok(Some(at)) => self.found.push((at, generator)),
-                Ok(None) | Err(_) => self.is_lost = true,
+                Ok(Some(address)) => self.located.push((address, generator)),
+                Ok(None) | Err(_) => self.has_lost_track = true,
             }
         }
     }
@@ -98,21 +98,22 @@ impl Generators {
     /// Returns whether all generators are still in the state in which they were seeded. Only then the process can be forked for another
     /// seed of the run.
     pub(super) fn are_unused(&mut self, pid: i32, memory: &Memory) -> bool {
-        self.find_last(pid, memory);
-        let is_unused = |(number, (at, generator)): (usize, &(u64, Generator))| {
+        self.locate_last(pid, memory);
+        let is_unused = |(index, (address, generator)): (usize, &(u64, Generator))| {
             // Python may have seeded the same generator again.
-            let is_replaced = self.found[number + 1..].iter().any(|(later, _)| later == at);
-            is_replaced || memory.read(*at, 4 * (WORDS + 1)).is_ok_and(|bytes| bytes == generator.to_bytes())
+            let is_replaced = self.located[index + 1..].iter().any(|(later, _)| later == address);
+            is_replaced
+                || memory.read(*address, 4 * (WORDS + 1)).is_ok_and(|bytes| bytes == generator.to_bytes())
         };
-        !self.is_lost && self.found.iter().enumerate().all(is_unused)
+        !self.has_lost_track && self.located.iter().enumerate().all(is_unused)
     }
 
     /// Seeds the generators of a forked process with the random numbers of its own seed, as Python would have done.
-    pub(super) fn seed_again(&self, memory: &Memory, rng: &mut Stream) -> io::Result<()> {
-        for (at, _) in &self.found {
+    pub(super) fn reseed(&self, memory: &Memory, rng: &mut Stream) -> io::Result<()> {
+        for (address, _) in &self.located {
             let bytes = random_bytes(SEED_LENGTH, rng);
             let generator = Generator::from_bytes(&bytes).expect("there are as many bytes as in a seed");
-            memory.write(*at, &generator.to_bytes())?;
+            memory.write(*address, &generator.to_bytes())?;
         }
         Ok(())
     }
@@ -133,25 +134,25 @@ fn find(generator: &Generator, pid: i32, memory: &Memory) -> io::Result<Option<u
         let address = |text| u64::from_str_radix(text, 16).ok();
         rest.starts_with("rw-p").then_some((address(from)?, address(to)?))
     });
-    let (sought, mut found, mut searched) = (generator.to_bytes(), None, 0);
+    let (needle, mut address, mut searched) = (generator.to_bytes(), None, 0);
     // The index and the first word of the state are the same for all seeds.
-    let second: [u8; 4] = sought[8..12].try_into().expect("the range has four bytes");
+    let second: [u8; 4] = needle[8..12].try_into().expect("the range has four bytes");
     for (from, to) in writable {
         searched += to - from;
-        if searched > MOST_SEARCHED {
+        if searched > MAX_SEARCHED_BYTES {
             return Ok(None);
         }
         // Pages that cannot be read hold no objects.
         let Ok(bytes) = memory.read(from, (to - from) as usize) else { continue };
         let words = bytes.as_chunks::<4>().0.iter().enumerate().skip(2);
-        for (number, _) in words.filter(|(_, word)| **word == second) {
-            let at = 4 * (number - 2);
-            if bytes[at..].starts_with(&sought) && found.replace(from + at as u64).is_some() {
+        for (index, _) in words.filter(|(_, word)| **word == second) {
+            let offset = 4 * (index - 2);
+            if bytes[offset..].starts_with(&needle) && address.replace(from + offset as u64).is_some() {
                 return Ok(None);
             }
         }
     }
-    Ok(found)
+    Ok(address)
 }
 
 #[cfg(test)]
@@ -160,7 +161,7 @@ mod tests {
 
     #[test]
     fn the_state_is_that_of_cpython() {
-        let seed = std::array::from_fn(|at| at as u32);
+        let seed = std::array::from_fn(|index| index as u32);
         let Generator(words) = Generator::seeded(&seed);
         // random.seed(sum(word << 32 * word for word in range(624))); random.getstate()[1]
         assert_eq!((words[0], words[1], words[2]), (624, 2_147_483_648, 3_874_381_428));

@@ -11,26 +11,26 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use nix::sys::signal::Signal;
 
-use super::calls::Call;
+use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
-use super::futex::{ANY, Futex, Futexes, Operation};
+use super::futex::{Futex, FutexOp, Futexes, MATCH_ANY};
 use super::tracer::ThreadKey;
-use super::waits::deadline;
+use super::waits::call_deadline;
 
 /// The parked threads of a process, which the simulator keeps stopped. Each of them is waiting or ready to run.
 #[derive(Debug, Default)]
 pub(super) struct Scheduler {
     futexes: Futexes,
-    waiting: BTreeMap<i32, Waiting>,
+    waiting: BTreeMap<i32, ParkedWait>,
     deadlines: BTreeSet<Deadline>,
     ready: VecDeque<(i32, Resume)>,
 }
 
 /// A waiting thread.
 #[derive(Clone, Copy, Debug)]
-struct Waiting {
+struct ParkedWait {
     thread: ThreadKey,
-    until: Option<u64>,
+    deadline: Option<u64>,
     /// Result of the thread's system call if the wait ends at its deadline.
     result: i64,
 }
@@ -42,7 +42,7 @@ type Deadline = (u64, ThreadKey);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Resume {
     /// The thread continues without a change.
-    AsItIs,
+    Unchanged,
     /// The thread is new, and continues from the stop before its first instruction.
     Begin,
     /// The thread's system call returns this result.
@@ -53,7 +53,7 @@ pub(super) enum Resume {
 
 /// What to do with a system call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum SyscallAction {
     /// The kernel carries out the system call.
     Kernel,
     /// The system call is skipped, and returns this result.
@@ -62,87 +62,87 @@ pub(super) enum Verdict {
     Park,
 }
 
-/// Error results of system calls: EAGAIN, ETIMEDOUT.
-const TRY_AGAIN: i64 = -11;
-const TIMED_OUT: i64 = -110;
+/// Error results of system calls.
+const EAGAIN: i64 = -11;
+const ETIMEDOUT: i64 = -110;
 
 impl Scheduler {
     /// Whether the scheduler can end this system call, which is so for sleeps and futex waits.
-    pub(super) fn answers(call: &Call) -> bool {
-        call.sleeps() || matches!(Operation::of(call), Some((_, Operation::Wait { .. })))
+    pub(super) fn can_handle(call: &Syscall) -> bool {
+        call.is_sleep() || matches!(FutexOp::decode(call), Some((_, FutexOp::Wait { .. })))
     }
 
     /// Decides what to do with a system call that a thread is about to make.
-    pub(super) fn enter(
+    pub(super) fn on_syscall(
         &mut self,
         thread: ThreadKey,
-        call: &Call,
+        call: &Syscall,
         environment: &VirtualEnvironment,
-    ) -> Verdict {
-        if call.sleeps() {
+    ) -> SyscallAction {
+        if call.is_sleep() {
             // If the address of the time is invalid, the kernel returns an error.
-            let Some(until) = deadline(call, environment) else { return Verdict::Kernel };
-            self.park(thread, call, Some(until));
-            return Verdict::Park;
+            let Some(deadline) = call_deadline(call, environment) else { return SyscallAction::Kernel };
+            self.park(thread, call, Some(deadline));
+            return SyscallAction::Park;
         }
-        if call.yields() {
+        if call.is_yield() {
             // If no parked thread is ready, the kernel may run a thread that is not parked.
             if self.ready.is_empty() {
-                return Verdict::Kernel;
+                return SyscallAction::Kernel;
             }
             self.ready.push_back((thread.1, Resume::Return(0)));
-            return Verdict::Park;
+            return SyscallAction::Park;
         }
-        let Some((futex, operation)) = Operation::of(call) else { return Verdict::Kernel };
-        let word = |address| environment.memory.word(address);
+        let Some((futex, operation)) = FutexOp::decode(call) else { return SyscallAction::Kernel };
+        let word = |address| environment.memory.read_u32(address);
         let woken = match operation {
-            Operation::Wait { value, .. } => {
+            FutexOp::Wait { value, .. } => {
                 return match word(futex.address) {
-                    None => Verdict::Kernel,
-                    Some(word) if word != value => Verdict::Return(TRY_AGAIN),
+                    None => SyscallAction::Kernel,
+                    Some(word) if word != value => SyscallAction::Return(EAGAIN),
                     Some(_) => {
-                        self.park(thread, call, deadline(call, environment));
-                        Verdict::Park
+                        self.park(thread, call, call_deadline(call, environment));
+                        SyscallAction::Park
                     }
                 };
             }
-            Operation::Wake { count, mask } => self.wake(futex, count, mask),
-            Operation::Requeue { expected: Some(expected), .. } if word(futex.address) != Some(expected) => 0,
-            Operation::Requeue { wake, requeue, to, .. } => {
-                self.wake(futex, wake, ANY) + self.futexes.requeue(futex, requeue, to)
+            FutexOp::Wake { count, mask } => self.wake(futex, count, mask),
+            FutexOp::Requeue { expected: Some(expected), .. } if word(futex.address) != Some(expected) => 0,
+            FutexOp::Requeue { wake, requeue, to, .. } => {
+                self.wake(futex, wake, MATCH_ANY) + self.futexes.requeue(futex, requeue, to)
             }
-            Operation::WakeAndChange { wake, wake_other, other, change } => {
-                let Some((changed, wakes)) = word(other.address).map(|word| change.of(word)) else {
-                    return Verdict::Kernel;
+            FutexOp::WakeAndChange { wake, wake_other, other, change } => {
+                let Some((changed, wakes)) = word(other.address).map(|word| change.apply(word)) else {
+                    return SyscallAction::Kernel;
                 };
                 // Reading and writing the word need not be atomic, because no other thread is running.
                 if environment.memory.write(other.address, &changed.to_le_bytes()).is_err() {
-                    return Verdict::Kernel;
+                    return SyscallAction::Kernel;
                 }
-                let woken = self.wake(futex, wake, ANY);
-                let others = if wakes { self.wake(other, wake_other, ANY) } else { 0 };
-                return Verdict::Return((woken + others) as i64);
+                let woken = self.wake(futex, wake, MATCH_ANY);
+                let others = if wakes { self.wake(other, wake_other, MATCH_ANY) } else { 0 };
+                return SyscallAction::Return((woken + others) as i64);
             }
         };
         // If no parked thread was woken, the kernel makes the call: threads may be waiting in the kernel, and the kernel reports invalid
         // arguments.
-        if woken == 0 { Verdict::Kernel } else { Verdict::Return(woken as i64) }
+        if woken == 0 { SyscallAction::Kernel } else { SyscallAction::Return(woken as i64) }
     }
 
     /// Parks a thread that waits in this system call, which is a sleep or a futex wait.
-    pub(super) fn park(&mut self, thread: ThreadKey, call: &Call, until: Option<u64>) {
+    pub(super) fn park(&mut self, thread: ThreadKey, call: &Syscall, deadline: Option<u64>) {
         let mut result = 0;
-        if let Some((futex, Operation::Wait { value, mask })) = Operation::of(call) {
+        if let Some((futex, FutexOp::Wait { value, mask })) = FutexOp::decode(call) {
             self.futexes.add(thread.1, futex, value, mask);
-            result = TIMED_OUT;
+            result = ETIMEDOUT;
         }
-        self.deadlines.extend(until.map(|until| (until, thread)));
-        self.waiting.insert(thread.1, Waiting { thread, until, result });
+        self.deadlines.extend(deadline.map(|deadline| (deadline, thread)));
+        self.waiting.insert(thread.1, ParkedWait { thread, deadline, result });
     }
 
     /// Queues a thread to be resumed.
     pub(super) fn add_ready(&mut self, thread: i32, resume: Resume) {
-        self.forget_wait(thread);
+        self.remove_wait(thread);
         self.ready.push_back((thread, resume));
     }
 
@@ -153,14 +153,14 @@ impl Scheduler {
 
     /// Removes a thread that has ended.
     pub(super) fn remove(&mut self, thread: i32) {
-        self.forget_wait(thread);
+        self.remove_wait(thread);
         self.ready.retain(|(id, _)| *id != thread);
     }
 
     /// Wakes threads that the kernel would have woken when another thread ended.
     pub(super) fn wake_after_exit(&mut self, environment: &VirtualEnvironment) {
-        let woken = self.futexes.wake_changed(|address| environment.memory.word(address));
-        self.woken(woken);
+        let woken = self.futexes.wake_changed(|address| environment.memory.read_u32(address));
+        self.make_ready(woken);
     }
 
     /// Returns the earliest deadline.
@@ -170,14 +170,14 @@ impl Scheduler {
 
     /// Ends the wait of a thread at its deadline. Returns whether the thread was waiting.
     pub(super) fn time_out(&mut self, thread: i32) -> bool {
-        let waiting = self.forget_wait(thread);
-        self.ready.extend(waiting.map(|Waiting { result, .. }| (thread, Resume::Return(result))));
-        waiting.is_some()
+        let wait = self.remove_wait(thread);
+        self.ready.extend(wait.map(|ParkedWait { result, .. }| (thread, Resume::Return(result))));
+        wait.is_some()
     }
 
     /// Returns the deadline of a waiting thread, if it has one.
-    pub(super) fn until(&self, thread: i32) -> Option<u64> {
-        self.waiting.get(&thread)?.until
+    pub(super) fn deadline(&self, thread: i32) -> Option<u64> {
+        self.waiting.get(&thread)?.deadline
     }
 
     pub(super) fn is_waiting(&self, thread: i32) -> bool {
@@ -186,26 +186,26 @@ impl Scheduler {
 
     /// Returns all waiting threads, oldest first.
     pub(super) fn waiting(&self) -> Vec<i32> {
-        let mut threads: Vec<ThreadKey> = self.waiting.values().map(|waiting| waiting.thread).collect();
+        let mut threads: Vec<ThreadKey> = self.waiting.values().map(|wait| wait.thread).collect();
         threads.sort_unstable();
         threads.into_iter().map(|(_, thread)| thread).collect()
     }
 
     fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> usize {
         let woken = self.futexes.wake(futex, count, mask);
-        self.woken(woken)
+        self.make_ready(woken)
     }
 
-    fn woken(&mut self, threads: Vec<i32>) -> usize {
+    fn make_ready(&mut self, threads: Vec<i32>) -> usize {
         let count = threads.len();
         threads.into_iter().for_each(|thread| self.add_ready(thread, Resume::Return(0)));
         count
     }
 
-    fn forget_wait(&mut self, thread: i32) -> Option<Waiting> {
-        let waiting = self.waiting.remove(&thread)?;
+    fn remove_wait(&mut self, thread: i32) -> Option<ParkedWait> {
+        let wait = self.waiting.remove(&thread)?;
         self.futexes.remove(thread);
-        waiting.until.map(|until| self.deadlines.remove(&(until, waiting.thread)));
-        Some(waiting)
+        wait.deadline.map(|deadline| self.deadlines.remove(&(deadline, wait.thread)));
+        Some(wait)
     }
 }

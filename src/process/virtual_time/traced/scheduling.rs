@@ -12,16 +12,16 @@ use nix::sys::ptrace;
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid, waitpid};
 use nix::unistd::Pid;
 
-use super::calls::Call;
+use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
 use super::filter;
-use super::scheduler::{Resume, Scheduler, Verdict};
+use super::scheduler::{Resume, Scheduler, SyscallAction};
 use super::signals::{Recipient, is_blocked, is_interrupted};
-use super::stopped_thread::{StoppedThread, skip, write_sleep_left};
-use super::tracer::{Outcome, ThreadKey, Tracer};
+use super::stopped_thread::{StoppedThread, skip_syscall, write_sleep_remainder};
+use super::tracer::{Ptracer, ThreadKey, ThreadStatus};
 
 /// Maximum number of threads that the kernel schedules. The Java runtime alone has 14.
-const FEW: usize = 20;
+const MAX_KERNEL_SCHEDULED_THREADS: usize = 20;
 
 /// What schedules the threads of a process.
 #[derive(Debug, Default)]
@@ -29,13 +29,13 @@ pub(super) enum Scheduling {
     #[default]
     Kernel,
     /// The kernel schedules the threads, because it refused the seccomp filter that the simulator needs to do so.
-    KernelAlone,
-    Simulator(Turns),
+    KernelFallback,
+    Simulator(SerialState),
 }
 
 /// State of a process whose threads run one at a time.
 #[derive(Debug, Default)]
-pub(super) struct Turns {
+pub(super) struct SerialState {
     scheduler: Scheduler,
     /// The thread that was resumed last. `None` once it is blocked or parked.
     running: Option<i32>,
@@ -46,105 +46,105 @@ pub(super) struct Turns {
 }
 
 impl Scheduling {
-    fn turns(&mut self) -> Option<&mut Turns> {
-        if let Scheduling::Simulator(turns) = self { Some(turns) } else { None }
+    fn serial(&mut self) -> Option<&mut SerialState> {
+        if let Scheduling::Simulator(serial) = self { Some(serial) } else { None }
     }
 
     /// Resets the scheduler after exec, which has ended all other threads. The simulator still schedules the process, because the seccomp
     /// filter survives exec.
-    pub(super) fn start_again(&mut self) {
-        if let Scheduling::Simulator(turns) = self {
-            *turns = Turns::default();
+    pub(super) fn on_exec(&mut self) {
+        if let Scheduling::Simulator(serial) = self {
+            *serial = SerialState::default();
         }
     }
 
     /// Removes a thread that has ended.
-    pub(super) fn end(&mut self, thread: i32, environment: &VirtualEnvironment) {
-        if let Scheduling::Simulator(turns) = self {
-            turns.scheduler.remove(thread);
-            turns.scheduler.wake_after_exit(environment);
+    pub(super) fn on_thread_exit(&mut self, thread: i32, environment: &VirtualEnvironment) {
+        if let Scheduling::Simulator(serial) = self {
+            serial.scheduler.remove(thread);
+            serial.scheduler.wake_after_exit(environment);
         }
     }
 }
 
-impl Tracer {
+impl Ptracer {
     pub(super) fn is_scheduled(&self) -> bool {
         matches!(self.scheduling, Scheduling::Simulator(_))
     }
 
     /// Parks a thread that is blocked in this system call (keeps it stopped), if the simulator schedules the process and can end the call.
-    /// If the process has more than [`FEW`] threads, the simulator first takes over their scheduling. Returns whether the thread is parked.
+    /// If the process has more than [`MAX_KERNEL_SCHEDULED_THREADS`] threads, the simulator first takes over their scheduling. Returns whether the thread is parked.
     pub(super) fn park(
         &mut self,
         thread: i32,
-        call: &Call,
-        until: Option<u64>,
+        call: &Syscall,
+        deadline: Option<u64>,
         environment: &mut VirtualEnvironment,
     ) -> bool {
-        let is_wanted = match self.scheduling {
-            Scheduling::Kernel => self.threads().len() > FEW && !environment.is_of_go(),
-            Scheduling::KernelAlone => false,
+        let should_park = match self.scheduling {
+            Scheduling::Kernel => self.threads().len() > MAX_KERNEL_SCHEDULED_THREADS && !environment.is_go(),
+            Scheduling::KernelFallback => false,
             Scheduling::Simulator(_) => true,
         };
-        if !is_wanted || !Scheduler::answers(call) {
+        if !should_park || !Scheduler::can_handle(call) {
             return false;
         }
         let Some(stopped) = self.stop_if_blocked(thread, environment) else { return false };
         if !self.is_scheduled() {
             if add_filter(&stopped, environment).is_err() {
-                self.scheduling = Scheduling::KernelAlone;
+                self.scheduling = Scheduling::KernelFallback;
                 stopped.resume();
                 return false;
             }
-            self.scheduling = Scheduling::Simulator(Turns::default());
+            self.scheduling = Scheduling::Simulator(SerialState::default());
         }
         stopped.park();
         let key = self.key(thread);
         self.set_parked(thread, true);
-        if let Some(turns) = self.scheduling.turns() {
-            turns.scheduler.park(key, call, until);
+        if let Some(serial) = self.scheduling.serial() {
+            serial.scheduler.park(key, call, deadline);
         }
         true
     }
 
     /// Queues a new thread, which is stopped before its first instruction, if the simulator schedules the process.
     pub(super) fn schedule_new(&mut self, thread: i32) {
-        if let Some(turns) = self.scheduling.turns() {
-            turns.scheduler.add_ready(thread, Resume::Begin);
+        if let Some(serial) = self.scheduling.serial() {
+            serial.scheduler.add_ready(thread, Resume::Begin);
             self.set_parked(thread, true);
         }
     }
 
     /// Returns the scheduled thread that is running, if it is known.
     pub(super) fn running(&self) -> Option<i32> {
-        if let Scheduling::Simulator(turns) = &self.scheduling { turns.running } else { None }
+        if let Scheduling::Simulator(serial) = &self.scheduling { serial.running } else { None }
     }
 
-    /// Records which thread runs next, to read the new input: the only one that is not parked. If there are several, it is not known.
-    pub(super) fn wakes_by_input(&mut self) {
-        let only = self.unparked().first().copied().filter(|_| self.unparked().len() == 1);
-        if let Some(turns) = self.scheduling.turns() {
-            turns.running = only;
+    /// Records the thread that will read the new input: the only unparked one, or `None` if there are several.
+    pub(super) fn on_input(&mut self) {
+        let reader = self.unparked().first().copied().filter(|_| self.unparked().len() == 1);
+        if let Some(serial) = self.scheduling.serial() {
+            serial.running = reader;
         }
     }
 
     /// Handles the next event of a scheduled thread, if there is one.
     ///
     /// # Errors
-    /// The errors of [`handle_event`](Tracer::handle_event).
+    /// The errors of [`handle_event`](Ptracer::handle_event).
     pub(super) fn next_event(
         &mut self,
         thread: i32,
         environment: &mut VirtualEnvironment,
-    ) -> io::Result<Option<Outcome>> {
+    ) -> io::Result<Option<ThreadStatus>> {
         let thread = Pid::from_raw(thread);
         let status = match waitpid(thread, Some(WaitPidFlag::__WALL | WaitPidFlag::WNOHANG)) {
             Ok(WaitStatus::StillAlive) | Err(_) => return Ok(None),
             Ok(status) => status,
         };
         let outcome = self.handle_event(thread, status, environment)?;
-        if let (Outcome::Stopped, Some(turns)) = (outcome, self.scheduling.turns()) {
-            turns.running = None;
+        if let (ThreadStatus::Stopped, Some(serial)) = (outcome, self.scheduling.serial()) {
+            serial.running = None;
         }
         Ok(Some(outcome))
     }
@@ -153,41 +153,41 @@ impl Tracer {
     pub(super) fn schedule_call(
         &mut self,
         thread: Pid,
-        call: &Call,
+        call: &Syscall,
         mut registers: user_regs_struct,
         environment: &VirtualEnvironment,
-    ) -> Outcome {
+    ) -> ThreadStatus {
         let (pid, key) = (self.pid(), self.key(thread.as_raw()));
-        let Some(turns) = self.scheduling.turns() else { return Outcome::Resumed };
-        match turns.scheduler.enter(key, call, environment) {
-            Verdict::Kernel => {
+        let Some(serial) = self.scheduling.serial() else { return ThreadStatus::Resumed };
+        match serial.scheduler.on_syscall(key, call, environment) {
+            SyscallAction::Kernel => {
                 if let Some(mut recipient) = call.recipient(pid) {
                     // The kernel prefers the main thread as the recipient, but not while that thread is stopped. So send the signal
                     // directly to the main thread.
-                    let first = call.for_first_thread(pid).filter(|_| recipient == Recipient::Process);
-                    if let Some(call) = first
-                        && turns.scheduler.is_waiting(pid)
+                    let redirected = call.for_main_thread(pid).filter(|_| recipient == Recipient::Process);
+                    if let Some(call) = redirected
+                        && serial.scheduler.is_waiting(pid)
                         && call.signal().is_some_and(|signal| !is_blocked(pid, signal))
                     {
-                        call.put(&mut registers);
+                        call.write_arguments(&mut registers);
                         registers.orig_rax = call.number();
                         _ = ptrace::setregs(thread, registers);
                         recipient = Recipient::Thread(pid);
                     }
-                    turns.signalled.push(recipient);
+                    serial.signalled.push(recipient);
                 }
             }
-            Verdict::Return(result) => {
-                skip(&mut registers, result);
+            SyscallAction::Return(result) => {
+                skip_syscall(&mut registers, result);
                 _ = ptrace::setregs(thread, registers);
             }
-            Verdict::Park => {
+            SyscallAction::Park => {
                 self.set_parked(thread.as_raw(), true);
-                return Outcome::Stopped;
+                return ThreadStatus::Stopped;
             }
         }
         _ = ptrace::cont(thread, None);
-        Outcome::Resumed
+        ThreadStatus::Resumed
     }
 
     /// Delivers pending signals to the threads that are stopped because of them. If another scheduled thread is running, queues the
@@ -195,46 +195,46 @@ impl Tracer {
     /// was resumed.
     pub(super) fn deliver_signals(
         &mut self,
-        until: impl Fn(i32) -> Option<u64>,
+        deadline_of: impl Fn(i32) -> Option<u64>,
         environment: &VirtualEnvironment,
     ) -> bool {
-        let mut goes_on = false;
+        let mut has_resumed = false;
         for (thread, signal) in self.take_signals() {
             let id = thread.as_raw();
-            let parked = self.scheduling.turns().and_then(|turns| turns.interrupted.remove(&id));
-            if let Some(until) = parked.or_else(|| until(id)) {
-                let left = until.saturating_sub(environment.clock.now());
-                write_sleep_left(thread, left, environment);
+            let parked = self.scheduling.serial().and_then(|serial| serial.interrupted.remove(&id));
+            if let Some(deadline) = parked.or_else(|| deadline_of(id)) {
+                let remaining = deadline.saturating_sub(environment.clock.now());
+                write_sleep_remainder(thread, remaining, environment);
             }
-            match self.scheduling.turns() {
-                Some(turns) if turns.running.is_some_and(|running| running != id) => {
-                    turns.scheduler.add_ready(id, Resume::Signal(signal));
+            match self.scheduling.serial() {
+                Some(serial) if serial.running.is_some_and(|running| running != id) => {
+                    serial.scheduler.add_ready(id, Resume::Signal(signal));
                     self.set_parked(id, true);
                 }
                 _ => {
                     _ = ptrace::cont(thread, signal);
-                    goes_on = true;
+                    has_resumed = true;
                 }
             }
         }
-        goes_on
+        has_resumed
     }
 
     /// Resumes the next thread that is ready. Returns whether a thread was ready. Call this only when all other threads are blocked or
     /// stopped, or have run for [`LONGEST_TURN`](super::LONGEST_TURN).
     pub(super) fn resume_next(&mut self) -> bool {
         let pid = self.pid();
-        let Some(turns) = self.scheduling.turns() else { return false };
-        for recipient in std::mem::take(&mut turns.signalled) {
-            turns.interrupt(pid, recipient);
+        let Some(serial) = self.scheduling.serial() else { return false };
+        for recipient in std::mem::take(&mut serial.signalled) {
+            serial.interrupt(pid, recipient);
         }
-        let next = turns.scheduler.take_next();
-        turns.running = next.map(|(thread, _)| thread);
+        let next = serial.scheduler.take_next();
+        serial.running = next.map(|(thread, _)| thread);
         let Some((thread, resume)) = next else { return false };
         self.set_parked(thread, false);
         let thread = Pid::from_raw(thread);
         let signal = match resume {
-            Resume::AsItIs => None,
+            Resume::Unchanged => None,
             Resume::Begin => {
                 // Wait until the new thread has stopped at its start, which usually has happened already.
                 _ = waitpid(thread, Some(WaitPidFlag::__WALL));
@@ -242,7 +242,7 @@ impl Tracer {
             }
             Resume::Signal(signal) => Some(signal),
             Resume::Return(result) => {
-                StoppedThread(thread).returns(result);
+                StoppedThread(thread).resume_with_result(result);
                 return true;
             }
         };
@@ -251,16 +251,16 @@ impl Tracer {
     }
 
     /// Records a signal that may interrupt the wait of a parked thread.
-    pub(super) fn signalled(&mut self, recipient: Recipient) {
-        if let Some(turns) = self.scheduling.turns() {
-            turns.signalled.push(recipient);
+    pub(super) fn record_signal(&mut self, recipient: Recipient) {
+        if let Some(serial) = self.scheduling.serial() {
+            serial.signalled.push(recipient);
         }
     }
 
     /// Returns the earliest deadline of a parked thread.
     pub(super) fn first_deadline(&self) -> Option<(u64, ThreadKey)> {
-        if let Scheduling::Simulator(turns) = &self.scheduling {
-            turns.scheduler.first_deadline()
+        if let Scheduling::Simulator(serial) = &self.scheduling {
+            serial.scheduler.first_deadline()
         } else {
             None
         }
@@ -268,21 +268,21 @@ impl Tracer {
 
     /// Ends the wait of a parked thread at its deadline. Returns whether the thread was waiting.
     pub(super) fn time_out(&mut self, thread: i32) -> bool {
-        self.scheduling.turns().is_some_and(|turns| turns.scheduler.time_out(thread))
+        self.scheduling.serial().is_some_and(|serial| serial.scheduler.time_out(thread))
     }
 
     /// Handles the end of parked threads. A thread that ends the process, or executes another program, is blocked until the tracer has
     /// handled the end of all other threads.
     ///
     /// # Errors
-    /// The errors of [`handle_event`](Tracer::handle_event).
-    pub(super) fn handle_ends_of_parked(&mut self, environment: &mut VirtualEnvironment) -> io::Result<()> {
+    /// The errors of [`handle_event`](Ptracer::handle_event).
+    pub(super) fn reap_parked(&mut self, environment: &mut VirtualEnvironment) -> io::Result<()> {
         let parked: Vec<i32> = self.threads().filter(|thread| !self.unparked().contains(thread)).collect();
         for thread in parked.into_iter().map(Pid::from_raw) {
             // Only look for ended threads: the first stop of a new thread is handled when it is resumed.
             let flags = WaitPidFlag::__WALL | WaitPidFlag::WNOHANG;
-            let looks = flags | WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT;
-            if let Ok(WaitStatus::Exited(..) | WaitStatus::Signaled(..)) = waitid(Id::Pid(thread), looks)
+            let peek_flags = flags | WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT;
+            if let Ok(WaitStatus::Exited(..) | WaitStatus::Signaled(..)) = waitid(Id::Pid(thread), peek_flags)
                 && let Ok(status) = waitpid(thread, Some(flags))
             {
                 self.handle_event(thread, status, environment)?;
@@ -292,7 +292,7 @@ impl Tracer {
     }
 }
 
-impl Turns {
+impl SerialState {
     /// Resumes a parked thread if a signal interrupts its system call. The kernel then begins the system call, and the signal ends it.
     fn interrupt(&mut self, pid: i32, recipient: Recipient) {
         let waiting: Vec<i32> = match recipient {
@@ -303,8 +303,8 @@ impl Turns {
         let is_waiting = |thread: &i32| self.scheduler.is_waiting(*thread);
         let interrupted = waiting.into_iter().filter(is_waiting).find(|thread| is_interrupted(pid, *thread));
         if let Some(thread) = interrupted {
-            self.interrupted.extend(self.scheduler.until(thread).map(|until| (thread, until)));
-            self.scheduler.add_ready(thread, Resume::AsItIs);
+            self.interrupted.extend(self.scheduler.deadline(thread).map(|deadline| (thread, deadline)));
+            self.scheduler.add_ready(thread, Resume::Unchanged);
         }
     }
 }
@@ -312,9 +312,9 @@ impl Turns {
 /// Makes all threads of the process stop at system calls that concern other threads. `stopped` is one of the threads.
 fn add_filter(stopped: &StoppedThread, environment: &VirtualEnvironment) -> io::Result<()> {
     /// Size of the filter in memory, in bytes.
-    const ROOM: usize = 2_048;
-    let place = stopped.scratch(ROOM)?;
-    environment.memory.write(place, &filter::of_threads(place)?)?;
-    stopped.inject(&Call::add_filter(place))?;
+    const FILTER_BYTES: usize = 2_048;
+    let address = stopped.scratch(FILTER_BYTES)?;
+    environment.memory.write(address, &filter::scheduler_filter(address)?)?;
+    stopped.inject(&Syscall::add_filter(address))?;
     Ok(())
 }

@@ -18,7 +18,7 @@ const fn bit(signal: u32) -> u64 {
 /// Whether a pending signal would interrupt the system call that a thread is stopped at.
 pub(super) fn is_interrupted(pid: i32, thread: i32) -> bool {
     let status = std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/status"));
-    status.is_ok_and(|status| Signals::parse(&status).interrupt())
+    status.is_ok_and(|status| Signals::parse(&status).would_interrupt())
 }
 
 /// Whether the main thread of a process blocks this signal.
@@ -51,7 +51,7 @@ impl Signals {
         }
     }
 
-    fn interrupt(self) -> bool {
+    fn would_interrupt(self) -> bool {
         let ignored = self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
         self.pending & !self.blocked & !ignored != 0
     }
@@ -66,7 +66,7 @@ mod tests {
         let interrupts = |sets: [u64; 5]| {
             let names = ["SigPnd", "ShdPnd", "SigBlk", "SigIgn", "SigCgt"];
             let lines = names.iter().zip(sets).map(|(name, set)| format!("{name}:\t{set:016x}\n"));
-            Signals::parse(&lines.collect::<String>()).interrupt()
+            Signals::parse(&lines.collect::<String>()).would_interrupt()
         };
         let (alarm, child) = (bit(14), bit(17));
         assert!(interrupts([alarm, 0, 0, 0, alarm]) && interrupts([0, alarm, 0, 0, 0]));

@@ -21,69 +21,70 @@ use std::sync::{Arc, LazyLock};
 
 use rustix::process::{Resource, getrlimit};
 
-use super::calls::Call;
+use super::calls::Syscall;
 
 /// The threads of a process.
 #[derive(Debug)]
-pub(super) struct Threads {
+pub(super) struct ThreadProbe {
     pid: i32,
-    files: BTreeMap<i32, Arc<Files>>,
+    files: BTreeMap<i32, Arc<ProcFiles>>,
     /// The threads at the last successful check.
-    last: BTreeMap<i32, Thread>,
+    last_snapshot: BTreeMap<i32, BlockedThread>,
     /// Threads that did not run between the last two successful checks.
     idle: BTreeSet<i32>,
 }
 
 /// A blocked thread.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Thread {
+pub(super) struct BlockedThread {
     /// Run time, time spent waiting for a processor, and number of time slices (/proc/PID/task/TID/schedstat).
-    count: [u64; 3],
-    pub(super) call: Call,
+    schedstat: [u64; 3],
+    pub(super) call: Syscall,
 }
 
 #[derive(Debug)]
-struct Files {
+struct ProcFiles {
     syscall: File,
     schedstat: File,
     stat: File,
 }
 
 /// Number of threads of all programs whose files are open.
-static OPEN: AtomicU64 = AtomicU64::new(0);
+static OPEN_THREADS: AtomicU64 = AtomicU64::new(0);
 
-impl Drop for Files {
+impl Drop for ProcFiles {
     fn drop(&mut self) {
-        OPEN.fetch_sub(1, Ordering::Relaxed);
+        OPEN_THREADS.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-impl Files {
-    fn open(pid: i32, thread: i32) -> Option<Files> {
+impl ProcFiles {
+    fn open(pid: i32, thread: i32) -> Option<ProcFiles> {
         let open = |name: &str| File::open(format!("/proc/{pid}/task/{thread}/{name}")).ok();
-        let files = Files { syscall: open("syscall")?, schedstat: open("schedstat")?, stat: open("stat")? };
-        OPEN.fetch_add(1, Ordering::Relaxed);
+        let files =
+            ProcFiles { syscall: open("syscall")?, schedstat: open("schedstat")?, stat: open("stat")? };
+        OPEN_THREADS.fetch_add(1, Ordering::Relaxed);
         Some(files)
     }
 
     /// Whether the limit on open files allows to keep these files open.
     fn may_stay_open(&self) -> bool {
         /// Three files for each thread, and as many open files for other purposes.
-        const SHARE: u64 = 2 * 3;
+        const FILES_PER_THREAD: u64 = 2 * 3;
         static LIMIT: LazyLock<u64> =
             LazyLock::new(|| getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX));
-        OPEN.load(Ordering::Relaxed) < *LIMIT / SHARE
+        OPEN_THREADS.load(Ordering::Relaxed) < *LIMIT / FILES_PER_THREAD
     }
 
-    fn count(&self) -> Option<[u64; 3]> {
+    fn read_schedstat(&self) -> Option<[u64; 3]> {
         read(&self.schedstat, |text| {
             let mut numbers = str::from_utf8(text).ok()?.split_ascii_whitespace().map(str::parse);
             Some([numbers.next()?.ok()?, numbers.next()?.ok()?, numbers.next()?.ok()?])
         })
     }
 
-    fn call(&self) -> Option<Call> {
-        read(&self.syscall, |text| Call::parse(str::from_utf8(text).ok()?))
+    fn call(&self) -> Option<Syscall> {
+        read(&self.syscall, |text| Syscall::parse(str::from_utf8(text).ok()?))
     }
 
     /// Returns the letter for the state of the thread. In the file, the letter follows the name of the thread, which may contain any
@@ -94,86 +95,97 @@ impl Files {
 }
 
 /// Reads and parses a file of /proc. The files that are read here have less than 512 bytes.
-fn read<T>(file: &File, meaning: impl FnOnce(&[u8]) -> Option<T>) -> Option<T> {
+fn read<T>(file: &File, parse: impl FnOnce(&[u8]) -> Option<T>) -> Option<T> {
     let mut text = [0; 512];
     let count = file.read_at(&mut text, 0).ok()?;
-    meaning(&text[..count])
+    parse(&text[..count])
 }
 
-impl Threads {
-    pub(super) fn of(pid: i32) -> Threads {
-        Threads { pid, files: BTreeMap::new(), last: BTreeMap::new(), idle: BTreeSet::new() }
+impl ThreadProbe {
+    pub(super) fn new(pid: i32) -> ThreadProbe {
+        ThreadProbe { pid, files: BTreeMap::new(), last_snapshot: BTreeMap::new(), idle: BTreeSet::new() }
     }
 
     /// Returns the system calls of these threads if all of them are blocked at the same instant. The thread `stopped` is ignored.
-    pub(super) fn blocked(&mut self, threads: &[i32], stopped: Option<i32>) -> Option<BTreeMap<i32, Thread>> {
-        let mut first = BTreeMap::new();
-        let (idle, others) = threads
+    pub(super) fn blocked(
+        &mut self,
+        threads: &[i32],
+        stopped: Option<i32>,
+    ) -> Option<BTreeMap<i32, BlockedThread>> {
+        let mut snapshot = BTreeMap::new();
+        let (idle, active) = threads
             .iter()
             .filter(|id| Some(**id) != stopped)
             .partition::<Vec<i32>, _>(|id| self.idle.contains(id));
-        for id in &others {
+        for id in &active {
             let files = self.files(*id)?;
-            let Some(count) = files.count() else {
+            let Some(schedstat) = files.read_schedstat() else {
                 // The thread has ended, and its id may be reused.
                 self.files.remove(id);
                 return None;
             };
             match files.call() {
-                Some(call) if !call.writes() => _ = first.insert(*id, Thread { count, call }),
+                Some(call) if !call.is_write() => _ = snapshot.insert(*id, BlockedThread { schedstat, call }),
                 // If the main thread ends before the others, it remains as a zombie until the others have ended, too.
                 None if *id == self.pid && files.state() == Some(b'Z') => {}
                 // A thread without a system call is running.
                 _ => return None,
             }
         }
-        if !first.iter().all(|(id, thread)| self.is_blocked(*id, thread)) {
+        if !snapshot.iter().all(|(id, thread)| self.is_blocked(*id, thread)) {
             return None;
         }
         for id in idle {
-            let last = self.last.get(&id).cloned();
+            let last = self.last_snapshot.get(&id).cloned();
             let Some(thread) = last.filter(|thread| self.is_idle(id, thread)) else {
                 self.idle.remove(&id);
                 return None;
             };
-            first.insert(id, thread);
+            snapshot.insert(id, thread);
         }
-        let is_unchanged =
-            |(id, thread): &(&i32, &Thread)| **id != self.pid && self.last.get(id) == Some(thread);
-        self.idle = first.iter().filter(is_unchanged).map(|(id, _)| *id).collect();
-        self.last.clone_from(&first);
-        Some(first)
+        let is_unchanged = |(id, thread): &(&i32, &BlockedThread)| {
+            **id != self.pid && self.last_snapshot.get(id) == Some(thread)
+        };
+        self.idle = snapshot.iter().filter(is_unchanged).map(|(id, _)| *id).collect();
+        self.last_snapshot.clone_from(&snapshot);
+        Some(snapshot)
     }
 
-    /// Returns whether a thread has not run since `thread` was read, and has not been woken. Cheaper than [`is_blocked`](Threads::is_blocked),
+    /// Returns whether a thread has not run since `thread` was read, and has not been woken. Cheaper than [`is_blocked`](ThreadProbe::is_blocked),
     /// but only right for a thread that was blocked then.
-    fn is_idle(&mut self, id: i32, thread: &Thread) -> bool {
-        self.files(id).is_some_and(|files| files.call().is_some() && files.count() == Some(thread.count))
+    fn is_idle(&mut self, id: i32, thread: &BlockedThread) -> bool {
+        self.files(id)
+            .is_some_and(|files| files.call().is_some() && files.read_schedstat() == Some(thread.schedstat))
     }
 
     /// Returns a thread that was resumed to repeat `call`, if it is blocked in this call.
-    pub(super) fn blocked_again(&mut self, id: i32, call: &Call) -> Option<Thread> {
+    pub(super) fn blocked_again(&mut self, id: i32, call: &Syscall) -> Option<BlockedThread> {
         let files = self.files(id)?;
-        let thread = Thread { count: files.count()?, call: files.call().filter(|blocked| blocked == call)? };
+        let thread = BlockedThread {
+            schedstat: files.read_schedstat()?,
+            call: files.call().filter(|blocked| blocked == call)?,
+        };
         self.is_blocked(id, &thread).then_some(thread)
     }
 
     /// Records that a thread is about to run.
-    pub(super) fn wakes(&mut self, thread: i32) {
+    pub(super) fn mark_active(&mut self, thread: i32) {
         self.idle.remove(&thread);
     }
 
     /// Returns whether a thread is blocked, and has not run since `thread` was read.
-    pub(super) fn is_blocked(&mut self, id: i32, thread: &Thread) -> bool {
-        self.files(id).is_some_and(|files| files.state() == Some(b'S') && files.count() == Some(thread.count))
+    pub(super) fn is_blocked(&mut self, id: i32, thread: &BlockedThread) -> bool {
+        self.files(id).is_some_and(|files| {
+            files.state() == Some(b'S') && files.read_schedstat() == Some(thread.schedstat)
+        })
     }
 
     /// Returns the /proc files of a thread. They stay open if the limit on open files allows it.
-    fn files(&mut self, thread: i32) -> Option<Arc<Files>> {
+    fn files(&mut self, thread: i32) -> Option<Arc<ProcFiles>> {
         if let Some(files) = self.files.get(&thread) {
             return Some(Arc::clone(files));
         }
-        let files = Arc::new(Files::open(self.pid, thread)?);
+        let files = Arc::new(ProcFiles::open(self.pid, thread)?);
         if files.may_stay_open() {
             self.files.insert(thread, Arc::clone(&files));
         }

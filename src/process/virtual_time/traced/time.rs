@@ -11,11 +11,11 @@ use super::memory::Memory;
 
 /// Start of virtual time on a program's monotonic clock, in nanoseconds. The value is about three years, which is longer than machines
 /// usually run, so that no wait for a deadline ends in real time.
-const MONOTONIC: u64 = 100_000_000 * 1_000_000_000;
+const MONOTONIC_START: u64 = 100_000_000 * 1_000_000_000;
 
 /// Start of virtual time on a program's wall clock, in nanoseconds: the beginning of 2037. This time lies in the future, and its number of
 /// seconds still fits into 32 bits.
-const WALL: u64 = 2_114_380_800 * 1_000_000_000;
+const WALL_START: u64 = 2_114_380_800 * 1_000_000_000;
 
 /// Number of times that a program can read the clock for one input before the clock moves. Runtimes with many threads read the clock a few
 /// hundred times, and not equally often in every run.
@@ -25,11 +25,11 @@ const FREE_READS: i64 = 10_000;
 const READ_TIME: u32 = 1_000;
 
 /// Result of an unsupported system function (ENOSYS).
-const NO_SUCH_FUNCTION: i64 = -38;
+const ENOSYS: i64 = -38;
 
 /// Set of the clock ids that show the time of day, with one bit each: CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM,
 /// CLOCK_TAI.
-const ON_THE_WALL: u32 = 1 | 1 << 5 | 1 << 8 | 1 << 11;
+const WALL_CLOCK_IDS: u32 = 1 | 1 << 5 | 1 << 8 | 1 << 11;
 
 /// A kind of clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,24 +37,24 @@ pub(super) enum ClockKind {
     Wall,
     Monotonic,
     /// CPU time of a thread or process. This clock advances with virtual time, as if the process were never idle.
-    Processor,
+    Cpu,
 }
 
 impl ClockKind {
     /// Returns what the clock shows at the start of virtual time, in nanoseconds, without the node's offset.
     fn start(self) -> u64 {
         match self {
-            ClockKind::Wall => WALL,
-            ClockKind::Monotonic => MONOTONIC,
-            ClockKind::Processor => 0,
+            ClockKind::Wall => WALL_START,
+            ClockKind::Monotonic => MONOTONIC_START,
+            ClockKind::Cpu => 0,
         }
     }
 
     /// Returns the kind of a clock id. Ids of the CPU clocks of other threads and processes are negative.
-    pub(super) fn of(id: u64) -> ClockKind {
+    pub(super) fn from_id(id: u64) -> ClockKind {
         match id as u32 as i32 {
-            ..0 | 2 | 3 => ClockKind::Processor,
-            id if id < 32 && ON_THE_WALL >> id & 1 == 1 => ClockKind::Wall,
+            ..0 | 2 | 3 => ClockKind::Cpu,
+            id if id < 32 && WALL_CLOCK_IDS >> id & 1 == 1 => ClockKind::Wall,
             _ => ClockKind::Monotonic,
         }
     }
@@ -62,7 +62,7 @@ impl ClockKind {
 
 /// A vDSO function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Function {
+enum VdsoFunction {
     /// `int clock_gettime(clockid_t clock, struct timespec *at)`
     ClockGettime,
     /// `int gettimeofday(struct timeval *at, void *)`
@@ -76,7 +76,7 @@ enum Function {
 
 /// The clock of a process.
 #[derive(Clone, Debug)]
-pub(super) struct Clock {
+pub(super) struct VdsoClock {
     /// Address of the virtual time in the code of the vDSO functions.
     now_address: u64,
     /// Address of the number of reads, minus [`FREE_READS`]. These are the last eight bytes of the stack, which neither the kernel nor a
@@ -84,19 +84,19 @@ pub(super) struct Clock {
     reads_address: u64,
     /// Offset of this node's clock in nanoseconds. Clocks differ between nodes as between real machines, because some programs seed their
     /// random numbers with the time.
-    ahead: u64,
+    skew: u64,
     /// The virtual time, in nanoseconds.
     now: u64,
 }
 
-impl Clock {
+impl VdsoClock {
     /// Finds the functions that read the clock in the vDSO of a process, which is a small shared library (ELF), and overwrites them. The
-    /// clock shows virtual time plus `ahead` nanoseconds.
+    /// clock shows virtual time plus `skew` nanoseconds.
     ///
     /// # Errors
     /// If the memory of the process cannot be accessed, or contains no functions that read the clock.
-    pub(super) fn of(pid: i32, memory: &Memory, ahead: u64) -> io::Result<Clock> {
-        let missing = |what: &str| io::Error::other(format!("rumormill did not find the program's {what}"));
+    pub(super) fn install(pid: i32, memory: &Memory, skew: u64) -> io::Result<VdsoClock> {
+        let missing = |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
         let maps = std::fs::read_to_string(format!("/proc/{pid}/maps"))?;
         let range_of = |name: &str| {
             let line = maps.lines().find(|line| line.ends_with(name))?;
@@ -106,9 +106,9 @@ impl Clock {
         };
         let (start, end) = range_of("[vdso]").ok_or_else(|| missing("vDSO"))?;
         let (_, stack_end) = range_of("[stack]").ok_or_else(|| missing("stack"))?;
-        let library = Library(memory.read(start, (end - start) as usize)?);
+        let library = ElfImage(memory.read(start, (end - start) as usize)?);
         let functions = library.functions().ok_or_else(|| missing("clock functions"))?;
-        let clock_gettime = functions.iter().find(|(_, function)| *function == Function::ClockGettime);
+        let clock_gettime = functions.iter().find(|(_, function)| *function == VdsoFunction::ClockGettime);
         let (clock_gettime, _) = *clock_gettime.ok_or_else(|| missing("clock functions"))?;
         let reads_address = stack_end - 8;
         for (offset, function) in functions {
@@ -116,14 +116,14 @@ impl Clock {
             memory.write(start + offset, &code)?;
         }
         let now_address = start + clock_gettime + NOW_OFFSET;
-        let clock = Clock { now_address, reads_address, ahead, now: 0 };
+        let clock = VdsoClock { now_address, reads_address, skew, now: 0 };
         clock.write(memory, -FREE_READS)?;
         Ok(clock)
     }
 
     /// Returns this clock for the new memory of the process after exec.
-    pub(super) fn again(&self, pid: i32, memory: &Memory) -> io::Result<Clock> {
-        let clock = Clock { now: self.now, ..Clock::of(pid, memory, self.ahead)? };
+    pub(super) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
+        let clock = VdsoClock { now: self.now, ..VdsoClock::install(pid, memory, self.skew)? };
         clock.write(memory, -FREE_READS)?;
         Ok(clock)
     }
@@ -135,26 +135,26 @@ impl Clock {
     }
 
     fn write(&self, memory: &Memory, reads: i64) -> io::Result<()> {
-        memory.write(self.now_address, &(self.now + self.ahead).to_le_bytes())?;
+        memory.write(self.now_address, &(self.now + self.skew).to_le_bytes())?;
         memory.write(self.reads_address, &reads.to_le_bytes())
     }
 
-    /// Adds the time that the program has spent with reads of the clock, and `more` reads by system calls. No thread may be running.
-    pub(super) fn count_reads(&mut self, memory: &Memory, more: i64) -> io::Result<()> {
+    /// Advances the clock by the cost of the program's reads through the vDSO, plus `syscall_reads`. No thread may be running.
+    pub(super) fn charge_reads(&mut self, memory: &Memory, syscall_reads: i64) -> io::Result<()> {
         let bytes = memory.read(self.reads_address, 8)?;
-        let reads = i64::from_le_bytes(bytes.try_into().expect("eight bytes were read")) + more;
+        let reads = i64::from_le_bytes(bytes.try_into().expect("eight bytes were read")) + syscall_reads;
         if reads > 0 {
             self.now += reads.cast_unsigned() * u64::from(READ_TIME);
             self.write(memory, 0)?;
-        } else if more > 0 {
+        } else if syscall_reads > 0 {
             memory.write(self.reads_address, &reads.to_le_bytes())?;
         }
         Ok(())
     }
 
     /// Resets virtual time to 0 without changing what the clocks show. Returns the time before the reset.
-    pub(super) fn start_again(&mut self) -> u64 {
-        self.ahead += self.now;
+    pub(super) fn rebase(&mut self) -> u64 {
+        self.skew += self.now;
         std::mem::take(&mut self.now)
     }
 
@@ -164,26 +164,26 @@ impl Clock {
     }
 
     /// Returns what a clock shows, in nanoseconds.
-    pub(super) fn read(&self, which: ClockKind) -> u64 {
-        which.start() + self.ahead + self.now
+    pub(super) fn read(&self, kind: ClockKind) -> u64 {
+        kind.start() + self.skew + self.now
     }
 
-    /// Returns the virtual time at which a clock shows `shows` nanoseconds.
-    pub(super) fn when(&self, which: ClockKind, shows: u64) -> u64 {
-        shows.saturating_sub(which.start() + self.ahead)
+    /// Returns the virtual time at which a clock shows `reading` nanoseconds.
+    pub(super) fn to_virtual_time(&self, kind: ClockKind, reading: u64) -> u64 {
+        reading.saturating_sub(kind.start() + self.skew)
     }
 }
 
 /// Position of the virtual time in the code of `clock_gettime`.
 const NOW_OFFSET: u64 = 34;
 
-impl Function {
-    fn named(name: &[u8]) -> Option<Function> {
+impl VdsoFunction {
+    fn from_symbol(name: &[u8]) -> Option<VdsoFunction> {
         match name {
-            b"__vdso_clock_gettime" => Some(Function::ClockGettime),
-            b"__vdso_gettimeofday" => Some(Function::Gettimeofday),
-            b"__vdso_time" => Some(Function::Time),
-            b"__vdso_getrandom" => Some(Function::Getrandom),
+            b"__vdso_clock_gettime" => Some(VdsoFunction::ClockGettime),
+            b"__vdso_gettimeofday" => Some(VdsoFunction::Gettimeofday),
+            b"__vdso_time" => Some(VdsoFunction::Time),
+            b"__vdso_getrandom" => Some(VdsoFunction::Getrandom),
             _ => None,
         }
     }
@@ -192,64 +192,64 @@ impl Function {
     /// rsi, and the result in rax. `clock_gettime`: distance from this function to `clock_gettime`, which the others call.
     fn code(self, reads_address: u64, clock_gettime: u64) -> Vec<u8> {
         let mut code = Vec::with_capacity(128);
-        let mut put = |bytes: &[u8]| code.extend_from_slice(bytes);
+        let mut emit = |bytes: &[u8]| code.extend_from_slice(bytes);
         // A call instruction that begins at `offset`. Its argument counts from its end.
         let call = |offset: u32| {
             let distance = (clock_gettime as u32).wrapping_sub(offset + 5);
             [&[0xe8][..], &distance.to_le_bytes()].concat()
         };
         match self {
-            Function::ClockGettime => {
+            VdsoFunction::ClockGettime => {
                 // mov r8, reads_address; inc qword [r8]; mov rax, [r8]
-                put(&[0x49, 0xb8]);
-                put(&reads_address.to_le_bytes());
-                put(&[0x49, 0xff, 0x00, 0x49, 0x8b, 0x00]);
+                emit(&[0x49, 0xb8]);
+                emit(&reads_address.to_le_bytes());
+                emit(&[0x49, 0xff, 0x00, 0x49, 0x8b, 0x00]);
                 // xor ecx, ecx; test rax, rax; cmovs rax, rcx: negative numbers count as 0
-                put(&[0x31, 0xc9, 0x48, 0x85, 0xc0, 0x48, 0x0f, 0x48, 0xc1]);
+                emit(&[0x31, 0xc9, 0x48, 0x85, 0xc0, 0x48, 0x0f, 0x48, 0xc1]);
                 // imul rax, rax, READ_TIME; mov rcx, now; add rax, rcx
-                put(&[0x48, 0x69, 0xc0]);
-                put(&READ_TIME.to_le_bytes());
-                put(&[0x48, 0xb9]);
-                put(&[0; 8]);
-                put(&[0x48, 0x01, 0xc8]);
+                emit(&[0x48, 0x69, 0xc0]);
+                emit(&READ_TIME.to_le_bytes());
+                emit(&[0x48, 0xb9]);
+                emit(&[0; 8]);
+                emit(&[0x48, 0x01, 0xc8]);
                 // lea ecx, [rdi - 2]; cmp ecx, 1; jbe divide; test edi, edi; js divide: clocks of the processor start at 0
-                put(&[0x8d, 0x4f, 0xfe, 0x83, 0xf9, 0x01, 0x76, 37, 0x85, 0xff, 0x78, 33]);
-                // mov rdx, MONOTONIC; mov ecx, ON_THE_WALL; bt ecx, edi; jnc add; mov rdx, WALL; add: add rax, rdx
-                put(&[0x48, 0xba]);
-                put(&MONOTONIC.to_le_bytes());
-                put(&[0xb9]);
-                put(&ON_THE_WALL.to_le_bytes());
-                put(&[0x0f, 0xa3, 0xf9, 0x73, 10, 0x48, 0xba]);
-                put(&WALL.to_le_bytes());
-                put(&[0x48, 0x01, 0xd0]);
+                emit(&[0x8d, 0x4f, 0xfe, 0x83, 0xf9, 0x01, 0x76, 37, 0x85, 0xff, 0x78, 33]);
+                // mov rdx, MONOTONIC_START; mov ecx, WALL_CLOCK_IDS; bt ecx, edi; jnc add; mov rdx, WALL_START; add: add rax, rdx
+                emit(&[0x48, 0xba]);
+                emit(&MONOTONIC_START.to_le_bytes());
+                emit(&[0xb9]);
+                emit(&WALL_CLOCK_IDS.to_le_bytes());
+                emit(&[0x0f, 0xa3, 0xf9, 0x73, 10, 0x48, 0xba]);
+                emit(&WALL_START.to_le_bytes());
+                emit(&[0x48, 0x01, 0xd0]);
                 // divide: xor edx, edx; mov ecx, 1000000000; div rcx; mov [rsi], rax; mov [rsi + 8], rdx
-                put(&[0x31, 0xd2, 0xb9, 0x00, 0xca, 0x9a, 0x3b, 0x48, 0xf7, 0xf1, 0x48, 0x89, 0x06]);
-                put(&[0x48, 0x89, 0x56, 0x08]);
+                emit(&[0x31, 0xd2, 0xb9, 0x00, 0xca, 0x9a, 0x3b, 0x48, 0xf7, 0xf1, 0x48, 0x89, 0x06]);
+                emit(&[0x48, 0x89, 0x56, 0x08]);
                 // xor eax, eax; ret
-                put(&[0x31, 0xc0, 0xc3]);
+                emit(&[0x31, 0xc0, 0xc3]);
             }
-            Function::Gettimeofday => {
+            VdsoFunction::Gettimeofday => {
                 // test rdi, rdi; je end; push rdi; mov rsi, rdi; xor edi, edi; call clock_gettime; pop rdi
-                put(&[0x48, 0x85, 0xff, 0x74, 29, 0x57, 0x48, 0x89, 0xfe, 0x31, 0xff]);
-                put(&call(11));
+                emit(&[0x48, 0x85, 0xff, 0x74, 29, 0x57, 0x48, 0x89, 0xfe, 0x31, 0xff]);
+                emit(&call(11));
                 // mov rax, [rdi + 8]; xor edx, edx; mov ecx, 1000; div ecx; mov [rdi + 8], rax
-                put(&[0x5f, 0x48, 0x8b, 0x47, 0x08, 0x31, 0xd2, 0xb9, 0xe8, 0x03, 0x00, 0x00, 0xf7, 0xf1]);
-                put(&[0x48, 0x89, 0x47, 0x08]);
+                emit(&[0x5f, 0x48, 0x8b, 0x47, 0x08, 0x31, 0xd2, 0xb9, 0xe8, 0x03, 0x00, 0x00, 0xf7, 0xf1]);
+                emit(&[0x48, 0x89, 0x47, 0x08]);
                 // end: xor eax, eax; ret
-                put(&[0x31, 0xc0, 0xc3]);
+                emit(&[0x31, 0xc0, 0xc3]);
             }
-            Function::Time => {
+            VdsoFunction::Time => {
                 // push rdi; sub rsp, 16; mov rsi, rsp; xor edi, edi; call clock_gettime
-                put(&[0x57, 0x48, 0x83, 0xec, 0x10, 0x48, 0x89, 0xe6, 0x31, 0xff]);
-                put(&call(10));
+                emit(&[0x57, 0x48, 0x83, 0xec, 0x10, 0x48, 0x89, 0xe6, 0x31, 0xff]);
+                emit(&call(10));
                 // pop rax; pop rdx; pop rdi; test rdi, rdi; je end; mov [rdi], rax; end: ret
-                put(&[0x58, 0x5a, 0x5f, 0x48, 0x85, 0xff, 0x74, 3, 0x48, 0x89, 0x07, 0xc3]);
+                emit(&[0x58, 0x5a, 0x5f, 0x48, 0x85, 0xff, 0x74, 3, 0x48, 0x89, 0x07, 0xc3]);
             }
-            Function::Getrandom => {
-                // mov rax, NO_SUCH_FUNCTION; ret
-                put(&[0x48, 0xb8]);
-                put(&NO_SUCH_FUNCTION.to_le_bytes());
-                put(&[0xc3]);
+            VdsoFunction::Getrandom => {
+                // mov rax, ENOSYS; ret
+                emit(&[0x48, 0xb8]);
+                emit(&ENOSYS.to_le_bytes());
+                emit(&[0xc3]);
             }
         }
         code
@@ -257,67 +257,71 @@ impl Function {
 }
 
 /// A shared library in memory. All numbers in its methods are offsets from its ELF header.
-struct Library(Vec<u8>);
+struct ElfImage(Vec<u8>);
 
 /// Sizes of ELF records in bytes (the first two constants), then the types and tags of the needed entries.
-const PROGRAM_HEADER: u64 = 56;
-const SYMBOL: u64 = 24;
-const LOADED: u64 = 1;
-const DYNAMIC: u64 = 2;
-const STRINGS: u64 = 5;
-const SYMBOLS: u64 = 6;
+const PROGRAM_HEADER_SIZE: u64 = 56;
+const SYMBOL_SIZE: u64 = 24;
+const PT_LOAD: u64 = 1;
+const PT_DYNAMIC: u64 = 2;
+const DT_STRTAB: u64 = 5;
+const DT_SYMTAB: u64 = 6;
 
-impl Library {
-    fn number(&self, at: u64, length: usize) -> Option<u64> {
+impl ElfImage {
+    fn read_uint(&self, offset: u64, length: usize) -> Option<u64> {
         let mut word = [0; 8];
-        let at = usize::try_from(at).ok()?;
-        word[..length].copy_from_slice(self.0.get(at..at + length)?);
+        let offset = usize::try_from(offset).ok()?;
+        word[..length].copy_from_slice(self.0.get(offset..offset + length)?);
         Some(u64::from_le_bytes(word))
     }
 
-    fn word(&self, at: u64) -> Option<u64> {
-        self.number(at, 8)
+    fn read_u64(&self, offset: u64) -> Option<u64> {
+        self.read_uint(offset, 8)
     }
 
-    fn functions(&self) -> Option<Vec<(u64, Function)>> {
-        let (headers, count) = (self.word(32)?, self.number(56, 2)?);
-        let headers = (0..count).map(|place| headers + place * PROGRAM_HEADER);
-        let of_kind = |kind: u64| headers.clone().find(|at| self.number(*at, 4) == Some(kind));
+    fn functions(&self) -> Option<Vec<(u64, VdsoFunction)>> {
+        let (headers, count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
+        let headers = (0..count).map(|index| headers + index * PROGRAM_HEADER_SIZE);
+        let find_header = |kind: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(kind));
         // Addresses in the library are relative to its preferred load address.
-        let loaded = of_kind(LOADED)?;
-        let base = self.word(loaded + 16)?.wrapping_sub(self.word(loaded + 8)?);
-        let dynamic = self.word(of_kind(DYNAMIC)? + 8)?;
-        let tagged = |tag: u64| {
-            let entries = (0..).map(|place| dynamic + 16 * place);
-            let mut entries = entries.take_while(|at| self.word(*at).is_some_and(|tag| tag != 0));
-            Some(self.word(entries.find(|at| self.word(*at) == Some(tag))? + 8)?.wrapping_sub(base))
+        let load_header = find_header(PT_LOAD)?;
+        let base = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
+        let dynamic = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
+        let find_table = |tag: u64| {
+            let entries = (0..).map(|index| dynamic + 16 * index);
+            let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
+            Some(
+                self.read_u64(entries.find(|offset| self.read_u64(*offset) == Some(tag))? + 8)?
+                    .wrapping_sub(base),
+            )
         };
-        let (strings, symbols) = (tagged(STRINGS)?, tagged(SYMBOLS)?);
+        let (strings, symbols) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
         // The string table follows the symbol table.
-        let symbols = (0..strings.checked_sub(symbols)? / SYMBOL).map(|place| symbols + place * SYMBOL);
-        let function = |at: u64| {
-            let name = usize::try_from(strings + self.number(at, 4)?).ok()?;
+        let symbols =
+            (0..strings.checked_sub(symbols)? / SYMBOL_SIZE).map(|index| symbols + index * SYMBOL_SIZE);
+        let function = |offset: u64| {
+            let name = usize::try_from(strings + self.read_uint(offset, 4)?).ok()?;
             let name = self.0.get(name..)?.split(|byte| *byte == 0).next()?;
-            let start = self.start(self.word(at + 8)?.wrapping_sub(base))?;
-            Some((start, Function::named(name)?))
+            let start = self.follow_jumps(self.read_u64(offset + 8)?.wrapping_sub(base))?;
+            Some((start, VdsoFunction::from_symbol(name)?))
         };
         Some(symbols.filter_map(function).collect())
     }
 
     /// Follows jumps to the actual code of a function. Keeps the marker for indirect jump targets (endbr64) at its start.
-    fn start(&self, mut at: u64) -> Option<u64> {
+    fn follow_jumps(&self, mut offset: u64) -> Option<u64> {
         const ENDBR64: u64 = 0xfa1e_0ff3;
         const JUMP: u64 = 0xe9;
         for _ in 0..3 {
-            if self.number(at, 4)? == ENDBR64 {
-                at += 4;
+            if self.read_uint(offset, 4)? == ENDBR64 {
+                offset += 4;
             }
-            if self.number(at, 1)? != JUMP {
+            if self.read_uint(offset, 1)? != JUMP {
                 break;
             }
-            let distance = self.number(at + 1, 4)? as u32 as i32;
-            at = at.wrapping_add_signed(5 + i64::from(distance));
+            let distance = self.read_uint(offset + 1, 4)? as u32 as i32;
+            offset = offset.wrapping_add_signed(5 + i64::from(distance));
         }
-        Some(at)
+        Some(offset)
     }
 }

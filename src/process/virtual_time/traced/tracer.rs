@@ -14,7 +14,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 
-use super::calls::Call;
+use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
 use super::scheduling::Scheduling;
 use super::signals::is_interrupted;
@@ -25,19 +25,19 @@ mod events;
 
 /// A traced process.
 #[derive(Debug)]
-pub(super) struct Tracer {
+pub(super) struct Ptracer {
     pid: i32,
     /// All threads, each with the number of threads that were started before it.
     threads: BTreeMap<i32, u64>,
-    begun: u64,
+    threads_started: u64,
     /// All threads except the parked ones, which stay stopped until the simulator resumes them.
     unparked: BTreeSet<i32>,
     /// What decides which thread runs: the kernel or the simulator.
     pub(super) scheduling: Scheduling,
     /// Go's monitor thread, if the simulator has stopped it just before it sleeps.
-    napping: Option<i32>,
+    stopped_monitor: Option<i32>,
     /// Deadlines of threads whose sleep has been made endless in real time.
-    asleep: BTreeMap<i32, u64>,
+    sleep_deadlines: BTreeMap<i32, u64>,
     /// Threads that are stopped because they are about to receive a signal.
     signals: Vec<(Pid, Signal)>,
     /// Whether the process has started a child process.
@@ -47,9 +47,9 @@ pub(super) struct Tracer {
     /// Whether a thread has started or ended.
     has_changed: bool,
     /// Whether the process is becoming a template from which others are forked.
-    copied: TemplateProgress,
+    template: TemplateProgress,
     /// Exit status of the process, if it has ended.
-    ended: Option<ExitStatus>,
+    exit_status: Option<ExitStatus>,
 }
 
 /// Identifies a thread, and orders threads by age: the number of threads that were started before it, and its id. Ids alone do not show the
@@ -59,21 +59,21 @@ pub(super) type ThreadKey = (u64, i32);
 /// Whether a process is a template that others [are forked from](super::fork_server).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum TemplateProgress {
-    Never,
+    NotTemplate,
     /// The process runs up to the last point at which it can be forked. If it is used for several seeds, it stops earlier at the first
     /// system call that returns random numbers, except for those that only seed [Python's generators](super::python_random).
-    Soon {
+    Starting {
         seeds_differ: bool,
         /// The process was forked from a template, and must run past the system call at which the template is stopped.
-        passes_one: bool,
+        skip_first: bool,
     },
     /// The process is stopped before the system call after which it could not be forked.
-    Now,
+    AtForkPoint,
 }
 
 /// The state of a thread after an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum ThreadStatus {
     Resumed,
     /// The thread stays stopped, or has ended.
     Stopped,
@@ -94,24 +94,24 @@ pub(super) fn is_stopped(pid: i32) -> bool {
     stat.rsplit(')').next().is_some_and(|rest| rest.starts_with(" T"))
 }
 
-impl Tracer {
+impl Ptracer {
     /// Starts to trace a process that has stopped itself.
-    pub(super) fn begin(pid: i32) -> nix::Result<Tracer> {
+    pub(super) fn attach(pid: i32) -> nix::Result<Ptracer> {
         ptrace::seize(Pid::from_raw(pid), OPTIONS)?;
-        Ok(Tracer {
+        Ok(Ptracer {
             pid,
             threads: BTreeMap::from([(pid, 0)]),
-            begun: 1,
+            threads_started: 1,
             unparked: BTreeSet::from([pid]),
             scheduling: Scheduling::default(),
-            napping: None,
-            asleep: BTreeMap::new(),
+            stopped_monitor: None,
+            sleep_deadlines: BTreeMap::new(),
             signals: Vec::new(),
             has_forked: false,
             has_child: false,
             has_changed: true,
-            copied: TemplateProgress::Never,
-            ended: None,
+            template: TemplateProgress::NotTemplate,
+            exit_status: None,
         })
     }
 
@@ -120,36 +120,38 @@ impl Tracer {
     }
 
     /// Exit status of the process, if it has ended.
-    pub(super) fn ended(&self) -> Option<ExitStatus> {
-        self.ended
+    pub(super) fn exit_status(&self) -> Option<ExitStatus> {
+        self.exit_status
     }
 
-    /// Makes the process a template: it stops at the next system call after which it could not be forked. `passes_one`: the process does
+    /// Makes the process a template: it stops at the next system call after which it could not be forked. `skip_first`: the process does
     /// not stop at the first such call.
-    pub(super) fn stop_at_fork_point(&mut self, seeds_differ: bool, passes_one: bool) {
-        self.copied = TemplateProgress::Soon { seeds_differ, passes_one };
+    pub(super) fn stop_at_fork_point(&mut self, seeds_differ: bool, skip_first: bool) {
+        self.template = TemplateProgress::Starting { seeds_differ, skip_first };
     }
 
-    fn is_fork_point(&mut self, call: &Call, environment: &VirtualEnvironment) -> bool {
-        let TemplateProgress::Soon { seeds_differ, passes_one } = &mut self.copied else { return false };
+    fn is_fork_point(&mut self, call: &Syscall, environment: &VirtualEnvironment) -> bool {
+        let TemplateProgress::Starting { seeds_differ, skip_first } = &mut self.template else {
+            return false;
+        };
         let depends_on_seed = call.returns_random() && !environment.is_same_for_all_seeds(call);
-        let is_one = call.prevents_fork() || (*seeds_differ && depends_on_seed);
-        is_one && !std::mem::take(passes_one)
+        let is_fork_point = call.prevents_fork() || (*seeds_differ && depends_on_seed);
+        is_fork_point && !std::mem::take(skip_first)
     }
 
-    /// Returns the process if it has reached the point at which it is forked. `waits`: the process waits for its first line or sleeps, which
+    /// Returns the process if it has reached the point at which it is forked. `is_waiting`: the process waits for its first line or sleeps, which
     /// is the last point at which it can be forked.
     pub(super) fn take_at_fork_point(
         &mut self,
-        waits: bool,
+        is_waiting: bool,
         environment: &mut VirtualEnvironment,
     ) -> Option<StoppedBeforeCall> {
-        let held = match self.copied {
-            TemplateProgress::Now => StoppedThread(Pid::from_raw(self.pid)),
-            TemplateProgress::Soon { .. } if waits => self.stop_if_blocked(self.pid, environment)?,
+        let stopped = match self.template {
+            TemplateProgress::AtForkPoint => StoppedThread(Pid::from_raw(self.pid)),
+            TemplateProgress::Starting { .. } if is_waiting => self.stop_if_blocked(self.pid, environment)?,
             _ => return None,
         };
-        StoppedBeforeCall::keep(held)
+        StoppedBeforeCall::new(stopped)
     }
 
     /// Resumes a process that has stopped itself.
@@ -160,9 +162,9 @@ impl Tracer {
     /// Returns Go's monitor thread, which is the first thread that the Go runtime starts.
     ///
     /// The monitor checks all other threads every few microseconds, and may move work between them. If the monitor ran freely, no two runs
-    /// would be the same. So the simulator lets it [check the threads once](Tracer::one_round) at a time.
-    pub(super) fn monitor(&self, environment: &VirtualEnvironment) -> Option<i32> {
-        if !environment.is_of_go() {
+    /// would be the same. So the simulator lets it [check the threads once](Ptracer::run_monitor_once) at a time.
+    pub(super) fn go_monitor(&self, environment: &VirtualEnvironment) -> Option<i32> {
+        if !environment.is_go() {
             return None;
         }
         let others = self.threads.iter().filter(|(id, _)| **id != self.pid);
@@ -184,7 +186,7 @@ impl Tracer {
         std::mem::take(&mut self.has_forked)
     }
 
-    /// Whether a thread has started or ended since the last call of [`take_changed`](Tracer::take_changed).
+    /// Whether a thread has started or ended since the last call of [`take_changed`](Ptracer::take_changed).
     pub(super) fn has_changed(&self) -> bool {
         self.has_changed
     }
@@ -218,20 +220,20 @@ impl Tracer {
     }
 
     /// Returns Go's monitor thread, if the simulator has stopped it just before it sleeps.
-    pub(super) fn napping(&self) -> Option<i32> {
-        self.napping
+    pub(super) fn stopped_monitor(&self) -> Option<i32> {
+        self.stopped_monitor
     }
 
     /// Ends the sleep of Go's monitor thread, so that it checks the other threads once.
-    pub(super) fn one_round(&mut self) {
-        let Some(thread) = self.napping.take().map(Pid::from_raw) else { return };
-        let held = StoppedThread(thread);
-        held.rested();
+    pub(super) fn run_monitor_once(&mut self) {
+        let Some(thread) = self.stopped_monitor.take().map(Pid::from_raw) else { return };
+        let stopped = StoppedThread(thread);
+        stopped.finish_sleep();
     }
 
     /// Returns the deadline of a thread whose sleep has been made endless in real time.
-    pub(super) fn asleep_until(&self, thread: i32) -> Option<u64> {
-        self.asleep.get(&thread).copied()
+    pub(super) fn sleep_deadline(&self, thread: i32) -> Option<u64> {
+        self.sleep_deadlines.get(&thread).copied()
     }
 
     /// Injects a system call into the process. All its threads must be blocked or parked. `data` is written to free memory, and `call`
@@ -242,7 +244,7 @@ impl Tracer {
     pub(super) fn inject(
         &mut self,
         data: &[u8],
-        call: impl FnOnce(u64) -> Call,
+        call: impl FnOnce(u64) -> Syscall,
         environment: &mut VirtualEnvironment,
     ) -> io::Result<Option<i32>> {
         // Prefer the main thread, as the kernel does for signals. The main thread may have ended before the others.
@@ -257,21 +259,21 @@ impl Tracer {
             Some((thread, is_parked, stopped?))
         });
         let (thread, is_parked, stopped) = stopped.next().ok_or(io::ErrorKind::NotFound)?;
-        let make = |stopped: &StoppedThread| {
-            let place = stopped.scratch(data.len())?;
-            environment.memory.write(place, data)?;
-            stopped.inject(&call(place))
+        let make_call = |stopped: &StoppedThread| {
+            let address = stopped.scratch(data.len())?;
+            environment.memory.write(address, data)?;
+            stopped.inject(&call(address))
         };
-        let result = make(&stopped);
-        let mut repeats = None;
+        let result = make_call(&stopped);
+        let mut restarted = None;
         if is_parked {
             stopped.park();
         } else if !is_interrupted(self.pid, thread) {
             stopped.resume();
-            repeats = Some(thread);
+            restarted = Some(thread);
         }
         // An interrupted thread is resumed without a change, and so receives its signal.
-        result.map(|_| repeats)
+        result.map(|_| restarted)
     }
 
     /// Stops a thread, and returns it if it is blocked. Otherwise resumes it.
@@ -306,8 +308,8 @@ impl Tracer {
 
     /// Waits until the process has ended, and reads its exit status. The kernel notifies the parent of the process only after the tracer
     /// has read the status.
-    pub(super) fn reap(&mut self, patience: Duration) {
-        let began = read_clock();
+    pub(super) fn reap(&mut self, timeout: Duration) {
+        let start = read_clock();
         loop {
             let tasks = std::fs::read_dir(format!("/proc/{}/task", self.pid)).into_iter().flatten();
             let tasks = tasks.filter_map(|task| task.ok()?.file_name().to_str()?.parse().ok());
@@ -315,7 +317,7 @@ impl Tracer {
             for id in tasks.filter(|id| *id != self.pid).chain([self.pid]) {
                 match waitpid(Pid::from_raw(id), Some(WaitPidFlag::__WALL | WaitPidFlag::WNOHANG)) {
                     Ok(status @ (WaitStatus::Exited(..) | WaitStatus::Signaled(..))) if id == self.pid => {
-                        self.ended = end_of(status);
+                        self.exit_status = to_exit_status(status);
                         return;
                     }
                     Err(_) if id == self.pid => return,
@@ -324,7 +326,7 @@ impl Tracer {
                     _ => {}
                 }
             }
-            if began.elapsed() > patience {
+            if start.elapsed() > timeout {
                 return;
             }
             std::thread::sleep(Duration::from_micros(100));
@@ -332,14 +334,14 @@ impl Tracer {
     }
 
     /// Kills the process.
-    pub(super) fn end(&mut self) {
+    pub(super) fn kill(&mut self) {
         _ = kill(Pid::from_raw(self.pid), Signal::SIGKILL);
         self.reap(Duration::from_secs(2));
     }
 }
 
 /// Converts the status of an ended process to what its parent would receive.
-fn end_of(status: WaitStatus) -> Option<ExitStatus> {
+fn to_exit_status(status: WaitStatus) -> Option<ExitStatus> {
     match status {
         WaitStatus::Exited(_, code) => Some(ExitStatus::from_raw(code << 8)),
         WaitStatus::Signaled(_, signal, _) => Some(ExitStatus::from_raw(signal as i32)),

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustix::thread::sched_yield;
 
-use super::calls::{Call, Limit};
+use super::calls::{Syscall, SyscallTimeout};
 use super::environment::VirtualEnvironment;
-use super::threads::{Thread, Threads};
-use super::tracer::{ThreadKey, Tracer};
+use super::threads::{BlockedThread, ThreadProbe};
+use super::tracer::{Ptracer, ThreadKey};
 
 /// Time that is added to every wait, in nanoseconds. Linux delays timeouts by up to 50 us unless a program changes this timer slack
 /// (prctl(2)). With this slack, even a sleep of length 0 advances virtual time.
-const SLACK: u64 = 50_000;
+const TIMER_SLACK: u64 = 50_000;
 
 /// The wait of each blocked thread, by thread id.
 #[derive(Debug, Default)]
@@ -20,55 +20,55 @@ pub(super) struct Waits(BTreeMap<i32, Wait>);
 /// The wait of a blocked thread.
 #[derive(Clone, Debug)]
 pub(super) struct Wait {
-    pub(super) thread: Thread,
+    pub(super) thread: BlockedThread,
     /// Deadline in virtual time.
-    until: Option<u64>,
+    deadline: Option<u64>,
     /// Whether the kernel's timeout could end the wait in real time.
-    is_real: bool,
+    has_real_timeout: bool,
     /// Whether the tracer has stopped the thread since the last check. The thread then has run a little, and repeats the same system call.
-    was_held: bool,
+    was_stopped: bool,
 }
 
 /// Returns the deadline of a system call that starts at the current instant, in virtual time.
-pub(super) fn deadline(call: &Call, environment: &VirtualEnvironment) -> Option<u64> {
+pub(super) fn call_deadline(call: &Syscall, environment: &VirtualEnvironment) -> Option<u64> {
     let now = environment.clock.now();
-    let until = match call.limit(&environment.memory) {
-        Limit::None => return None,
-        Limit::After(nanos) => now.saturating_add(nanos),
-        Limit::At(clock, nanos) => environment.clock.when(clock, nanos).max(now),
+    let deadline = match call.timeout(&environment.memory) {
+        SyscallTimeout::None => return None,
+        SyscallTimeout::After(nanos) => now.saturating_add(nanos),
+        SyscallTimeout::At(clock, nanos) => environment.clock.to_virtual_time(clock, nanos).max(now),
     };
-    Some(until.saturating_add(SLACK))
+    Some(deadline.saturating_add(TIMER_SLACK))
 }
 
 impl Wait {
-    fn of(id: i32, thread: Thread, tracer: &Tracer, environment: &VirtualEnvironment) -> Wait {
-        if thread.call.is_nap()
-            && let Some(until) = tracer.asleep_until(id)
+    fn new(id: i32, thread: BlockedThread, tracer: &Ptracer, environment: &VirtualEnvironment) -> Wait {
+        if thread.call.is_nanosleep()
+            && let Some(deadline) = tracer.sleep_deadline(id)
         {
-            return Wait { thread, until: Some(until), is_real: false, was_held: false };
+            return Wait { thread, deadline: Some(deadline), has_real_timeout: false, was_stopped: false };
         }
         // Only a duration can end in real time: a deadline on the virtual clock lies far in the future of the real clock.
-        let is_real = matches!(thread.call.limit(&environment.memory), Limit::After(_));
-        let until = deadline(&thread.call, environment);
-        Wait { thread, until, is_real, was_held: false }
+        let has_real_timeout = matches!(thread.call.timeout(&environment.memory), SyscallTimeout::After(_));
+        let deadline = call_deadline(&thread.call, environment);
+        Wait { thread, deadline, has_real_timeout, was_stopped: false }
     }
 }
 
 impl Waits {
     /// Records the waits of all blocked threads. A thread that has not run since the last check keeps its deadline.
-    pub(super) fn note(
+    pub(super) fn update(
         &mut self,
-        threads: BTreeMap<i32, Thread>,
-        tracer: &Tracer,
+        threads: BTreeMap<i32, BlockedThread>,
+        tracer: &Ptracer,
         environment: &VirtualEnvironment,
     ) {
-        let mut before = std::mem::take(&mut self.0);
-        let wait = |(id, thread): (i32, Thread)| {
+        let mut previous = std::mem::take(&mut self.0);
+        let wait = |(id, thread): (i32, BlockedThread)| {
             let is_same =
-                |wait: &Wait| wait.thread == thread || (wait.was_held && wait.thread.call == thread.call);
-            let wait = match before.remove(&id).filter(is_same) {
-                Some(same) => Wait { thread, was_held: false, ..same },
-                None => Wait::of(id, thread, tracer, environment),
+                |wait: &Wait| wait.thread == thread || (wait.was_stopped && wait.thread.call == thread.call);
+            let wait = match previous.remove(&id).filter(is_same) {
+                Some(same) => Wait { thread, was_stopped: false, ..same },
+                None => Wait::new(id, thread, tracer, environment),
             };
             (id, wait)
         };
@@ -79,84 +79,89 @@ impl Waits {
     /// again, in the same calls without timeouts.
     pub(super) fn remove_real_timeouts(
         &mut self,
-        tracer: &mut Tracer,
-        threads: &mut Threads,
+        tracer: &mut Ptracer,
+        threads: &mut ThreadProbe,
         environment: &mut VirtualEnvironment,
     ) -> bool {
         /// Number of times that the simulator gives a thread time to repeat its call.
         const YIELDS: u32 = 3;
-        let mut all = true;
-        for (id, wait) in self.0.iter_mut().filter(|(_, wait)| wait.is_real) {
-            let Some(held) = tracer.stop_if_blocked(*id, environment) else {
-                all = false;
+        let mut all_blocked = true;
+        for (id, wait) in self.0.iter_mut().filter(|(_, wait)| wait.has_real_timeout) {
+            let Some(stopped) = tracer.stop_if_blocked(*id, environment) else {
+                all_blocked = false;
                 continue;
             };
-            wait.thread.call = held.without_end(&wait.thread.call, &environment.memory);
-            wait.is_real = false;
+            wait.thread.call = stopped.repeat_without_timeout(&wait.thread.call, &environment.memory);
+            wait.has_real_timeout = false;
             // The thread only repeats its call, and wakes no other thread. So the other threads need not be checked again.
-            let again = (0..YIELDS).find_map(|_| {
+            let blocked = (0..YIELDS).find_map(|_| {
                 sched_yield();
                 threads.blocked_again(*id, &wait.thread.call)
             });
-            wait.was_held = again.is_none();
-            match again {
+            wait.was_stopped = blocked.is_none();
+            match blocked {
                 Some(thread) => wait.thread = thread,
-                None => all = false,
+                None => all_blocked = false,
             }
         }
-        all
+        all_blocked
     }
 
     /// Parks all threads whose waits the scheduler can end, if the simulator schedules the process. Returns whether any thread was parked.
-    pub(super) fn park(&mut self, tracer: &mut Tracer, environment: &mut VirtualEnvironment) -> bool {
+    pub(super) fn park(&mut self, tracer: &mut Ptracer, environment: &mut VirtualEnvironment) -> bool {
         let count = self.0.len();
-        self.0.retain(|id, wait| !tracer.park(*id, &wait.thread.call, wait.until, environment));
+        self.0.retain(|id, wait| !tracer.park(*id, &wait.thread.call, wait.deadline, environment));
         self.0.len() < count
     }
 
     /// Returns the thread with the earliest deadline that has passed, and this deadline. Go's monitor thread comes last, because it only
     /// checks the other threads.
-    pub(super) fn due(&self, now: u64, monitor: Option<i32>, tracer: &Tracer) -> Option<(u64, ThreadKey)> {
-        let due = self.0.iter().filter_map(|(id, wait)| Some((wait.until?, tracer.key(*id))));
-        let due = due.filter(|(until, _)| *until <= now);
-        due.min_by_key(|(until, key)| (monitor == Some(key.1), *until, *key))
+    pub(super) fn next_due(
+        &self,
+        now: u64,
+        monitor: Option<i32>,
+        tracer: &Ptracer,
+    ) -> Option<(u64, ThreadKey)> {
+        let due = self.0.iter().filter_map(|(id, wait)| Some((wait.deadline?, tracer.key(*id))));
+        let due = due.filter(|(deadline, _)| *deadline <= now);
+        due.min_by_key(|(deadline, key)| (monitor == Some(key.1), *deadline, *key))
     }
 
     /// Removes threads that are parked or have ended.
-    pub(super) fn retain(&mut self, loose: &BTreeSet<i32>) {
-        self.0.retain(|id, _| loose.contains(id));
+    pub(super) fn retain(&mut self, unparked: &BTreeSet<i32>) {
+        self.0.retain(|id, _| unparked.contains(id));
     }
 
     /// Returns whether all these threads have been blocked since the last check, without running in between.
-    pub(super) fn last(&self, loose: &BTreeSet<i32>, threads: &mut Threads) -> bool {
-        loose.iter().all(|id| self.0.get(id).is_some_and(|wait| threads.is_blocked(*id, &wait.thread)))
+    pub(super) fn are_still_blocked(&self, unparked: &BTreeSet<i32>, threads: &mut ThreadProbe) -> bool {
+        unparked.iter().all(|id| self.0.get(id).is_some_and(|wait| threads.is_blocked(*id, &wait.thread)))
     }
 
     /// Records that the tracer has stopped a thread, which therefore repeats its system call.
-    pub(super) fn repeats(&mut self, thread: i32) {
+    pub(super) fn mark_stopped(&mut self, thread: i32) {
         if let Some(wait) = self.0.get_mut(&thread) {
-            wait.was_held = true;
+            wait.was_stopped = true;
         }
     }
 
     /// Returns the deadline of a thread, if it has one.
-    pub(super) fn until(&self, thread: i32) -> Option<u64> {
-        self.0.get(&thread)?.until
+    pub(super) fn deadline(&self, thread: i32) -> Option<u64> {
+        self.0.get(&thread)?.deadline
     }
 
     /// Removes the wait of a thread.
-    pub(super) fn end(&mut self, thread: i32) -> Option<Wait> {
+    pub(super) fn remove(&mut self, thread: i32) -> Option<Wait> {
         self.0.remove(&thread)
     }
 
     /// Returns the earliest deadline.
-    pub(super) fn first_end(&self) -> Option<u64> {
-        self.0.values().filter_map(|wait| wait.until).min()
+    pub(super) fn first_deadline(&self) -> Option<u64> {
+        self.0.values().filter_map(|wait| wait.deadline).min()
     }
 
-    /// Adapts all deadlines after virtual time has been reset to 0. `passed` is the virtual time before the reset, in nanoseconds.
-    pub(super) fn start_again(&mut self, passed: u64) {
-        let ends = self.0.values_mut().filter_map(|wait| wait.until.as_mut());
-        ends.for_each(|until| *until -= passed.min(*until));
+    /// Adapts all deadlines after virtual time has been reset to 0. `elapsed` is the virtual time before the reset, in nanoseconds.
+    pub(super) fn rebase(&mut self, elapsed: u64) {
+        let deadlines = self.0.values_mut().filter_map(|wait| wait.deadline.as_mut());
+        deadlines.for_each(|deadline| *deadline -= elapsed.min(*deadline));
     }
 }

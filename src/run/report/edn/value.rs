@@ -3,20 +3,20 @@
 //! The text is read character by character, because JSON has values that Rust's types lack: half of a surrogate pair, and numbers of
 //! any size.
 
-use super::{Form, cut};
+use super::{Edn, truncate};
 
 /// The part of a JSON text that is not converted yet.
-struct Reader<'a>(std::iter::Peekable<std::str::Chars<'a>>);
+struct JsonToEdn<'a>(std::iter::Peekable<std::str::Chars<'a>>);
 
 /// Converts a JSON value. Lists become vectors, and objects maps with keywords, as in Maelstrom.
-pub(super) fn convert(json: &str) -> Form {
-    Reader(json.chars().peekable()).value()
+pub(super) fn convert(json: &str) -> Edn {
+    JsonToEdn(json.chars().peekable()).value()
 }
 
 /// Formats a text as an EDN string. Characters that a terminal does not show are escaped.
 pub(super) fn quoted(text: &str) -> String {
     let mut edn = "\"".to_owned();
-    text.chars().for_each(|c| push(c, &mut edn));
+    text.chars().for_each(|c| push_escaped(c, &mut edn));
     edn + "\""
 }
 
@@ -31,52 +31,52 @@ pub(super) fn is_number(text: &str) -> bool {
     text.parse::<f64>().is_ok() && serde_json::from_str::<serde_json::Number>(text).is_ok()
 }
 
-impl Reader<'_> {
-    fn value(&mut self) -> Form {
-        match self.next() {
-            Some('"') => Form::Word(format!("\"{}\"", self.string())),
+impl JsonToEdn<'_> {
+    fn value(&mut self) -> Edn {
+        match self.next_non_space() {
+            Some('"') => Edn::Scalar(format!("\"{}\"", self.string())),
             Some('[') => {
                 let mut items = Vec::new();
-                while self.more(']') {
+                while self.has_next_element(']') {
                     items.push((None, self.value()));
                 }
-                Form::Many("[", cut(items.into_iter()), "]")
+                Edn::Collection("[", truncate(items.into_iter()), "]")
             }
             Some('{') => {
                 let mut fields = Vec::new();
-                while self.more('}') {
+                while self.has_next_element('}') {
                     let key = self.key();
-                    self.next();
+                    self.next_non_space();
                     fields.push((Some(key), self.value()));
                 }
-                Form::map(fields)
+                Edn::map(fields)
             }
             first => {
                 let mut word: String = first.into_iter().collect();
                 while let Some(c) = self.0.next_if(|c| c.is_ascii_alphanumeric() || "+-.".contains(*c)) {
                     word.push(c);
                 }
-                Form::Word(scalar(word))
+                Edn::Scalar(scalar(word))
             }
         }
     }
 
     /// Returns the next character that is no white space.
-    fn next(&mut self) -> Option<char> {
+    fn next_non_space(&mut self) -> Option<char> {
         while self.0.next_if(|c| c.is_ascii_whitespace()).is_some() {}
         self.0.next()
     }
 
     /// Returns whether another element follows before the closing bracket, and moves to it.
-    fn more(&mut self, close: char) -> bool {
+    fn has_next_element(&mut self, close: char) -> bool {
         while self.0.next_if(|c| c.is_ascii_whitespace() || *c == ',').is_some() {}
         self.0.peek().is_some() && self.0.next_if_eq(&close).is_none()
     }
 
-    fn key(&mut self) -> Form {
-        self.next();
+    fn key(&mut self) -> Edn {
+        self.next_non_space();
         let name = self.string();
-        Form::Word(if is_keyword(&name) { format!(":{name}") } else { format!("\"{name}\"") })
+        Edn::Scalar(if is_keyword(&name) { format!(":{name}") } else { format!("\"{name}\"") })
     }
 
     /// Converts the rest of a string, without the quotes.
@@ -84,45 +84,45 @@ impl Reader<'_> {
         let mut edn = String::new();
         while let Some(c) = self.0.next().filter(|c| *c != '"') {
             match (c, if c == '\\' { self.0.next() } else { None }) {
-                ('\\', Some('u')) => self.unicode(&mut edn),
+                ('\\', Some('u')) => self.unicode_escape(&mut edn),
                 ('\\', Some('n')) => edn.push_str("\\n"),
                 ('\\', Some('r')) => edn.push_str("\\r"),
                 ('\\', Some('t')) => edn.push_str("\\t"),
                 ('\\', Some('b')) => edn.push_str("\\u0008"),
                 ('\\', Some('f')) => edn.push_str("\\u000c"),
-                ('\\', Some(other)) => push(other, &mut edn),
-                (c, _) => push(c, &mut edn),
+                ('\\', Some(other)) => push_escaped(other, &mut edn),
+                (c, _) => push_escaped(c, &mut edn),
             }
         }
         edn
     }
 
     /// Converts an escaped UTF-16 code unit, together with the next one if both are one character.
-    fn unicode(&mut self, edn: &mut String) {
-        let mut units = vec![self.unit()];
+    fn unicode_escape(&mut self, edn: &mut String) {
+        let mut units = vec![self.code_unit()];
         let mut rest = self.0.clone();
         let is_pair = (rest.next(), rest.next()) == (Some('\\'), Some('u'));
         if is_pair && (0xd800..0xdc00).contains(&units[0]) {
             self.0.nth(1);
-            units.push(self.unit());
+            units.push(self.code_unit());
         }
         for c in char::decode_utf16(units) {
             match c {
-                Ok(c) => push(c, edn),
-                Err(half) => edn.push_str(&format!("\\u{:04x}", half.unpaired_surrogate())),
+                Ok(c) => push_escaped(c, edn),
+                Err(error) => edn.push_str(&format!("\\u{:04x}", error.unpaired_surrogate())),
             }
         }
     }
 
     /// Reads the four digits of a UTF-16 code unit.
-    fn unit(&mut self) -> u16 {
+    fn code_unit(&mut self) -> u16 {
         let digits: String = self.0.by_ref().take(4).collect();
         u16::from_str_radix(&digits, 16).unwrap_or(0xfffd)
     }
 }
 
 /// Adds a character to an EDN string, escaped if necessary.
-fn push(c: char, edn: &mut String) {
+fn push_escaped(c: char, edn: &mut String) {
     match c {
         '"' => edn.push_str("\\\""),
         '\\' => edn.push_str("\\\\"),
@@ -130,7 +130,7 @@ fn push(c: char, edn: &mut String) {
         '\r' => edn.push_str("\\r"),
         '\t' => edn.push_str("\\t"),
         ' '..='~' => edn.push(c),
-        // Rust escapes what is not visible. After another character, that leaves out accents.
+        // `Debug` escapes invisible characters. The leading `a` keeps it from escaping combining accents.
         c if format!("{:?}", format!("a{c}")).contains('\\') => {
             c.encode_utf16(&mut [0; 2]).iter().for_each(|unit| edn.push_str(&format!("\\u{unit:04x}")));
         }

@@ -41,7 +41,7 @@ pub(super) fn enumerate(setting: &Setting, rounds: u32) -> Enumerated {
                 informed_by = turn(setting, cluster, node, informed_by, &mut seen.sent, *p);
             }
             for (informed_by, q) in informed_by {
-                *next.entry(older(setting, cluster, &informed_by)).or_insert(0.0) += p * q;
+                *next.entry(next_state(setting, cluster, &informed_by)).or_insert(0.0) += p * q;
             }
         }
         clusters = next;
@@ -59,7 +59,7 @@ fn informed(clusters: &Clusters, nodes: usize) -> Vec<f64> {
 }
 
 /// Returns the state after a round. Ages that no longer matter are not counted.
-fn older(setting: &Setting, cluster: &[Node], informed_by: &[Option<usize>]) -> Vec<Node> {
+fn next_state(setting: &Setting, cluster: &[Node], informed_by: &[Option<usize>]) -> Vec<Node> {
     let oldest = match setting.mode {
         Mode::Push | Mode::Pull | Mode::PushPull => 0,
         Mode::PushOnce(_) => 1,

@@ -3,16 +3,16 @@
 use super::*;
 
 #[test]
-fn rule_8_what_nobody_brings_is_asked_for_from_one_after_another() {
+fn missing_values_are_pulled_from_one_peer_after_another() {
     let mut leaf = node(2);
-    let shows = || Relayed { have: vec![(NodeId(3), 9, 1)], ..says(0, 1) };
+    let digest = || Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) };
     check(
         &expect![[r#"
         SetTimer(Pull, 200ms)
     "#]],
-        &hears(&mut leaf, 0, shows()),
+        &deliver(&mut leaf, 0, digest()),
     );
-    check(&expect![[r#""#]], &hears(&mut leaf, 3, shows()));
+    check(&expect![[r#""#]], &deliver(&mut leaf, 3, digest()));
     expect![[r#"
         Pull
         SetTimer(Pull, 1s)
@@ -33,7 +33,7 @@ fn rule_8_what_nobody_brings_is_asked_for_from_one_after_another() {
     "#]]
     .assert_eq(&elapse(&mut leaf, 1_000));
     let answer =
-        Relayed { answer: Some(0), data: vec![Batch { hops: None, ..batch(3, 0, 30..31) }], ..says(0, 1) };
+        Relayed { answer: Some(0), data: vec![Batch { hops: None, ..batch(3, 0, 30..31) }], ..report(0, 1) };
     check(
         &expect![[r#"
             Emit(Repaired { value: 30 })
@@ -42,14 +42,14 @@ fn rule_8_what_nobody_brings_is_asked_for_from_one_after_another() {
             n1 <- {"disk":2369787263975613,"hub":1,"count":1,"have":[[3,9,1]],"clock":"1.2s"}
             SetTimer(Overdue, 730ms)
         "#]],
-        &hears(&mut leaf, 3, answer),
+        &deliver(&mut leaf, 3, answer),
     );
     let mut leaf = node(2);
     check(
         &expect![[r#"
         SetTimer(Pull, 200ms)
     "#]],
-        &hears(&mut leaf, 0, says(0, 1)),
+        &deliver(&mut leaf, 0, report(0, 1)),
     );
     expect![[r#"
         Pull
@@ -61,63 +61,63 @@ fn rule_8_what_nobody_brings_is_asked_for_from_one_after_another() {
 }
 
 #[test]
-fn who_is_not_suspect_is_asked_first() {
+fn trusted_peers_are_queried_first() {
     let mut leaf = node(4);
     let pulls = |leaf: &mut Solo<Relay>| {
         let fired = leaf.elapse(Span::from_secs(1));
         let pulls = fired.iter().filter(|(timer, _)| *timer == Timer::Pull);
-        let asked = pulls.flat_map(|(_, effects)| wants(effects)).map(|(to, _)| to);
-        asked.collect::<Vec<NodeId>>()
+        let queried = pulls.flat_map(|(_, effects)| queries(effects)).map(|(to, _)| to);
+        queried.collect::<Vec<NodeId>>()
     };
-    hears(&mut leaf, 0, says(0, 1));
+    deliver(&mut leaf, 0, report(0, 1));
     assert_eq!(pulls(&mut leaf), [HUB], "no other node has the missing value");
     assert!(leaf.node().suspects(HUB));
-    hears(&mut leaf, 3, says(0, 1));
+    deliver(&mut leaf, 3, report(0, 1));
     assert_eq!(pulls(&mut leaf), [NodeId(3)]);
 }
 
 #[test]
-fn rule_9_a_want_is_answered_at_once_with_all_that_the_asker_does_not_show() {
+fn a_query_is_answered_at_once_with_all_missing_values() {
     let mut hub = node(0);
     hub.request(broadcast(1));
     hub.request(broadcast(2));
-    let own = hub.node().disk;
-    let want = Relayed { have: vec![(NodeId(0), own, 1)], want: Some(5), ..says(0, 1) };
+    let own_disk = hub.node().disk;
+    let query = Relayed { have: vec![(NodeId(0), own_disk, 1)], want: Some(5), ..report(0, 1) };
     check(
         &expect![[r#"
             CancelTimer(Patience(n2))
             n2 <- {"disk":7591801269723121,"hub":0,"count":2,"data":[{"node":0,"disk":7591801269723121,"start":1,"messages":[2]}],"answer":5}
             SetTimer(Patience(n2), 3.09s)
         "#]],
-        &hears(&mut hub, 2, want),
+        &deliver(&mut hub, 2, query),
     );
 }
 
 // ---- suspected peers
 
 #[test]
-fn a_suspect_is_asked_again_and_again_and_only_an_answer_clears_it() {
+fn a_suspect_is_probed_until_it_answers_a_query() {
     let mut leaf = node(1);
     leaf.request(broadcast(1));
-    let asked: Vec<(u64, Vec<(NodeId, u64)>)> = (0..80)
+    let queried: Vec<(u64, Vec<(NodeId, u64)>)> = (0..80)
         .filter_map(|tenth| {
             let fired = leaf.elapse(Span::from_millis(100));
-            let asked: Vec<_> = fired.iter().flat_map(|(_, effects)| wants(effects)).collect();
-            let to_hub = asked.iter().any(|(to, _)| *to == HUB);
-            to_hub.then_some((tenth * 100, asked))
+            let queried: Vec<_> = fired.iter().flat_map(|(_, effects)| queries(effects)).collect();
+            let to_hub = queried.iter().any(|(to, _)| *to == HUB);
+            to_hub.then_some((tenth * 100, queried))
         })
         .collect();
-    let times: Vec<u64> = asked.iter().map(|(at, _)| *at).collect();
+    let times: Vec<u64> = queried.iter().map(|(time, _)| *time).collect();
     expect!["[1000, 1900, 4000, 6000, 7700]"].assert_eq(&format!("{times:?}"));
     assert!(leaf.node().suspects(HUB) && leaf.node().hub == NodeId(1), "the node has no hub");
-    let sooner = hears(&mut leaf, 0, says(0, 0));
-    assert_eq!(wants(&sooner).len(), 1, "the link may work in both directions again");
-    assert_eq!(wants(&hears(&mut leaf, 0, says(0, 0))), [], "a second message causes no further query");
+    let early_probe = deliver(&mut leaf, 0, report(0, 0));
+    assert_eq!(queries(&early_probe).len(), 1, "the link may work in both directions again");
+    assert_eq!(queries(&deliver(&mut leaf, 0, report(0, 0))), [], "a second message causes no further query");
     assert!(leaf.node().suspects(HUB), "a message proves only that one direction of the link works");
-    let first = asked[0].1[0].1;
-    hears(&mut leaf, 0, Relayed { answer: Some(first - 1), ..says(0, 0) });
+    let first_id = queried[0].1[0].1;
+    deliver(&mut leaf, 0, Relayed { answer: Some(first_id - 1), ..report(0, 0) });
     assert!(leaf.node().suspects(HUB), "the answer is to a query from before the suspicion");
-    let cleared = hears(&mut leaf, 0, Relayed { answer: Some(first), ..says(0, 0) });
+    let effects = deliver(&mut leaf, 0, Relayed { answer: Some(first_id), ..report(0, 0) });
     assert!(!leaf.node().suspects(HUB) && leaf.node().hub == HUB);
     check(
         &expect![[r#"
@@ -127,14 +127,14 @@ fn a_suspect_is_asked_again_and_again_and_only_an_answer_clears_it() {
             SetTimer(Patience(n0), 650ms)
             SetTimer(Overdue, 730ms)
         "#]],
-        &cleared,
+        &effects,
     );
 }
 
 // ---- late acknowledgements
 
 #[test]
-fn what_the_hub_should_have_acknowledged_is_entrusted_to_another_once() {
+fn values_with_an_overdue_ack_go_to_the_fallback_once() {
     let mut leaf = node(3);
     leaf.request(broadcast(1));
     let flush = Relayed {
@@ -142,10 +142,10 @@ fn what_the_hub_should_have_acknowledged_is_entrusted_to_another_once() {
         data: vec![batch(4, 0, 40..41)],
         flush: Some(Span::from_millis(440)),
         echo: Some((Time::ZERO, Span::ZERO)),
-        ..says(0, 2)
+        ..report(0, 2)
     };
     leaf.elapse(Span::from_millis(200));
-    hears(&mut leaf, 0, flush);
+    deliver(&mut leaf, 0, flush);
     leaf.request(broadcast(2));
     expect![[r#"
         Up
@@ -162,8 +162,8 @@ fn what_the_hub_should_have_acknowledged_is_entrusted_to_another_once() {
 }
 
 #[test]
-fn who_is_entrusted_with_values_brings_them_to_the_hub_and_acknowledges_nothing() {
-    let mut second = node(1);
+fn the_fallback_forwards_values_to_the_hub_and_sends_no_ack() {
+    let mut fallback = node(1);
     let data = vec![batch(3, 0, 30..31)];
     check(
         &expect![[r#"
@@ -172,32 +172,32 @@ fn who_is_entrusted_with_values_brings_them_to_the_hub_and_acknowledges_nothing(
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
     "#]],
-        &hears(&mut second, 3, Relayed { data, ..says(0, 1) }),
+        &deliver(&mut fallback, 3, Relayed { data, ..report(0, 1) }),
     );
-    hears(&mut second, 0, Relayed { have: vec![(NodeId(3), 9, 1)], ..says(0, 1) });
-    expect![[r#""#]].assert_eq(&elapse(&mut second, 3_000));
+    deliver(&mut fallback, 0, Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) });
+    expect![[r#""#]].assert_eq(&elapse(&mut fallback, 3_000));
     check(
         &expect![[r#"
         n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":3,"disk":9,"start":0,"hops":2,"messages":[30]}],"clock":"3s"}
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
     "#]],
-        &hears(&mut second, 0, from_disk(10, 0, 0)),
+        &deliver(&mut fallback, 0, disk_report(10, 0, 0)),
     );
 }
 
 #[test]
-fn who_neither_serves_nor_follows_gets_no_acknowledgement_of_what_it_only_shows() {
+fn a_digest_from_an_unrelated_peer_is_not_acknowledged() {
     let mut leaf = node(2);
-    hears(
+    deliver(
         &mut leaf,
         0,
-        Relayed { data: vec![batch(3, 0, 30..31)], flush: Some(Span::from_millis(1)), ..says(0, 1) },
+        Relayed { data: vec![batch(3, 0, 30..31)], flush: Some(Span::from_millis(1)), ..report(0, 1) },
     );
     leaf.elapse(Span::from_secs(3));
-    check(&expect![[""]], &hears(&mut leaf, 4, Relayed { have: vec![(NodeId(3), 9, 1)], ..says(0, 1) }));
+    check(&expect![[""]], &deliver(&mut leaf, 4, Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) }));
     let data = vec![batch(4, 0, 40..41)];
-    let from_a_root = Relayed { data, flush: Some(Span::from_millis(440)), ..says(1, 2) };
+    let from_a_root = Relayed { data, flush: Some(Span::from_millis(440)), ..report(1, 2) };
     check(
         &expect![[r#"
         Emit(Delivered { value: 40, hops: 1 })
@@ -207,35 +207,35 @@ fn who_neither_serves_nor_follows_gets_no_acknowledgement_of_what_it_only_shows(
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 290ms)
     "#]],
-        &hears(&mut leaf, 1, from_a_root),
+        &deliver(&mut leaf, 1, from_a_root),
     );
 }
 
 // ---- missing messages
 
 #[test]
-fn who_hears_nobody_asks_its_hub_and_a_root_anybody() {
-    let silence = |me| {
+fn after_silence_a_follower_queries_its_hub_and_a_root_any_peer() {
+    let queries_of = |me| {
         let mut node = node(me);
-        let mut asked = Vec::new();
+        let mut queried = Vec::new();
         for second in 1..=60 {
             let fired = node.elapse(Span::from_secs(1));
             for (to, _) in fired
                 .iter()
                 .filter(|(timer, _)| *timer == Timer::Heartbeat)
-                .flat_map(|(_, effects)| wants(effects))
+                .flat_map(|(_, effects)| queries(effects))
             {
-                asked.push((second, to));
+                queried.push((second, to));
             }
         }
-        format!("{asked:?}")
+        format!("{queried:?}")
     };
-    expect!["[(3, n3), (13, n3), (33, n1)]"].assert_eq(&silence(0));
-    expect!["[(3, n0), (13, n2), (33, n2)]"].assert_eq(&silence(4));
+    expect!["[(3, n3), (13, n3), (33, n1)]"].assert_eq(&queries_of(0));
+    expect!["[(3, n0), (13, n2), (33, n2)]"].assert_eq(&queries_of(4));
 }
 
 #[test]
-fn who_comes_up_with_values_asks_at_once_and_who_has_lost_them_soon() {
+fn a_node_queries_at_once_after_a_crash_and_soon_after_a_wipe() {
     let mut leaf = node(2);
     leaf.request(broadcast(1));
     leaf.elapse(Span::from_millis(10));
@@ -247,9 +247,9 @@ fn who_comes_up_with_values_asks_at_once_and_who_has_lost_them_soon() {
         n0 <- {"disk":2369787263975613,"hub":0,"count":1,"data":[{"node":2,"disk":2369787263975613,"start":0,"hops":1,"messages":[1]}],"clock":"10ms"}
         SetTimer(Overdue, 730ms)
     "#]].assert_eq(&elapse(&mut leaf, 0));
-    let before = leaf.node().disk;
+    let old_disk = leaf.node().disk;
     leaf.wipe_and_restart();
-    assert_ne!(leaf.node().disk, before, "a blank disk gets a new nonce");
+    assert_ne!(leaf.node().disk, old_disk, "a blank disk gets a new nonce");
     expect![[r#"
         Heartbeat
         n0 <- {"disk":79342523098783,"hub":0,"count":0,"want":3531629355120836,"clock":"1.01s"}
@@ -259,22 +259,25 @@ fn who_comes_up_with_values_asks_at_once_and_who_has_lost_them_soon() {
 }
 
 #[test]
-fn what_others_than_the_hub_say_is_no_sign_of_the_hub() {
+fn only_messages_of_the_hub_restart_the_silence_timeout() {
     let mut leaf = node(2);
-    let heartbeat = |effects: Vec<EffectOf<Relay>>| {
+    let resets_timeout = |effects: Vec<EffectOf<Relay>>| {
         effects.iter().any(|effect| matches!(effect, Effect::SetTimer(Timer::Heartbeat, _)))
     };
-    assert!(!heartbeat(hears(&mut leaf, 3, says(0, 0))));
-    assert!(heartbeat(hears(&mut leaf, 0, says(0, 0))));
-    assert!(heartbeat(hears(&mut node(0), 3, says(0, 0))), "without a hub, any message restarts the timeout");
+    assert!(!resets_timeout(deliver(&mut leaf, 3, report(0, 0))));
+    assert!(resets_timeout(deliver(&mut leaf, 0, report(0, 0))));
+    assert!(
+        resets_timeout(deliver(&mut node(0), 3, report(0, 0))),
+        "without a hub, any message restarts the timeout"
+    );
 }
 
 #[test]
 fn a_node_alone_is_silent() {
-    let mut alone = Solo::<Relay>::new(Config::default(), NodeId(0), 1, 7);
-    let effects = alone.request(broadcast(1));
+    let mut node = Solo::<Relay>::new(Config::default(), NodeId(0), 1, 7);
+    let effects = node.request(broadcast(1));
     assert!(!effects.iter().any(|effect| matches!(effect, Effect::Send(..))), "{effects:?}");
-    let fired = alone.elapse(Span::from_secs(60));
+    let fired = node.elapse(Span::from_secs(60));
     assert!(
         !fired.iter().any(|(_, effects)| effects.iter().any(|effect| matches!(effect, Effect::Send(..))))
     );

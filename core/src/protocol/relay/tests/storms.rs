@@ -13,7 +13,7 @@ use crate::workload::{Operation, Phase, ReadOrWrite};
 
 /// Returns a cluster of `nodes` nodes in a random storm with these kinds of faults.
 fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span) -> Sim<'static, Relay> {
-    let limit = Span::from_secs(10);
+    let storm_length = Span::from_secs(10);
     let broadcast = |number: u32| Operation {
         at: Time::ZERO + Span::from_millis(97 * u64::from(number)),
         client: ClientId(number),
@@ -24,7 +24,7 @@ fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span
     };
     let nemesis = Nemesis { kinds, interval: Span::from_secs(1), churn: None };
     let faults: Vec<Fault> =
-        nemesis.draw(seed, limit, &Members::all(nodes).without(&NodeSet::default()), Profile::Ideal);
+        nemesis.draw(seed, storm_length, &Members::all(nodes).without(&NodeSet::default()), Profile::Ideal);
     let latency = Latency::Uniform { min: Span::from_nanos(1), max: Span::from_millis(2 * latency + 1) };
     let mut sim = Sim::new(
         Setup {
@@ -33,7 +33,7 @@ fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span
             faults,
             operations: (0..100).map(broadcast).filter(|operation| operation.at < Time::ZERO + end).collect(),
             workers: 100,
-            storm_end: Time::ZERO + limit,
+            storm_end: Time::ZERO + storm_length,
             end: Time::ZERO + end,
             ..Setup::<Relay>::new(seed, nodes, Config::default())
         },
@@ -45,45 +45,49 @@ fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span
 
 fn lengths(node: &Relay) -> BTreeMap<Stream, u64> {
     let lengths =
-        node.durable.streams().map(|(stream, place)| (stream, node.durable.beyond(0, place).count() as u64));
+        node.durable.streams().map(|(stream, id)| (stream, node.durable.values_from(0, id).count() as u64));
     lengths.filter(|(_, length)| *length > 0).collect()
 }
 
 /// Returns the numbers of values in a vector of the node, by stream.
-fn named(node: &Relay, vector: &Vector) -> BTreeMap<Stream, u64> {
-    let named = node.durable.streams().map(|(stream, place)| (stream, vector.of(place)));
-    named.filter(|(_, length)| *length > 0).collect()
+fn by_stream(node: &Relay, vector: &VersionVector) -> BTreeMap<Stream, u64> {
+    let entries = node.durable.streams().map(|(stream, id)| (stream, vector.len_of(id)));
+    entries.filter(|(_, length)| *length > 0).collect()
 }
 
 /// Checks the invariants of all nodes at one instant.
-fn invariants(sim: &Sim<Relay, ()>, nodes: u32) {
-    let all = || (0..nodes).map(NodeId).filter_map(|id| Some((id, sim.node(id)?)));
-    for (id, node) in all() {
-        let mine = node.durable.here();
-        assert_eq!(named(node, mine), lengths(node), "the vector of {id} matches its streams");
+fn check_invariants(sim: &Sim<Relay, ()>, nodes: u32) {
+    let live_nodes = || (0..nodes).map(NodeId).filter_map(|id| Some((id, sim.node(id)?)));
+    for (id, node) in live_nodes() {
+        let ours = node.durable.lengths();
+        assert_eq!(by_stream(node, ours), lengths(node), "the vector of {id} matches its streams");
         assert!(node.hub <= id, "{id} follows {}, which comes after it in the list of nodes", node.hub);
-        let of_stream = |(_, place)| node.durable.beyond(0, place);
-        let values: BTreeSet<&Value> = node.durable.streams().flat_map(of_stream).collect();
+        let stream_values = |(_, stream)| node.durable.values_from(0, stream);
+        let values: BTreeSet<&Value> = node.durable.streams().flat_map(stream_values).collect();
         assert_eq!(values, node.durable.values().iter().collect(), "{id} has the values of its streams");
         for (other, peer) in &node.peers {
-            assert!(mine.covers(&peer.reported), "{id} reported more values to {other} than it has");
-            let watched = !peer.is_suspect() && (*other == node.hub || (node.hub == id) || peer.follows);
+            assert!(ours.covers(&peer.reported), "{id} reported more values to {other} than it has");
+            let expects_acks =
+                !peer.is_suspect() && (*other == node.hub || (node.hub == id) || peer.is_follower);
             assert!(
-                !watched || peer.under_way().is_empty() || !peer.awaiting_ack.is_empty(),
+                !expects_acks || peer.in_flight().is_empty() || !peer.awaiting_ack.is_empty(),
                 "{id} has no timeout for values that it sent to {other}"
             );
-            let timed = peer.awaiting_ack.is_empty() || watched;
-            assert!(timed, "{id} has a timeout for {other}, which need not acknowledge values");
+            let is_timeout_valid = peer.awaiting_ack.is_empty() || expects_acks;
+            assert!(is_timeout_valid, "{id} has a timeout for {other}, which need not acknowledge values");
         }
-        for (other, peer) in all().filter(|(other, _)| *other != id) {
+        for (other, peer) in live_nodes().filter(|(other, _)| *other != id) {
             let known = node.peers.get(&other).filter(|known| known.is_latest_disk(peer.disk));
             let theirs = lengths(peer);
             let has = |(stream, length): (Stream, u64)| theirs.get(&stream).is_some_and(|has| length <= *has);
-            let known = known.map_or_else(BTreeMap::new, |known| named(node, &known.known));
+            let known = known.map_or_else(BTreeMap::new, |known| by_stream(node, &known.known));
             assert!(known.into_iter().all(has), "{id} assumes that {other} has values that it lacks");
-            let own = Stream { node: other, disk: peer.disk };
-            let [here, there] = [node, peer].map(|node| lengths(node).get(&own).copied());
-            assert!(here <= there, "{id} has more values from clients of {other} than {other} has");
+            let stream = Stream { node: other, disk: peer.disk };
+            let [replica_len, origin_len] = [node, peer].map(|node| lengths(node).get(&stream).copied());
+            assert!(
+                replica_len <= origin_len,
+                "{id} has more values from clients of {other} than {other} has"
+            );
         }
     }
 }
@@ -97,12 +101,12 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(32) })]
 
     #[test]
-    fn whatever_the_storm_nobody_believes_too_much_and_all_ends_well(
-        (seed, nodes, kinds, latency, at) in (any::<u64>(), 2_u32..9, kinds(), 0_u64..150, 0_u64..12_000)
+    fn invariants_hold_in_any_storm_and_nodes_converge(
+        (seed, nodes, kinds, latency, stop_ms) in (any::<u64>(), 2_u32..9, kinds(), 0_u64..150, 0_u64..12_000)
     ) {
-        invariants(&storm(seed, nodes, kinds.clone(), latency, Span::from_millis(at)), nodes);
+        check_invariants(&storm(seed, nodes, kinds.clone(), latency, Span::from_millis(stop_ms)), nodes);
         let settled = storm(seed, nodes, kinds, latency, Span::from_secs(40));
-        invariants(&settled, nodes);
+        check_invariants(&settled, nodes);
         let disks = || (0..nodes).map(|id| lengths(settled.node(NodeId(id)).expect("all nodes are up")));
         for disk in disks() {
             prop_assert!(disks().all(|other| other == disk), "all nodes have the same values");

@@ -5,7 +5,7 @@ use super::*;
 /// Judges a run in which everything goes wrong, each kind of problem a different number of times. Values 1 and 11 are stale, 12 and
 /// 13 are stable at once, 5 to 9 are never read, 2 is forgiven, and 3, 4 and 10 are missing at some nodes. The last read lacks 2
 /// and 4, so Maelstrom finds these. Two nodes show 4 twice, 99 is invented, and n3 does not answer.
-fn a_bad_day() -> Judged<Figures> {
+fn judge_faulty_run() -> Judged<Figures> {
     let text = "10ms add 1 n0 ok 12ms
                 10ms has 1 n0
                 15ms has 1 n1
@@ -38,30 +38,30 @@ fn a_bad_day() -> Judged<Figures> {
                 30.000000001s read n1 ok 31s [1 4 11 12 13] final
                 30.000000002s read n2 ok 31s [1 3 10 11 12 13] final";
     let (members, story) = (Members::all(4), story(text));
-    let mut spread = witness(&members, &story);
+    let mut log = collect_events(&members, &story);
     let (late, value) = (Time::ZERO + Span::from_millis(90), Value::from(4));
-    spread.see(late, NodeId(3), &Event::Repaired { value: value.clone() });
+    log.see(late, NodeId(3), &Event::Repaired { value: value.clone() });
     (0..3).for_each(|_| {
-        spread.see(late, NodeId(3), &Event::Redundant { value: value.clone() });
+        log.see(late, NodeId(3), &Event::Redundant { value: value.clone() });
     });
-    let facts = story.facts(&members);
-    Broadcast::judge(&history(&story), &spread, &facts)
+    let run_context = story.run_context(&members);
+    Broadcast::judge(&history(&story), &log, &run_context)
 }
 
-fn check(expected: &Expect, lines: impl IntoIterator<Item = String>) {
+fn assert_lines(expected: &Expect, lines: impl IntoIterator<Item = String>) {
     let lines: Vec<String> = lines.into_iter().collect();
     expected.assert_eq(&(lines.join("\n") + "\n"));
 }
 
 #[test]
-fn problems_are_told_worst_first() {
-    let judged = a_bad_day();
+fn problems_are_listed_worst_first() {
+    let judged = judge_faulty_run();
     assert_eq!(verdicts(&judged), (Verdict::Fail, Verdict::Fail));
     let problems = judged.problems.iter().map(|problem| match &problem.value {
         Some(value) => format!("{} (the story of {value})", problem.text),
         None => problem.text.clone(),
     });
-    check(
+    assert_lines(
         &expect![[r#"
         value 3 was acknowledged, but is not in the final read of n1; it never arrived there (the story of 3)
         value 4 was acknowledged, but is not in the final read of n2; it had arrived there earlier (the story of 4)
@@ -76,12 +76,12 @@ fn problems_are_told_worst_first() {
 }
 
 #[test]
-fn metrics_bear_the_names_promised_in_their_order() {
-    let judged = a_bad_day();
+fn metrics_match_the_declared_names_and_order() {
+    let judged = judge_faulty_run();
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
-    let promised = Broadcast::METRICS.iter().filter(|figure| figure.unit != Unit::Within);
-    assert_eq!(names, promised.map(|figure| figure.name).collect::<Vec<_>>());
-    check(
+    let declared = Broadcast::METRICS.iter().filter(|figure| figure.unit != Unit::Within);
+    assert_eq!(names, declared.map(|figure| figure.name).collect::<Vec<_>>());
+    assert_lines(
         &expect![[r#"
             time_to_all_p50 never
             time_to_all_p95 never
@@ -130,10 +130,10 @@ fn metrics_bear_the_names_promised_in_their_order() {
 }
 
 #[test]
-fn figures_are_maelstroms() {
-    let figures = serde_json::to_value(&a_bad_day().figures).unwrap();
+fn figures_use_maelstroms_format() {
+    let figures = serde_json::to_value(&judge_faulty_run().figures).unwrap();
     let figures = figures.as_object().unwrap();
-    check(
+    assert_lines(
         &expect![[r#"
             attempt_count 13
             duplicated [[4,2]]
@@ -159,37 +159,37 @@ fn figures_are_maelstroms() {
 /// Creates a thousand values that are stable after 0, 1, 2, ... ms, and four values that reach 200 nodes one after another: the first
 /// value reaches the next node every millisecond, the others every 2, 3 and 4 ms.
 #[test]
-fn quantiles_and_shares_stand_under_their_own_names() {
+fn each_quantile_and_share_has_the_right_name() {
     let stable = (0..1_000).map(|number| (Value::from(number), number as u64)).collect();
     let set_full = SetFull { stable, ..SetFull::default() };
-    let mut spread = PropagationLog::new(&Members::all(200));
-    for pace in 1..=4 {
+    let mut log = PropagationLog::new(&Members::all(200));
+    for interval_ms in 1..=4 {
         for node in 0..200_u32 {
-            let at = Time::ZERO + Span::from_millis(pace * u64::from(node));
-            spread.deliver(at, NodeId(node), &Value::from(pace as i64), Some(node));
+            let time = Time::ZERO + Span::from_millis(interval_ms * u64::from(node));
+            log.deliver(time, NodeId(node), &Value::from(interval_ms as i64), Some(node));
         }
     }
     let members = Members::all(200);
-    let facts = RunContext::new(&members);
-    let judged = judged(
+    let run_context = RunContext::new(&members);
+    let judged = build_report(
         &set_full,
         &Strict::default(),
-        (&spread, &HoldingEvidence::Announced(&spread)),
+        (&log, &HoldingEvidence::Announced(&log)),
         ToAll::new(vec![]),
-        &facts,
+        &run_context,
     );
     let figures = serde_json::to_value(&judged.figures).unwrap();
-    check(
+    assert_lines(
         &expect![[r#"
             {"0":0,"0.5":500000000,"0.95":950000000,"0.99":990000000,"1":999000000}
             [{"max_ns":396000000,"median_ns":297000000,"percent":50},{"max_ns":756000000,"median_ns":567000000,"percent":95},{"max_ns":788000000,"median_ns":591000000,"percent":99},{"max_ns":796000000,"median_ns":597000000,"percent":100}]
         "#]],
         [&figures["stable_latencies_ns"], &figures["spread"]["to"]].map(ToString::to_string),
     );
-    let named = ["stable_latency", "spread_to"];
+    let prefixes = ["stable_latency", "spread_to"];
     let metrics =
-        judged.metrics.iter().filter(|(name, _)| named.iter().any(|prefix| name.starts_with(prefix)));
-    check(
+        judged.metrics.iter().filter(|(name, _)| prefixes.iter().any(|prefix| name.starts_with(prefix)));
+    assert_lines(
         &expect![[r#"
         stable_latency_p0 0s
         stable_latency_p50 500ms
@@ -203,7 +203,7 @@ fn quantiles_and_shares_stand_under_their_own_names() {
     "#]],
         metrics.map(|(name, metric)| format!("{name} {metric}")),
     );
-    check(
+    assert_lines(
         &expect![[r#"
             :     50 %    95 %    99 %  99.9 %     max
             stable latency:      500     950     990             999  ms, as reads show it
@@ -224,8 +224,8 @@ fn valid_is_maelstroms_verdict() {
 }
 
 #[test]
-fn rows_tell_it_to_people() {
-    check(
+fn report_rows_summarize_the_run() {
+    assert_lines(
         &expect![[r#"
             :     50 %    95 %    99 %  99.9 %     max
             time to all:    never   never   never   never   never  ms, over 7 values
@@ -234,10 +234,10 @@ fn rows_tell_it_to_people() {
             spread: nodes reached, median of the values: 50 % in 5.0 ms, 95 % never, 99 % never, 100 % never
             deliveries: 7 first deliveries, 1 of them by repair; 3 redundant (0.43 per first delivery); maximum hops 3
         "#]],
-        a_bad_day().rows.iter().map(|(label, text)| format!("{label}: {text}")),
+        judge_faulty_run().rows.iter().map(|(label, text)| format!("{label}: {text}")),
     );
     let quiet = judge(1, "10ms add 1 n0 ok 12ms\n 30s read n0 ok 30s [1] final");
-    check(
+    assert_lines(
         &expect![[r#"
             :     50 %    95 %    99 %  99.9 %     max
             stable latency:        0       0       0               0  ms, as reads show it

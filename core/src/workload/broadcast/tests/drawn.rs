@@ -20,11 +20,11 @@ fn draw(config: &Config, seed: u64) -> Vec<Operation<Request>> {
 /// Returns the time in nanoseconds from the start to the first operation, and between each two operations.
 fn intervals(load: &[Operation<Request>]) -> Vec<u64> {
     let starts = std::iter::once(Time::ZERO).chain(load.iter().map(|operation| operation.at));
-    starts.zip(load).map(|(before, operation)| (operation.at - before).as_nanos()).collect()
+    starts.zip(load).map(|(previous, operation)| (operation.at - previous).as_nanos()).collect()
 }
 
 #[test]
-fn the_rate_is_kept_over_all_clients_together() {
+fn the_rate_is_the_total_over_all_clients() {
     let count = load().len();
     assert!((9_800..10_200).contains(&count), "{count}");
     let slow = draw(&config(0.5, Span::from_secs(10_000)), 1).len();
@@ -37,8 +37,8 @@ fn intervals_are_uniform_from_0_to_twice_their_mean() {
     let mut quarters = [0; 4];
     intervals.iter().for_each(|nanos| quarters[(nanos / 5_000_000) as usize] += 1);
     assert!(quarters.iter().all(|count| (2_350..2_650).contains(count)), "{quarters:?}");
-    let (least, most) = (*intervals.iter().min().unwrap(), *intervals.iter().max().unwrap());
-    assert!(least < 20_000 && (19_980_000..20_000_000).contains(&most), "{least} to {most}");
+    let (min, max) = (*intervals.iter().min().unwrap(), *intervals.iter().max().unwrap());
+    assert!(min < 20_000 && (19_980_000..20_000_000).contains(&max), "{min} to {max}");
 }
 
 #[test]
@@ -51,12 +51,12 @@ fn no_interval_is_as_long_as_twice_the_mean() {
 }
 
 #[test]
-fn nothing_is_asked_at_the_time_limit_or_after_it() {
+fn no_request_is_sent_at_or_after_the_time_limit() {
     for limit in 0..50 {
         let limit = Span::from_nanos(limit);
         let load = draw(&config(5e8, limit), limit.as_nanos());
         let times: Vec<Time> = load.into_iter().map(|operation| operation.at).collect();
-        assert!(times.iter().all(|at| *at < Time::ZERO + limit), "{limit}: {times:?}");
+        assert!(times.iter().all(|time| *time < Time::ZERO + limit), "{limit}: {times:?}");
     }
     let last = load().last().unwrap().at;
     assert!(last.since(Time::ZERO) > Span::from_millis(99_980), "{last}: it goes on to the end");
@@ -81,26 +81,28 @@ fn workers_take_turns_and_worker_i_talks_to_node_i_mod_n() {
         let worker = turn % CLIENTS;
         assert_eq!((operation.client, operation.node), (ClientId(worker), NodeId(worker % 5)));
     }
-    let few = Broadcast::draw(&Config::default(), &Members::all(5), 2, Key::new(1, "load"));
-    assert!(few.iter().all(|operation| operation.node.0 == operation.client.0 && operation.node.0 < 2));
+    let operations = Broadcast::draw(&Config::default(), &Members::all(5), 2, Key::new(1, "load"));
+    assert!(
+        operations.iter().all(|operation| operation.node.0 == operation.client.0 && operation.node.0 < 2)
+    );
 }
 
 #[test]
-fn taking_a_node_out_leaves_everybody_with_the_same_node() {
+fn removing_a_node_does_not_change_the_load() {
     let members = Members::all(5).without(&"n1".parse().unwrap());
     let config = config(100.0, Span::from_secs(100));
     assert_eq!(Broadcast::draw(&config, &members, CLIENTS, Key::new(1, "load")), load());
 }
 
 #[test]
-fn a_fair_coin_says_whether_to_broadcast_or_to_read() {
+fn broadcasts_and_reads_are_equally_likely() {
     let load = load();
     let broadcasts: Vec<bool> = load.iter().map(|operation| operation.request != Request::Read).collect();
     let heads = broadcasts.iter().filter(|broadcast| **broadcast).count();
     let changes = broadcasts.windows(2).filter(|pair| pair[0] != pair[1]).count();
-    for (what, count) in [("broadcasts", heads), ("changes from one to the other", changes)] {
+    for (label, count) in [("broadcasts", heads), ("changes from one to the other", changes)] {
         let share = count as f64 / load.len() as f64;
-        assert!((0.48..0.52).contains(&share), "{what}: {share}");
+        assert!((0.48..0.52).contains(&share), "{label}: {share}");
     }
 }
 

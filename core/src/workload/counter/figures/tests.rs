@@ -9,33 +9,33 @@ use crate::base::rng::Key;
 use crate::base::value::{Value, ValueList};
 use crate::workload::EventCollector as _;
 use crate::workload::Workload;
-use crate::workload::cases;
-use crate::workload::set_full::tests::{Ask, Story, story};
+use crate::workload::case_count;
+use crate::workload::set_full::tests::{SetRequest, SetStory, story};
 use expect_test::expect;
 
-fn number(value: &Value) -> i64 {
+fn to_i64(value: &Value) -> i64 {
     value.text().parse().unwrap()
 }
 
 /// Converts a story to the history of a counter.
-fn history(story: &Story) -> Vec<Entry<Request, Response>> {
+fn history(story: &SetStory) -> Vec<Entry<Request, Response>> {
     let entries = story.entries.iter().map(|entry| {
-        let answer = |values: &ValueList| match entry.request {
-            Ask::Add(_) => Response::AddOk,
-            Ask::Read => Response::ReadOk { value: number(values.iter().next().unwrap()) },
+        let response = |values: &ValueList| match entry.request {
+            SetRequest::Add(_) => Response::AddOk,
+            SetRequest::Read => Response::ReadOk { value: to_i64(values.iter().next().unwrap()) },
         };
         Entry {
             client: entry.client,
             node: entry.node,
             request: match &entry.request {
-                Ask::Add(value) => Request::Add { delta: number(value) },
-                Ask::Read => Request::Read,
+                SetRequest::Add(value) => Request::Add { delta: to_i64(value) },
+                SetRequest::Read => Request::Read,
             },
             phase: entry.phase,
             invoked: entry.invoked,
             completed: entry.completed,
             outcome: match &entry.outcome {
-                Outcome::Ok(values) => Outcome::Ok(answer(values)),
+                Outcome::Ok(values) => Outcome::Ok(response(values)),
                 Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
                 Outcome::Info(reason) => Outcome::Info(reason.clone()),
                 Outcome::Open => Outcome::Open,
@@ -45,45 +45,46 @@ fn history(story: &Story) -> Vec<Entry<Request, Response>> {
     entries.collect()
 }
 
-/// Returns the witness after all events of a story. The first node that has a number got it from a client and counts it in the slot of its
-/// current disk. All other nodes learn it from there.
-fn witness(members: &Members, story: &Story) -> Ledger {
+/// Returns the ledger of a story. The first node that has a number got it from a client and counts it in the slot of its current disk. All other
+/// nodes learn it from there.
+fn collect_events(members: &Members, story: &SetStory) -> Ledger {
     let mut ledger = PnCounter::witness(members);
-    let mut taken: BTreeMap<i64, (Slot, u64)> = BTreeMap::new();
+    let mut accepted: BTreeMap<i64, (Slot, u64)> = BTreeMap::new();
     let mut extents: BTreeMap<Slot, u64> = BTreeMap::new();
-    for (at, node, value) in &story.holders {
-        let delta = number(value);
-        let lives = story.wipes.iter().filter(|(wiped, when)| wiped == node && when <= at).count();
-        let event = match taken.get(&delta) {
+    for (time, node, value) in &story.holders {
+        let delta = to_i64(value);
+        let wipe_count =
+            story.wipes.iter().filter(|(wiped, wiped_at)| wiped == node && wiped_at <= time).count();
+        let event = match accepted.get(&delta) {
             Some((slot, extent)) => Event::Learned { slot: *slot, extent: *extent },
             None => {
-                let slot = Slot { node: *node, nonce: lives as u64 };
+                let slot = Slot { node: *node, nonce: wipe_count as u64 };
                 let extent = extents.entry(slot).or_default();
                 *extent += delta.unsigned_abs();
-                taken.insert(delta, (slot, *extent));
+                accepted.insert(delta, (slot, *extent));
                 Event::Added { slot, delta, extent: *extent }
             }
         };
-        ledger.see(*at, *node, &event);
+        ledger.see(*time, *node, &event);
     }
     ledger
 }
 
-fn judged(members: &Members, text: &str) -> Judged<Figures> {
+fn judge_story(members: &Members, text: &str) -> Judged<Figures> {
     let story = story(text);
-    let facts = story.facts(members);
-    PnCounter::judge(&history(&story), &witness(members, &story), &facts)
+    let run_context = story.run_context(members);
+    PnCounter::judge(&history(&story), &collect_events(members, &story), &run_context)
 }
 
 /// Returns Maelstrom's verdict, the strict verdict, and the problems.
-fn says(nodes: u32, text: &str) -> String {
-    let judged = judged(&Members::all(nodes), text);
+fn summary(nodes: u32, text: &str) -> String {
+    let judged = judge_story(&Members::all(nodes), text);
     let texts: Vec<&str> = judged.problems.iter().map(|problem| problem.text.as_str()).collect();
     format!("{} {}: {}", judged.maelstrom, judged.strict, texts.join("; "))
 }
 
 fn metric(nodes: u32, text: &str, name: &str) -> Metric {
-    let judged = judged(&Members::all(nodes), text);
+    let judged = judge_story(&Members::all(nodes), text);
     judged.metrics.into_iter().find(|(other, _)| *other == name).unwrap().1
 }
 
@@ -95,7 +96,7 @@ fn the_acknowledged_sum_everywhere_passes() {
                  20ms add -5 n1 ok 22ms
                  30s read n0 ok 30s [-2] final
                  30s read n1 ok 30s [-2] final";
-    assert_eq!(says(2, story), CLEAN);
+    assert_eq!(summary(2, story), CLEAN);
 }
 
 /// Maelstrom's client takes every error for one with an unknown outcome.
@@ -106,10 +107,10 @@ fn a_rejected_add_has_no_effect() {
                  30s read n0 ok 30s [7] final";
     let expected = "pass fail: the final read of n0 shows 7, but the acknowledged adds sum up to 3; acceptable: 3; it would be possible if \
                     adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if the outcome is unknown";
-    assert_eq!(says(1, story), expected);
-    assert_eq!(says(1, &story.replace("[7]", "[3]")), CLEAN);
+    assert_eq!(summary(1, story), expected);
+    assert_eq!(summary(1, &story.replace("[7]", "[3]")), CLEAN);
     assert_eq!(
-        says(1, &story.replace("[7]", "[5]")),
+        summary(1, &story.replace("[7]", "[5]")),
         "fail fail: the final read of n0 shows 5, but the acknowledged adds sum up to 3; acceptable: 3"
     );
 }
@@ -117,9 +118,9 @@ fn a_rejected_add_has_no_effect() {
 /// Tries all subsets of the adds whose outcome is unknown.
 #[test]
 fn the_judge_agrees_with_a_search_of_all_sums() {
-    let (mut right, mut wrong) = (0, 0);
-    for number in 0..cases(3_000) {
-        let stream = &mut Key::new(number, "sums").stream();
+    let (mut valid, mut invalid) = (0, 0);
+    for seed in 0..case_count(3_000) {
+        let stream = &mut Key::new(seed, "sums").stream();
         let (mut story, mut known, mut unknown, mut sum) = (String::new(), 0, Vec::new(), 0);
         for add in 1..=1 + stream.below(5) {
             let delta = stream.below(10) as i64 - 5;
@@ -136,57 +137,56 @@ fn the_judge_agrees_with_a_search_of_all_sums() {
         for (node, value) in finals.iter().enumerate() {
             story += &format!("30s read n{node} ok 30s [{value}] final\n");
         }
-        let subset = |bits: u32| (0..unknown.len()).filter(move |at| bits & (1 << at) != 0);
-        let sums =
-            (0..1 << unknown.len()).map(|bits| known + subset(bits).map(|at| unknown[at]).sum::<i64>());
+        let subset = |bits: u32| (0..unknown.len()).filter(move |i| bits & (1 << i) != 0);
+        let sums = (0..1 << unknown.len()).map(|bits| known + subset(bits).map(|i| unknown[i]).sum::<i64>());
         let is_correct = finals[0] == finals[1] && sums.into_iter().any(|sum| sum == finals[0]);
-        let judged = judged(&Members::all(2), &story);
+        let judged = judge_story(&Members::all(2), &story);
         assert_eq!(judged.strict != Verdict::Fail, is_correct, "{:?}\n{story}", judged.problems);
-        *if is_correct { &mut right } else { &mut wrong } += 1;
+        *if is_correct { &mut valid } else { &mut invalid } += 1;
     }
-    assert!(right > 1_000 && wrong > 500, "{right} right, {wrong} wrong");
+    assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong");
 }
 
 #[test]
 fn any_other_sum_fails_both_verdicts() {
-    for wrong in [-3, -1, 0, 3] {
+    for sum in [-3, -1, 0, 3] {
         let story = format!(
             "10ms add 3 n0 ok 12ms
              20ms add -5 n0 ok 22ms
-             30s read n0 ok 30s [{wrong}] final"
+             30s read n0 ok 30s [{sum}] final"
         );
         assert_eq!(
-            says(1, &story),
+            summary(1, &story),
             format!(
-                "fail fail: the final read of n0 shows {wrong}, but the acknowledged adds sum up to -2; acceptable: -2"
+                "fail fail: the final read of n0 shows {sum}, but the acknowledged adds sum up to -2; acceptable: -2"
             )
         );
     }
 }
 
 #[test]
-fn a_sum_out_of_nothing_fails() {
+fn a_nonzero_sum_without_adds_fails() {
     let story = "30s read n0 ok 30s [1] final";
-    assert!(says(1, story).starts_with("fail fail: the final read of n0 shows 1"));
+    assert!(summary(1, story).starts_with("fail fail: the final read of n0 shows 1"));
 }
 
 #[test]
-fn an_add_without_an_answer_may_be_in_or_not() {
-    for end in ["info 5.01s", "open 10ms"] {
-        for (value, fine) in [(2, true), (5, true), (3, false), (4, false), (7, false)] {
+fn an_unanswered_add_may_or_may_not_count() {
+    for outcome in ["info 5.01s", "open 10ms"] {
+        for (value, is_valid) in [(2, true), (5, true), (3, false), (4, false), (7, false)] {
             let story = format!(
                 "9ms add 2 n0 ok 10ms
-                 10ms add 3 n0 {end}
+                 10ms add 3 n0 {outcome}
                  30s read n0 ok 30s [{value}] final"
             );
-            assert_eq!(says(1, &story) == CLEAN, fine, "{end}: {value}");
+            assert_eq!(summary(1, &story) == CLEAN, is_valid, "{outcome}: {value}");
             assert_eq!(metric(1, &story, "indeterminate"), Metric::Count(1));
         }
     }
 }
 
 #[test]
-fn an_add_that_was_refused_is_not_in() {
+fn a_failed_add_must_not_count() {
     let story = |value: i64| {
         format!(
             "9ms add 2 n0 ok 10ms
@@ -194,8 +194,8 @@ fn an_add_that_was_refused_is_not_in() {
              30s read n0 ok 30s [{value}] final"
         )
     };
-    assert_eq!(says(1, &story(2)), CLEAN);
-    assert!(says(1, &story(5)).starts_with("pass fail"), "Maelstrom takes the outcome for unknown");
+    assert_eq!(summary(1, &story(2)), CLEAN);
+    assert!(summary(1, &story(5)).starts_with("pass fail"), "Maelstrom takes the outcome for unknown");
 }
 
 #[test]
@@ -204,12 +204,12 @@ fn final_reads_that_disagree_fail_strictly_though_each_is_acceptable() {
                  10ms add 3 n0 info 5.01s
                  30s read n0 ok 30s [5] final
                  30s read n1 ok 30s [2] final";
-    assert_eq!(says(2, story), "pass fail: final reads disagree: 2 at n1, 5 at n0");
+    assert_eq!(summary(2, story), "pass fail: final reads disagree: 2 at n1, 5 at n0");
     let by_one_node = "9ms add 2 n0 ok 10ms
                        10ms add 3 n0 info 5.01s
                        30s read n0 ok 30s [5] final
                        31s read n0 ok 31s [2] final";
-    assert_eq!(says(1, by_one_node), "pass fail: final reads disagree: 2 at n0, 5 at n0");
+    assert_eq!(summary(1, by_one_node), "pass fail: final reads disagree: 2 at n0, 5 at n0");
 }
 
 #[test]
@@ -220,7 +220,7 @@ fn nodes_are_named_once_each_and_in_order() {
                  30s read n1 ok 30s [2] final
                  30s read n0 ok 30s [5] final
                  31s read n2 ok 31s [5] final";
-    assert_eq!(says(3, story), "pass fail: final reads disagree: 2 at n1, 5 at n0, n2");
+    assert_eq!(summary(3, story), "pass fail: final reads disagree: 2 at n1, 5 at n0, n2");
     assert_eq!(metric(3, story, "final_values"), Metric::Count(2));
 }
 
@@ -229,34 +229,34 @@ fn reads_in_the_storm_may_show_anything() {
     let story = "9ms add 2 n0 ok 10ms
                  20ms read n0 ok 21ms [77]
                  30s read n0 ok 30s [2] final";
-    assert_eq!(says(1, story), CLEAN);
+    assert_eq!(summary(1, story), CLEAN);
 }
 
 #[test]
 fn a_node_without_a_final_read_fails_strictly() {
-    let asked_in_vain = "9ms add 2 n0 ok 10ms
+    let unanswered = "9ms add 2 n0 ok 10ms
                          20ms read n1 ok 21ms [2]
                          30s read n0 ok 30s [2] final
                          30s read n1 fail 35s final";
-    assert_eq!(says(2, asked_in_vain), "pass fail: n1 did not answer its final read");
+    assert_eq!(summary(2, unanswered), "pass fail: n1 did not answer its final read");
     let absent = Members::all(2).without(&"n1".parse().unwrap());
-    assert_eq!(judged(&absent, asked_in_vain).strict, Verdict::Pass, "an absent node is not asked");
+    assert_eq!(judge_story(&absent, unanswered).strict, Verdict::Pass, "an absent node is not asked");
 }
 
 #[test]
-fn nothing_read_or_nothing_acknowledged_says_nothing() {
-    assert_eq!(says(0, "9ms add 2 n0 ok 10ms"), "pass pass: ");
-    assert_eq!(says(1, "30s read n0 ok 30s [0] final"), "pass unknown: ");
-    assert_eq!(says(1, "9ms add 2 n0 info 5s\n 30s read n0 ok 30s [2] final"), "pass unknown: ");
+fn without_an_acknowledged_add_the_strict_verdict_is_unknown() {
+    assert_eq!(summary(0, "9ms add 2 n0 ok 10ms"), "pass pass: ");
+    assert_eq!(summary(1, "30s read n0 ok 30s [0] final"), "pass unknown: ");
+    assert_eq!(summary(1, "9ms add 2 n0 info 5s\n 30s read n0 ok 30s [2] final"), "pass unknown: ");
 }
 
 /// Judges a run in which n0 acknowledges 3 at 12 ms, and the final reads of both nodes show 0.
-fn when_it_is_gone(what_happened: &str) -> String {
-    says(
+fn judge_missing_add(events: &str) -> String {
+    summary(
         2,
         &format!(
             "10ms add 3 n0 ok 12ms
-             {what_happened}
+             {events}
              30s read n0 ok 30s [0] final
              30s read n1 ok 30s [0] final"
         ),
@@ -269,65 +269,69 @@ const LOST: &str =
 
 #[test]
 fn an_add_wiped_before_any_other_node_knew_is_forgiven() {
-    assert_eq!(when_it_is_gone("11ms has 3 n0\n 20ms wipe n0"), FORGIVEN);
-    assert_eq!(when_it_is_gone("11ms has 3 n0\n 20ms wipe n0\n 20.001ms has 3 n1"), FORGIVEN);
+    assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n0"), FORGIVEN);
+    assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n0\n 20.001ms has 3 n1"), FORGIVEN);
     assert_eq!(
-        when_it_is_gone("11ms has 3 n0\n 12ms has 3 n0\n 20ms wipe n0"),
+        judge_missing_add("11ms has 3 n0\n 12ms has 3 n0\n 20ms wipe n0"),
         FORGIVEN,
         "n0 is not another node"
     );
     let after_another_wipe = "5ms wipe n0\n 11ms has 3 n0\n 20ms wipe n0";
-    assert_eq!(when_it_is_gone(after_another_wipe), FORGIVEN);
-    let before_the_client_heard = "11ms has 3 n0\n 11.5ms wipe n0";
-    assert_eq!(when_it_is_gone(before_the_client_heard), FORGIVEN, "n0 answered before the wipe");
-    for taken_in in ["10ms", "12ms"] {
-        let story = format!("{taken_in} has 3 n0\n 20ms wipe n0");
-        assert_eq!(when_it_is_gone(&story), FORGIVEN, "accepted at the time of the request or of the answer");
+    assert_eq!(judge_missing_add(after_another_wipe), FORGIVEN);
+    let before_the_ack = "11ms has 3 n0\n 11.5ms wipe n0";
+    assert_eq!(judge_missing_add(before_the_ack), FORGIVEN, "n0 answered before the wipe");
+    for accepted_at in ["10ms", "12ms"] {
+        let story = format!("{accepted_at} has 3 n0\n 20ms wipe n0");
+        assert_eq!(
+            judge_missing_add(&story),
+            FORGIVEN,
+            "accepted at the time of the request or of the answer"
+        );
     }
 }
 
 #[test]
-fn where_nobody_says_who_knew_a_wipe_within_the_grace_forgives() {
+fn without_events_a_wipe_within_the_grace_period_forgives() {
     for (wipe, expected) in
         [("12ms wipe n0", FORGIVEN), ("1.012s wipe n0", FORGIVEN), ("1.012000001s wipe n0", LOST)]
     {
-        assert_eq!(when_it_is_gone(&format!("grace 1s\n {wipe}")), expected, "{wipe}");
-        assert_eq!(when_it_is_gone(wipe), LOST, "without a grace: {wipe}");
+        assert_eq!(judge_missing_add(&format!("grace 1s\n {wipe}")), expected, "{wipe}");
+        assert_eq!(judge_missing_add(wipe), LOST, "without a grace: {wipe}");
     }
-    assert_eq!(when_it_is_gone("grace 1s\n 11.999999ms wipe n0"), LOST, "wiped before the acknowledgement");
-    assert_eq!(when_it_is_gone("grace 1s\n 20ms wipe n1"), LOST, "another node was wiped");
+    assert_eq!(judge_missing_add("grace 1s\n 11.999999ms wipe n0"), LOST, "wiped before the acknowledgement");
+    assert_eq!(judge_missing_add("grace 1s\n 20ms wipe n1"), LOST, "another node was wiped");
 }
 
 #[test]
-fn the_least_add_is_forgiven_as_any_other() {
+fn an_add_of_one_can_be_forgiven() {
     let story = "10ms add 1 n0 ok 12ms
                  11ms has 1 n0
                  20ms wipe n0
                  30s read n0 ok 30s [0] final";
-    assert_eq!(says(1, story), FORGIVEN);
+    assert_eq!(summary(1, story), FORGIVEN);
 }
 
 #[test]
-fn an_add_that_no_wipe_took_is_lost() {
-    assert_eq!(when_it_is_gone("11ms has 3 n0"), LOST, "no disk was wiped");
-    assert_eq!(when_it_is_gone("11ms has 3 n0\n 15ms has 3 n1\n 20ms wipe n0"), LOST, "n1 knew the add");
+fn a_missing_add_that_no_wipe_explains_is_lost() {
+    assert_eq!(judge_missing_add("11ms has 3 n0"), LOST, "no disk was wiped");
+    assert_eq!(judge_missing_add("11ms has 3 n0\n 15ms has 3 n1\n 20ms wipe n0"), LOST, "n1 knew the add");
     assert_eq!(
-        when_it_is_gone("11ms has 3 n0\n 20ms has 3 n1\n 20ms wipe n0"),
+        judge_missing_add("11ms has 3 n0\n 20ms has 3 n1\n 20ms wipe n0"),
         LOST,
         "n1 knew the add at the time of the wipe"
     );
-    assert_eq!(when_it_is_gone("11ms has 3 n0\n 20ms wipe n1"), LOST, "another node was wiped");
-    assert_eq!(when_it_is_gone("10ms wipe n0\n 11ms has 3 n0"), LOST, "n0 was wiped before the add");
-    assert_eq!(when_it_is_gone("11ms wipe n0\n 11ms has 3 n0"), LOST, "n0 was wiped just before the add");
-    assert_eq!(when_it_is_gone("20ms wipe n0"), LOST, "no node ever accepted the add");
-    assert_eq!(when_it_is_gone("9ms has 3 n0\n 20ms wipe n0"), LOST, "n0 accepted an earlier add");
-    assert_eq!(when_it_is_gone("13ms has 3 n0\n 20ms wipe n0"), LOST, "n0 accepted a later add");
-    assert_eq!(when_it_is_gone("11ms has 4 n0\n 20ms wipe n0"), LOST, "n0 accepted another number");
-    assert_eq!(when_it_is_gone("11ms has 3 n1\n 20ms wipe n0\n 20ms wipe n1"), LOST, "n1 accepted the add");
+    assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n1"), LOST, "another node was wiped");
+    assert_eq!(judge_missing_add("10ms wipe n0\n 11ms has 3 n0"), LOST, "n0 was wiped before the add");
+    assert_eq!(judge_missing_add("11ms wipe n0\n 11ms has 3 n0"), LOST, "n0 was wiped just before the add");
+    assert_eq!(judge_missing_add("20ms wipe n0"), LOST, "no node ever accepted the add");
+    assert_eq!(judge_missing_add("9ms has 3 n0\n 20ms wipe n0"), LOST, "n0 accepted an earlier add");
+    assert_eq!(judge_missing_add("13ms has 3 n0\n 20ms wipe n0"), LOST, "n0 accepted a later add");
+    assert_eq!(judge_missing_add("11ms has 4 n0\n 20ms wipe n0"), LOST, "n0 accepted another number");
+    assert_eq!(judge_missing_add("11ms has 3 n1\n 20ms wipe n0\n 20ms wipe n1"), LOST, "n1 accepted the add");
 }
 
 #[test]
-fn forgiving_what_others_did_not_know_forgives_nothing_that_they_knew() {
+fn only_unreplicated_adds_are_forgiven() {
     let story = |value: i64| {
         format!(
             "10ms add 3 n0 ok 12ms
@@ -340,10 +344,10 @@ fn forgiving_what_others_did_not_know_forgives_nothing_that_they_knew() {
              30s read n1 ok 30s [{value}] final"
         )
     };
-    assert_eq!(says(2, &story(3)), FORGIVEN);
-    assert_eq!(says(2, &story(7)), CLEAN, "a forgiven add may still count");
+    assert_eq!(summary(2, &story(3)), FORGIVEN);
+    assert_eq!(summary(2, &story(7)), CLEAN, "a forgiven add may still count");
     for lost in [0, 4] {
-        assert!(says(2, &story(lost)).starts_with("fail fail"), "{lost}");
+        assert!(summary(2, &story(lost)).starts_with("fail fail"), "{lost}");
     }
     assert_eq!(metric(2, &story(3), "forgiven"), Metric::Count(1));
     assert_eq!(metric(2, &story(3), "unacceptable"), Metric::Count(0));
@@ -352,15 +356,15 @@ fn forgiving_what_others_did_not_know_forgives_nothing_that_they_knew() {
 
 /// Judges a run in which n0 acknowledges 3 and then 4, other nodes learn of them, and n0 loses its disk. The final reads show
 /// neither.
-fn when_both_are_gone(who_knew: &str) -> String {
-    says(
+fn judge_two_missing_adds(events: &str) -> String {
+    summary(
         1,
         &format!(
             "10ms add 3 n0 ok 12ms
              10ms has 3 n0
              13ms add 4 n0 ok 15ms
              14ms has 4 n0
-             {who_knew}
+             {events}
              20ms wipe n0
              30s read n0 ok 30s [0] final"
         ),
@@ -368,36 +372,40 @@ fn when_both_are_gone(who_knew: &str) -> String {
 }
 
 #[test]
-fn what_others_know_of_a_slot_only_grows() {
-    let none =
+fn the_replicated_extent_of_a_slot_only_grows() {
+    let none_forgiven =
         "fail fail: the final read of n0 shows 0, but the acknowledged adds sum up to 7; acceptable: 7";
-    let last =
+    let last_forgiven =
         "fail fail: the final read of n0 shows 0, but the acknowledged adds sum up to 7; acceptable: 3, 7";
-    assert_eq!(when_both_are_gone(""), FORGIVEN);
-    assert_eq!(when_both_are_gone("15ms has 3 n1"), last, "3 was known, 4 is forgiven");
-    assert_eq!(when_both_are_gone("15ms has 3 n1\n 16ms has 4 n1"), none, "n1 knew both adds");
-    assert_eq!(when_both_are_gone("15ms has 4 n1\n 16ms has 3 n2"), none, "n1 and n2 each knew one add");
-    assert_eq!(when_both_are_gone("15ms has 3 n1\n 21ms has 4 n2"), last, "n2 knew too late");
+    assert_eq!(judge_two_missing_adds(""), FORGIVEN);
+    assert_eq!(judge_two_missing_adds("15ms has 3 n1"), last_forgiven, "3 was known, 4 is forgiven");
+    assert_eq!(judge_two_missing_adds("15ms has 3 n1\n 16ms has 4 n1"), none_forgiven, "n1 knew both adds");
+    assert_eq!(
+        judge_two_missing_adds("15ms has 4 n1\n 16ms has 3 n2"),
+        none_forgiven,
+        "n1 and n2 each knew one add"
+    );
+    assert_eq!(judge_two_missing_adds("15ms has 3 n1\n 21ms has 4 n2"), last_forgiven, "n2 knew too late");
 }
 
 #[test]
 fn valid_is_maelstroms_verdict() {
     let valid = |nodes, text: &str| {
-        let judged = judged(&Members::all(nodes), text);
+        let judged = judge_story(&Members::all(nodes), text);
         serde_json::to_value(&judged.figures).unwrap()["valid"].clone()
     };
-    let (told, shown) = ("9ms add 2 n0 ok 10ms", "30s read n0 ok 30s [2] final");
-    assert_eq!(valid(2, &format!("{told}\n{shown}")), true, "Maelstrom ignores the silent n1");
-    assert_eq!(valid(1, &format!("{told}\n30s read n0 ok 30s [3] final")), false);
+    let (add, read) = ("9ms add 2 n0 ok 10ms", "30s read n0 ok 30s [2] final");
+    assert_eq!(valid(2, &format!("{add}\n{read}")), true, "Maelstrom ignores the silent n1");
+    assert_eq!(valid(1, &format!("{add}\n30s read n0 ok 30s [3] final")), false);
 }
 
 fn rows(text: &str) -> Vec<String> {
-    let rows = judged(&Members::all(1), text).rows.into_iter();
+    let rows = judge_story(&Members::all(1), text).rows.into_iter();
     rows.map(|(label, text)| format!("{label}: {text}")).collect()
 }
 
 #[test]
-fn rows_leave_out_what_was_not() {
+fn rows_omit_figures_without_data() {
     assert_eq!(
         rows("9ms add 2 n0 ok 10ms"),
         [
@@ -408,21 +416,21 @@ fn rows_leave_out_what_was_not() {
 }
 
 #[test]
-fn ranges_are_told_by_their_ends_and_only_eight_of_them() {
+fn rows_list_at_most_eight_ranges() {
     let acceptable = |unanswered: &[i64]| {
         let adds = unanswered.iter().map(|delta| format!("10ms add {delta} n0 info 5s"));
         let text: Vec<String> = adds.chain(["30s read n0 ok 30s [0] final".to_owned()]).collect();
         rows(&text.join("\n"))[1].clone()
     };
-    let told = "final reads: 0 at n0; acknowledged adds sum up to 0, acceptable:";
-    assert_eq!(acceptable(&[1, 2, 9]), format!("{told} 0 to 3, 9 to 12"));
-    assert_eq!(acceptable(&[2, 4, 8]), format!("{told} 0, 2, 4, 6, 8, 10, 12, 14"));
-    assert_eq!(acceptable(&[2, 4, 8, 2]), format!("{told} 0, 2, 4, 6, 8, 10, 12, 14, 1 more"));
-    assert_eq!(acceptable(&[2, 4, 8, 16]), format!("{told} 0, 2, 4, 6, 8, 10, 12, 14, 8 more"));
+    let prefix = "final reads: 0 at n0; acknowledged adds sum up to 0, acceptable:";
+    assert_eq!(acceptable(&[1, 2, 9]), format!("{prefix} 0 to 3, 9 to 12"));
+    assert_eq!(acceptable(&[2, 4, 8]), format!("{prefix} 0, 2, 4, 6, 8, 10, 12, 14"));
+    assert_eq!(acceptable(&[2, 4, 8, 2]), format!("{prefix} 0, 2, 4, 6, 8, 10, 12, 14, 1 more"));
+    assert_eq!(acceptable(&[2, 4, 8, 16]), format!("{prefix} 0, 2, 4, 6, 8, 10, 12, 14, 8 more"));
 }
 
 #[test]
-fn figures_and_rows_tell_it() {
+fn figures_rows_and_metrics_describe_a_faulty_run() {
     let story = "9ms add 2 n0 ok 10ms
                  10ms add 3 n0 ok 12ms
                  10ms has 3 n0
@@ -430,13 +438,13 @@ fn figures_and_rows_tell_it() {
                  20ms wipe n0
                  30s read n0 ok 30s [33] final
                  30s read n2 ok 30s [2] final";
-    let judged = judged(&Members::all(3), story);
+    let judged = judge_story(&Members::all(3), story);
     expect![[r#"{"valid":false,"errors":[{"value":2,"nodes":[2]},{"value":33,"nodes":[0]}],"final_reads":[33,2],"acceptable":[[5,5],[35,35]],"strict":{"attempt_count":3,"acknowledged_count":2,"indeterminate_count":1,"errors":[{"value":33,"nodes":[0]}],"acceptable":[[2,2],[5,5],[32,32],[35,35]],"forgiven":[{"delta":3,"node":0}],"silent":[1]}}"#]].assert_eq(&serde_json::to_string(&judged.figures).unwrap());
     expect![[r#"[("adds", "3 sent, 2 acknowledged, 1 without an answer, 1 forgiven (a disk was wiped before any other node knew of them)"), ("final reads", "2 at n2, 33 at n0; acknowledged adds sum up to 5, acceptable: 2, 5, 32, 35")]"#]].assert_eq(&format!("{:?}", judged.rows));
     expect![[r#"[("time_to_all_p50", None), ("time_to_all_p95", None), ("time_to_all_p99", None), ("time_to_all_p999", None), ("time_to_all_max", None), ("asked_to_all_p50", None), ("asked_to_all_p95", None), ("asked_to_all_p99", None), ("asked_to_all_p999", None), ("asked_to_all_max", None), ("elapsed_to_all_p50", None), ("elapsed_to_all_p95", None), ("elapsed_to_all_p99", None), ("elapsed_to_all_p999", None), ("elapsed_to_all_max", None), ("idle_messages", None), ("idle_rate", None), ("attempts", Count(3)), ("acknowledged", Count(2)), ("indeterminate", Count(1)), ("forgiven", Count(1)), ("unacceptable", Count(1)), ("final_values", Count(2)), ("silent", Count(1))]"#]].assert_eq(&format!("{:?}", judged.metrics));
-    let promised = METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| figure.name);
+    let declared = METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| figure.name);
     assert_eq!(
         judged.metrics.iter().map(|(name, _)| *name).collect::<Vec<_>>(),
-        promised.collect::<Vec<_>>()
+        declared.collect::<Vec<_>>()
     );
 }

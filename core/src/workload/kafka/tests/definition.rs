@@ -1,8 +1,8 @@
-//! Compares the judge with a plain reading of what a log is, on small random histories of correct and of faulty logs.
+//! Compares the judge with a simple reference checker, on small random histories of correct and of faulty logs.
 
 use super::*;
 use crate::base::rng::Stream;
-use crate::workload::cases;
+use crate::workload::case_count;
 
 type History = Vec<EntryOf<Kafka>>;
 
@@ -36,32 +36,32 @@ const FAULTS: [LogFault; 7] = [
 ];
 
 /// Creates the history of two clients of a log with two keys on one node, and of a final poll of all messages.
-fn random(stream: &mut Stream) -> History {
+fn random_history(stream: &mut Stream) -> History {
     let fault = (stream.below(2) == 0).then(|| FAULTS[stream.below(FAULTS.len() as u64) as usize]);
     let mut logs: BTreeMap<String, Entries> = BTreeMap::new();
     let (mut next, mut committed): ([Offsets; 2], Offsets) = Default::default();
     let mut history = History::new();
     let (mut sent, operations) = (0, 3 + stream.below(6));
-    for number in 0..operations {
-        let is_final = number + 1 == operations;
+    for step in 0..operations {
+        let is_final = step + 1 == operations;
         let client = if is_final { 2 } else { stream.below(2) as usize };
         let key = stream.below(2).to_string();
-        let is_hit = |is: bool, stream: &mut Stream| is && stream.below(2) == 0;
+        let triggers = |enabled: bool, stream: &mut Stream| enabled && stream.below(2) == 0;
         let (request, outcome) = match stream.below(5) {
             0..=1 if !is_final => {
                 sent += 1;
                 let log = logs.entry(key.clone()).or_default();
                 let last = log.last().map_or(-1, |(offset, _)| *offset);
-                let shares = is_hit(matches!(fault, Some(LogFault::SharesOffset)), stream) && last >= 0;
+                let shares = triggers(matches!(fault, Some(LogFault::SharesOffset)), stream) && last >= 0;
                 let offset = if shares { last } else { last + 1 + stream.below(2) as i64 };
                 let (ok, fail) = (Outcome::Ok(Response::SendOk { offset }), Outcome::Fail(Reason::TimedOut));
-                let (outcome, happens) = match stream.below(6) {
-                    0 => (fail, is_hit(matches!(fault, Some(LogFault::KeepsRejected)), stream)),
+                let (outcome, is_appended) = match stream.below(6) {
+                    0 => (fail, triggers(matches!(fault, Some(LogFault::KeepsRejected)), stream)),
                     1 => (Outcome::Info(Reason::TimedOut), stream.below(2) == 0),
-                    _ => (ok, !is_hit(matches!(fault, Some(LogFault::Loses)), stream)),
+                    _ => (ok, !triggers(matches!(fault, Some(LogFault::Loses)), stream)),
                 };
                 let msg = Value::from(sent);
-                if happens {
+                if is_appended {
                     log.push((offset, msg.clone()));
                 }
                 (Request::Send { key, msg }, outcome)
@@ -69,7 +69,7 @@ fn random(stream: &mut Stream) -> History {
             2 if !is_final => {
                 let mut offsets = committed.clone();
                 offsets.retain(|other, _| *other == key);
-                if is_hit(matches!(fault, Some(LogFault::CommitsMore)), stream) {
+                if triggers(matches!(fault, Some(LogFault::CommitsMore)), stream) {
                     *offsets.entry(key.clone()).or_insert(4) += 5;
                 }
                 let from = next[client].get(&key).copied().unwrap_or(0);
@@ -80,25 +80,28 @@ fn random(stream: &mut Stream) -> History {
             _ => {
                 let all = ["0", "1"].map(|key| (key.to_owned(), 0)).into();
                 let offsets = if is_final { all } else { next[client].clone() };
-                let from = |(key, from): (&String, &i64)| {
+                let poll_key = |(key, poll_key): (&String, &i64)| {
                     let log = logs.get(key).into_iter().flatten();
-                    let mut shown: Entries = log.filter(|(offset, _)| offset >= from).cloned().collect();
+                    let mut entries: Entries =
+                        log.filter(|(offset, _)| offset >= poll_key).cloned().collect();
                     if !is_final {
-                        shown.truncate(1 + stream.below(3) as usize);
+                        entries.truncate(1 + stream.below(3) as usize);
                     }
-                    let at = stream.below(shown.len().max(1) as u64) as usize;
+                    let index = stream.below(entries.len().max(1) as u64) as usize;
                     match fault {
-                        Some(LogFault::Skips) if shown.len() > 1 => _ = shown.remove(at),
-                        Some(LogFault::Repeats) if !shown.is_empty() => shown.insert(at, shown[at].clone()),
-                        Some(LogFault::Swaps) if at > 0 => shown.swap(at - 1, at),
+                        Some(LogFault::Skips) if entries.len() > 1 => _ = entries.remove(index),
+                        Some(LogFault::Repeats) if !entries.is_empty() => {
+                            entries.insert(index, entries[index].clone())
+                        }
+                        Some(LogFault::Swaps) if index > 0 => entries.swap(index - 1, index),
                         _ => {}
                     }
-                    (key.clone(), shown)
+                    (key.clone(), entries)
                 };
-                let mut msgs: BTreeMap<String, Entries> = offsets.iter().map(from).collect();
-                msgs.retain(|_, shown| !shown.is_empty());
-                for (key, shown) in &msgs {
-                    let last = shown.iter().map(|(offset, _)| *offset).max().expect("some message");
+                let mut msgs: BTreeMap<String, Entries> = offsets.iter().map(poll_key).collect();
+                msgs.retain(|_, entries| !entries.is_empty());
+                for (key, entries) in &msgs {
+                    let last = entries.iter().map(|(offset, _)| *offset).max().expect("some message");
                     committed.insert(key.clone(), last);
                     if !is_final {
                         next[client].insert(key.clone(), last + 1);
@@ -113,8 +116,8 @@ fn random(stream: &mut Stream) -> History {
             node: NodeId(0),
             request,
             phase: if is_final { Phase::Final } else { Phase::Storm },
-            invoked: stamp(2 * number),
-            completed: stamp(2 * number + 1),
+            invoked: stamp(2 * step),
+            completed: stamp(2 * step + 1),
             outcome,
         });
     }
@@ -123,28 +126,28 @@ fn random(stream: &mut Stream) -> History {
 
 /// Returns whether one log for each key explains all responses. Operations follow each other, and the last one polls all messages.
 fn is_correct(history: &History) -> bool {
-    let mut truth: BTreeMap<&str, Vec<(i64, &Value)>> = BTreeMap::new();
+    let mut logs: BTreeMap<&str, Vec<(i64, &Value)>> = BTreeMap::new();
     for entry in history {
         if let (Request::Send { key, msg }, Outcome::Ok(Response::SendOk { offset })) =
             (&entry.request, &entry.outcome)
         {
-            truth.entry(key).or_default().push((*offset, msg));
+            logs.entry(key).or_default().push((*offset, msg));
         }
-        for (key, shown) in polled(entry).into_iter().flatten() {
-            truth.entry(key).or_default().extend(shown.iter().map(|(offset, message)| (*offset, message)));
+        for (key, entries) in polled_messages(entry).into_iter().flatten() {
+            logs.entry(key).or_default().extend(entries.iter().map(|(offset, message)| (*offset, message)));
         }
     }
-    for log in truth.values_mut() {
+    for log in logs.values_mut() {
         log.sort_unstable();
         log.dedup();
-        let is_mixed = |pair: &[(i64, &Value)]| pair[0].0 == pair[1].0;
+        let shares_offset = |pair: &[(i64, &Value)]| pair[0].0 == pair[1].0;
         let mut messages: Vec<&Value> = log.iter().map(|(_, message)| *message).collect();
         messages.sort_unstable();
-        if log.windows(2).any(is_mixed) || messages.windows(2).any(|pair| pair[0] == pair[1]) {
+        if log.windows(2).any(shares_offset) || messages.windows(2).any(|pair| pair[0] == pair[1]) {
             return false;
         }
     }
-    let rank = |key: &str, message: &Value| truth[key].iter().position(|(_, other)| *other == message);
+    let rank = |key: &str, message: &Value| logs[key].iter().position(|(_, other)| *other == message);
     let mut seen: BTreeMap<(ClientId, &str), usize> = BTreeMap::new();
     let mut commits: Vec<(&str, i64)> = Vec::new();
     let mut sent: Vec<(&str, &Value)> = Vec::new();
@@ -157,42 +160,41 @@ fn is_correct(history: &History) -> bool {
                 if offsets.iter().any(|(key, offset)| !commits.contains(&(key, *offset))) {
                     return false;
                 }
-                seen.retain(|(client, key), _| *client != entry.client || keys.iter().any(|it| it == key));
+                seen.retain(|(client, key), _| {
+                    *client != entry.client || keys.iter().any(|other| other == key)
+                });
             }
             _ => {}
         }
-        for (key, shown) in polled(entry).into_iter().flatten() {
-            for (_, message) in shown {
-                let Some(at) = rank(key, message).filter(|_| sent.contains(&(key, message))) else {
+        for (key, entries) in polled_messages(entry).into_iter().flatten() {
+            for (_, message) in entries {
+                let Some(index) = rank(key, message).filter(|_| sent.contains(&(key, message))) else {
                     return false;
                 };
-                let before = seen.insert((entry.client, key), at);
-                if before.is_some_and(|before| at != before + 1) {
+                let previous = seen.insert((entry.client, key), index);
+                if previous.is_some_and(|previous| index != previous + 1) {
                     return false;
                 }
             }
-            commits.extend(shown.iter().map(|(offset, _)| (&key[..], *offset)).max_by_key(|(_, at)| *at));
+            commits.extend(
+                entries.iter().map(|(offset, _)| (&key[..], *offset)).max_by_key(|(_, offset)| *offset),
+            );
         }
     }
-    let last = polled(history.last().expect("a final poll")).expect("the final poll is answered");
-    truth.iter().all(|(key, log)| last.get(*key).map_or(0, Vec::len) == log.len())
+    let last = polled_messages(history.last().expect("a final poll")).expect("the final poll is answered");
+    logs.iter().all(|(key, log)| last.get(*key).map_or(0, Vec::len) == log.len())
 }
 
 #[test]
-fn the_judge_agrees_with_a_plain_reading() {
+fn the_judge_agrees_with_the_reference_checker() {
     let members = Members::all(1);
-    let (mut right, mut wrong) = (0, 0);
-    for number in 0..cases(5_000) {
-        let history = random(&mut Key::new(number, "logs").stream());
+    let (mut valid, mut invalid) = (0, 0);
+    for seed in 0..case_count(5_000) {
+        let history = random_history(&mut Key::new(seed, "logs").stream());
         let judged = Kafka::judge(&history, &(), &RunContext::new(&members));
         let is_correct = is_correct(&history);
-        assert_eq!(
-            judged.strict != Verdict::Fail,
-            is_correct,
-            "{number}: {:?}\n{history:#?}",
-            judged.problems
-        );
-        *if is_correct { &mut right } else { &mut wrong } += 1;
+        assert_eq!(judged.strict != Verdict::Fail, is_correct, "{seed}: {:?}\n{history:#?}", judged.problems);
+        *if is_correct { &mut valid } else { &mut invalid } += 1;
     }
-    assert!(right > 2_000 && wrong > 700, "{right} right, {wrong} wrong");
+    assert!(valid > 2_000 && invalid > 700, "{valid} right, {invalid} wrong");
 }

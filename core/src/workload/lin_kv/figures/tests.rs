@@ -16,17 +16,17 @@ fn value(text: &str) -> Value {
 /// read whose key does not exist. "?" at the end means that no response arrived, and "!" that the node rejected the request. The
 /// key is 7 unless the line starts with another one.
 fn history(text: &str) -> Vec<EntryOf<LinKv>> {
-    let entry = |(place, line): (u32, &str)| {
+    let entry = |(index, line): (u32, &str)| {
         let mut words: Vec<&str> = line.split_whitespace().collect();
         let key = value(words[0].strip_prefix("key=").unwrap_or("7"));
         words.retain(|word| !word.starts_with("key="));
-        let [asked, ended, node, name, values @ ..] = &words[..] else { panic!("{line}") };
+        let [invoked, completed, node, name, values @ ..] = &words[..] else { panic!("{line}") };
         // The index is derived from the time, so that both have the same order.
         let stamp = |at: &str| {
             let at: crate::base::time::Time = at.parse().unwrap();
-            HistoryIndex { index: at.as_nanos() * 100 + u64::from(place), at }
+            HistoryIndex { index: at.as_nanos() * 100 + u64::from(index), at }
         };
-        let refused = |code| Reason::Rejected(Rejection { code, text: String::new() });
+        let rejected = |code| Reason::Rejected(Rejection { code, text: String::new() });
         let (request, response) = match *name {
             "read" => (Request::Read { key }, Response::ReadOk { value: value(values[0]) }),
             "gone" => (Request::Read { key }, Response::WriteOk),
@@ -34,19 +34,19 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
             _ => (Request::Cas { key, from: value(values[0]), to: value(values[1]) }, Response::CasOk),
         };
         let outcome = match words.last() {
-            Some(&"gone") => Outcome::Fail(refused(ErrorCode::KeyDoesNotExist)),
+            Some(&"gone") => Outcome::Fail(rejected(ErrorCode::KeyDoesNotExist)),
             Some(&"?") if LinKv::is_read(&request) => Outcome::Fail(Reason::TimedOut),
             Some(&"?") => Outcome::Info(Reason::TimedOut),
-            Some(&"!") => Outcome::Fail(refused(ErrorCode::PreconditionFailed)),
+            Some(&"!") => Outcome::Fail(rejected(ErrorCode::PreconditionFailed)),
             _ => Outcome::Ok(response),
         };
         Entry {
-            client: ClientId(place),
+            client: ClientId(index),
             node: NodeId(node[1..].parse().unwrap()),
             request,
             phase: Phase::Storm,
-            invoked: stamp(asked),
-            completed: stamp(ended),
+            invoked: stamp(invoked),
+            completed: stamp(completed),
             outcome,
         }
     };
@@ -55,8 +55,8 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
 
 fn judge(text: &str) -> Judged<Figures> {
     let members = Members::all(3);
-    let facts = RunContext::new(&members);
-    LinKv::judge(&history(text), &(), &facts)
+    let run_context = RunContext::new(&members);
+    LinKv::judge(&history(text), &(), &run_context)
 }
 
 /// Returns Maelstrom's verdict and the strict one.
@@ -65,15 +65,15 @@ fn verdicts(text: &str) -> (Verdict, Verdict) {
     (judged.maelstrom, judged.strict)
 }
 
-fn texts(text: &str) -> String {
-    judge(text).problems.into_iter().map(|it| format!("{}: {}\n", it.kind, it.text)).collect()
+fn problem_texts(text: &str) -> String {
+    judge(text).problems.into_iter().map(|problem| format!("{}: {}\n", problem.kind, problem.text)).collect()
 }
 
 const PASS: (Verdict, Verdict) = (Verdict::Pass, Verdict::Pass);
 const FAIL: (Verdict, Verdict) = (Verdict::Fail, Verdict::Fail);
 
 #[test]
-fn what_one_register_could_have_answered_passes() {
+fn linearizable_histories_pass() {
     for text in [
         "1ms 2ms n0 read null\n 3ms 4ms n1 write 1\n 5ms 6ms n2 read 1\n 7ms 8ms n0 cas 1 2\n 9ms 10ms n1 read 2",
         "1ms 2ms n0 write null\n 3ms 4ms n1 gone",
@@ -88,12 +88,12 @@ fn what_one_register_could_have_answered_passes() {
         "1ms 2ms n0 write 1\n 3ms 5s n1 write 2 ?\n 7s 8s n0 read 1",
         "1ms 2ms n0 write {\"a\":1,\"b\":2}\n 3ms 4ms n1 read {\"b\":2,\"a\":1}",
     ] {
-        assert_eq!(verdicts(text), PASS, "{text}: {}", texts(text));
+        assert_eq!(verdicts(text), PASS, "{text}: {}", problem_texts(text));
     }
 }
 
 #[test]
-fn what_no_register_could_have_answered_fails() {
+fn non_linearizable_histories_fail() {
     for text in [
         // A stale read.
         "1ms 2ms n0 write 1\n 3ms 4ms n1 write 2\n 5ms 6ms n2 read 1",
@@ -117,7 +117,7 @@ fn what_no_register_could_have_answered_fails() {
 }
 
 #[test]
-fn null_is_right_anywhere_to_maelstrom_and_not_to_us() {
+fn a_stale_null_fails_only_the_strict_verdict() {
     for answer in ["read null", "gone"] {
         let text = format!("1ms 2ms n0 write 1\n 3ms 4ms n1 {answer}");
         assert_eq!(verdicts(&text), (Verdict::Pass, Verdict::Fail), "{answer}");
@@ -125,7 +125,7 @@ fn null_is_right_anywhere_to_maelstrom_and_not_to_us() {
 }
 
 #[test]
-fn without_an_answer_it_cannot_be_told() {
+fn without_a_response_the_strict_verdict_is_unknown() {
     for text in ["1ms 5s n0 write 1 ?", "1ms 5s n0 read 1 ?", "1ms 2ms n0 cas 1 2 !"] {
         assert_eq!(verdicts(text), (Verdict::Pass, Verdict::Unknown), "{text}");
     }
@@ -133,9 +133,9 @@ fn without_an_answer_it_cannot_be_told() {
 }
 
 #[test]
-fn a_failure_is_told_in_the_fewest_operations() {
+fn a_failure_lists_a_minimal_set_of_operations() {
     let earlier = "1ms 2ms n0 write 3\n 3ms 4ms n1 write 1\n 5ms 6ms n2 write 4\n 7ms 8ms n2 read 4\n 9ms 10ms n1 write 1\n";
-    let text = |rest: &str| texts(&format!("{earlier}{rest}"));
+    let text = |rest: &str| problem_texts(&format!("{earlier}{rest}"));
     expect![[r#"
         no order: n2 answered c7 that key 7 is 1, but the key cannot have held 1 then: c4 wrote 1 at n1 (0.009s to 0.010s); c6 wrote 2 at n0 (0.013s to 0.014s); c7 read 1 at n2 (0.015s to 0.016s)
     "#]].assert_eq(&text("11ms 12ms n1 read 1\n 13ms 14ms n0 write 2\n 15ms 16ms n2 read 1"));
@@ -161,7 +161,7 @@ fn a_failure_is_told_in_the_fewest_operations() {
 }
 
 #[test]
-fn figures_are_told_under_maelstroms_names() {
+fn figures_use_maelstroms_names() {
     let judged = judge(
         "1ms 2ms n0 write 1
          key=8 2ms 4ms n1 read 5
@@ -169,8 +169,8 @@ fn figures_are_told_under_maelstroms_names() {
          7ms 8ms n2 cas 1 2",
     );
     let metrics: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
-    let named = METRICS.iter().filter(|figure| figure.unit != crate::base::figure::Unit::Within);
-    assert!(metrics.iter().copied().eq(named.map(|figure| figure.name)), "{metrics:?}");
+    let declared = METRICS.iter().filter(|figure| figure.unit != crate::base::figure::Unit::Within);
+    assert!(metrics.iter().copied().eq(declared.map(|figure| figure.name)), "{metrics:?}");
     let metrics = judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}"));
     let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
     let figures = serde_json::to_string_pretty(&judged.figures).unwrap();

@@ -1,160 +1,168 @@
 //! Tests of the search for a valid order: it agrees with a brute-force search, and handles histories that are too long for one.
 
-use super::super::reasons::reasons;
+use super::super::reasons::minimal_conflict;
 use super::*;
 use crate::base::rng::{Key, Stream};
 
 /// Tries all orders. `latest` is the latest beginning of an operation that is already in the order. An operation that ended before
 /// `latest` comes too late.
-fn has_order(rest: &[Op], value: u32, latest: u64) -> bool {
-    if rest.iter().all(|op| op.certainty == Certainty::Perhaps) {
+fn has_order(remaining: &[Op], value: u32, latest: u64) -> bool {
+    if remaining.iter().all(|op| op.certainty == Certainty::Indeterminate) {
         return true;
     }
-    (0..rest.len()).any(|at| {
-        let op = rest[at];
+    (0..remaining.len()).any(|i| {
+        let op = remaining[i];
         let in_time = op.ended.is_none_or(|ended| ended > latest);
-        let others: Vec<Op> = [&rest[..at], &rest[at + 1..]].concat();
-        in_time && op.act.apply(value).is_some_and(|value| has_order(&others, value, latest.max(op.begun)))
+        let others: Vec<Op> = [&remaining[..i], &remaining[i + 1..]].concat();
+        in_time
+            && op.action.apply(value).is_some_and(|value| has_order(&others, value, latest.max(op.invoked)))
     })
 }
 
 /// Creates the history of a correct register: each operation takes effect at one point between its beginning and its end.
-fn history(stream: &mut Stream, count: usize, values: u64, length: u64) -> Vec<Op> {
+fn random_history(stream: &mut Stream, count: usize, values: u64, length: u64) -> Vec<Op> {
     let mut value = || stream.below(values) as u32;
-    let acts: Vec<[u32; 3]> = (0..count).map(|_| [value(), value(), value()]).collect();
+    let actions: Vec<[u32; 3]> = (0..count).map(|_| [value(), value(), value()]).collect();
     // All times are different, because the last digit is the position in the list.
     let mut instants: Vec<[u64; 3]> = (0..count as u64)
-        .map(|at| {
-            let mut three = [(); 3].map(|()| stream.below(length) * 3);
-            three.sort_unstable();
-            [0, 1, 2].map(|part| (three[part] + part as u64) * count as u64 + at)
+        .map(|i| {
+            let mut times = [(); 3].map(|()| stream.below(length) * 3);
+            times.sort_unstable();
+            [0, 1, 2].map(|part| (times[part] + part as u64) * count as u64 + i)
         })
         .collect();
-    instants.sort_unstable_by_key(|[_, happens, _]| *happens);
-    let mut holds = NULL;
-    let op = |([begun, _, ended], [kind, from, to]): ([u64; 3], [u32; 3])| {
-        let act = match kind % 3 {
-            0 => Act::Read(holds),
-            1 => Act::Write(to),
-            _ if from == holds => Act::Cas(from, to),
-            _ => Act::Write(from),
+    instants.sort_unstable_by_key(|[_, effect_time, _]| *effect_time);
+    let mut current = NULL;
+    let op = |([invoked, _, ended], [kind, from, to]): ([u64; 3], [u32; 3])| {
+        let action = match kind % 3 {
+            0 => RegisterAction::Read(current),
+            1 => RegisterAction::Write(to),
+            _ if from == current => RegisterAction::Cas(from, to),
+            _ => RegisterAction::Write(from),
         };
         // Some operations have no response, and some of those have no effect.
-        let fate = stream.below(8);
+        let roll = stream.below(8);
         let certainty =
-            if fate < 2 && !act.is_read_only() { Certainty::Perhaps } else { Certainty::Happened };
-        if certainty == Certainty::Happened || fate == 0 {
-            holds = act.apply(holds).unwrap();
+            if roll < 2 && !action.is_read_only() { Certainty::Indeterminate } else { Certainty::Definite };
+        if certainty == Certainty::Definite || roll == 0 {
+            current = action.apply(current).unwrap();
         }
-        let ended = (certainty == Certainty::Happened || stream.below(3) == 0).then_some(ended);
-        Op { act, begun, ended, certainty }
+        let ended = (certainty == Certainty::Definite || stream.below(3) == 0).then_some(ended);
+        Op { action, invoked, ended, certainty }
     };
-    instants.into_iter().zip(acts).map(op).collect()
+    instants.into_iter().zip(actions).map(op).collect()
 }
 
 /// Changes a value of one random operation.
 fn mutated(mut ops: Vec<Op>, stream: &mut Stream) -> Vec<Op> {
-    let at = stream.below(ops.len() as u64) as usize;
+    let i = stream.below(ops.len() as u64) as usize;
     let other = stream.below(4) as u32;
-    ops[at].act = match ops[at].act {
-        Act::Read(_) => Act::Read(other),
-        Act::Write(_) => Act::Write(other),
-        Act::Cas(_, to) => Act::Cas(other, to),
+    ops[i].action = match ops[i].action {
+        RegisterAction::Read(_) => RegisterAction::Read(other),
+        RegisterAction::Write(_) => RegisterAction::Write(other),
+        RegisterAction::Cas(_, to) => RegisterAction::Cas(other, to),
     };
     ops
 }
 
 #[test]
-fn it_agrees_with_whoever_tries_all_orders() {
-    let (mut without, mut with) = (0, 0);
-    for number in 0..10_000 {
-        let mut stream = Key::new(number, "history").stream();
+fn the_search_agrees_with_brute_force() {
+    let (mut invalid, mut valid) = (0, 0);
+    for seed in 0..10_000 {
+        let mut stream = Key::new(seed, "history").stream();
         let (count, values) = (1 + stream.below(7) as usize, 2 + stream.below(3));
         let length = 1 + stream.below(30);
-        let ops = history(&mut stream, count, values, length);
-        assert!(matches!(search(&ops, 100_000), Found::Order(_)), "{number}: a real register: {ops:#?}");
+        let ops = random_history(&mut stream, count, values, length);
+        assert!(
+            matches!(search(&ops, 100_000), Linearization::Valid(_)),
+            "{seed}: a real register: {ops:#?}"
+        );
         let ops = mutated(ops, &mut stream);
         let expected = has_order(&ops, NULL, 0);
-        let found = search(&ops, 100_000);
-        assert_eq!(matches!(found, Found::Order(_)), expected, "{number}: {found:?} {ops:#?}");
-        *if expected { &mut with } else { &mut without } += 1;
+        let result = search(&ops, 100_000);
+        assert_eq!(matches!(result, Linearization::Valid(_)), expected, "{seed}: {result:?} {ops:#?}");
+        *if expected { &mut valid } else { &mut invalid } += 1;
     }
-    assert!(with > 2_000 && without > 2_000, "{with} with an order, {without} without");
+    assert!(valid > 2_000 && invalid > 2_000, "{valid} with an order, {invalid} without");
 }
 
 /// There is no valid order up to the end of the reported operation, but there is one up to the end before it.
 #[test]
-fn it_names_the_first_end_that_nothing_explains() {
-    let mut named = 0;
-    for number in 0..3_000 {
-        let mut stream = Key::new(number, "name").stream();
-        let ops = history(&mut stream, 6, 3, 20);
+fn the_search_reports_the_first_non_linearizable_operation() {
+    let mut checked = 0;
+    for seed in 0..3_000 {
+        let mut stream = Key::new(seed, "name").stream();
+        let ops = random_history(&mut stream, 6, 3, 20);
         let ops = mutated(ops, &mut stream);
-        let Found::None(last) = search(&ops, 100_000) else { continue };
-        let until = |end: u64| -> Vec<Op> {
+        let Linearization::Invalid(last) = search(&ops, 100_000) else { continue };
+        let prefix_until = |end: u64| -> Vec<Op> {
             let cut = |op: &Op| match op.ended.filter(|ended| *ended <= end) {
                 Some(_) => Some(*op),
-                None if op.act.is_read_only() || op.begun > end => None,
-                None => Some(Op { ended: None, certainty: Certainty::Perhaps, ..*op }),
+                None if op.action.is_read_only() || op.invoked > end => None,
+                None => Some(Op { ended: None, certainty: Certainty::Indeterminate, ..*op }),
             };
             ops.iter().filter_map(cut).collect()
         };
         let end = ops[last].ended.unwrap();
-        assert!(!has_order(&until(end), NULL, 0) && has_order(&until(end - 1), NULL, 0), "{number}");
-        named += 1;
+        assert!(
+            !has_order(&prefix_until(end), NULL, 0) && has_order(&prefix_until(end - 1), NULL, 0),
+            "{seed}"
+        );
+        checked += 1;
     }
-    assert!(named > 500, "{named}");
+    assert!(checked > 500, "{checked}");
 }
 
 /// Creates a long history of one key with this many concurrent clients. Some operations have no response.
-fn long(count: usize, at_once: u64, values: u64, unknown: u64, seed: u64) -> Vec<Op> {
+fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed: u64) -> Vec<Op> {
     let mut stream = Key::new(seed, "long").stream();
-    let mut holds = NULL;
-    let mut left = unknown;
-    let op = |at: usize| {
-        let happens = (at as u64 + at_once) * 1_000;
-        let mut around = || stream.below(at_once * 500) * 2;
-        let (begun, ended) = (happens - around(), happens + around() + 1);
+    let mut current = NULL;
+    let mut unknown_left = unknown;
+    let op = |i: usize| {
+        let effect_time = (i as u64 + concurrency) * 1_000;
+        let mut jitter = || stream.below(concurrency * 500) * 2;
+        let (invoked, ended) = (effect_time - jitter(), effect_time + jitter() + 1);
         let (kind, to) = (stream.below(6), stream.below(values) as u32 + 1);
-        let act = match kind {
-            0..=2 => Act::Read(holds),
-            3 => Act::Write(to),
-            _ => Act::Cas(holds, to),
+        let action = match kind {
+            0..=2 => RegisterAction::Read(current),
+            3 => RegisterAction::Write(to),
+            _ => RegisterAction::Cas(current, to),
         };
-        let is_unknown = left > 0 && !act.is_read_only() && stream.below(3) == 0;
-        left -= u64::from(is_unknown);
+        let is_unknown = unknown_left > 0 && !action.is_read_only() && stream.below(3) == 0;
+        unknown_left -= u64::from(is_unknown);
         if !is_unknown || stream.below(2) == 0 {
-            holds = act.apply(holds).unwrap();
+            current = action.apply(current).unwrap();
         }
         match is_unknown {
-            true => Op { act, begun, ended: None, certainty: Certainty::Perhaps },
-            false => Op { act, begun, ended: Some(ended), certainty: Certainty::Happened },
+            true => Op { action, invoked, ended: None, certainty: Certainty::Indeterminate },
+            false => Op { action, invoked, ended: Some(ended), certainty: Certainty::Definite },
         }
     };
     let mut ops: Vec<Op> = (0..count).map(op).collect();
     // All times are different.
     let mut instants: Vec<(u64, usize, bool)> = Vec::new();
-    for (at, op) in ops.iter().enumerate() {
-        instants.push((op.begun, at, false));
-        instants.extend(op.ended.map(|ended| (ended, at, true)));
+    for (i, op) in ops.iter().enumerate() {
+        instants.push((op.invoked, i, false));
+        instants.extend(op.ended.map(|ended| (ended, i, true)));
     }
     instants.sort_unstable();
-    for (place, (_, at, is_end)) in instants.into_iter().enumerate() {
+    for (index, (_, i, is_end)) in instants.into_iter().enumerate() {
         match is_end {
-            true => ops[at].ended = Some(place as u64),
-            false => ops[at].begun = place as u64,
+            true => ops[i].ended = Some(index as u64),
+            false => ops[i].invoked = index as u64,
         }
     }
     ops
 }
 
 #[test]
-fn long_histories_and_many_unknown_fates_are_borne() {
-    for (count, at_once, unknown) in [(10_000, 5, 0), (10_000, 10, 20), (1_000, 10, 200), (1_000, 20, 5)] {
+fn long_histories_with_many_unknown_outcomes_are_decided() {
+    for (count, concurrency, unknown) in [(10_000, 5, 0), (10_000, 10, 20), (1_000, 10, 200), (1_000, 20, 5)]
+    {
         for seed in 0..5 {
-            let found = search(&long(count, at_once, 5, unknown, seed), 1_000_000);
-            let case = format!("{count} operations, {at_once} at once, {unknown} unknown, seed {seed}");
-            assert!(matches!(found, Found::Order(_)), "{case}: {found:?}");
+            let result = search(&long_history(count, concurrency, 5, unknown, seed), 1_000_000);
+            let case = format!("{count} operations, {concurrency} at once, {unknown} unknown, seed {seed}");
+            assert!(matches!(result, Linearization::Valid(_)), "{case}: {result:?}");
         }
     }
 }
@@ -164,18 +172,18 @@ fn long_histories_and_many_unknown_fates_are_borne() {
 fn a_wrong_read_late_in_a_long_history_is_found_and_explained_in_few_operations() {
     let mut explained = 0;
     for seed in 0..20 {
-        let mut ops = long(1_000, 5, 5, 0, seed);
-        let at = (900..1_000).find(|at| matches!(ops[*at].act, Act::Read(_))).unwrap();
-        let Act::Read(value) = ops[at].act else { continue };
-        ops[at].act = Act::Read(value % 5 + 1);
+        let mut ops = long_history(1_000, 5, 5, 0, seed);
+        let i = (900..1_000).find(|i| matches!(ops[*i].action, RegisterAction::Read(_))).unwrap();
+        let RegisterAction::Read(value) = ops[i].action else { continue };
+        ops[i].action = RegisterAction::Read(value % 5 + 1);
         match search(&ops, 1_000_000) {
-            Found::Order(_) => {}
-            Found::None(last) => {
-                let few = reasons(&ops, last);
-                assert!(few.contains(&last) && few.len() < 20, "{seed}: {few:?}");
+            Linearization::Valid(_) => {}
+            Linearization::Invalid(last) => {
+                let conflict = minimal_conflict(&ops, last);
+                assert!(conflict.contains(&last) && conflict.len() < 20, "{seed}: {conflict:?}");
                 explained += 1;
             }
-            Found::GaveUp(_) => panic!("{seed}"),
+            Linearization::GaveUp(_) => panic!("{seed}"),
         }
     }
     assert!(explained >= 5, "{explained}");
@@ -183,16 +191,16 @@ fn a_wrong_read_late_in_a_long_history_is_found_and_explained_in_few_operations(
 
 /// The reported operations have no valid order. If none of them only explains where a value comes from, all of them are necessary.
 #[test]
-fn the_reasons_are_a_history_without_an_order() {
-    let mut sizes = 0;
-    for number in 0..2_000 {
-        let mut stream = Key::new(number, "why").stream();
-        let ops = history(&mut stream, 7, 3, 20);
+fn the_minimal_conflict_is_not_linearizable() {
+    let mut total_len = 0;
+    for seed in 0..2_000 {
+        let mut stream = Key::new(seed, "why").stream();
+        let ops = random_history(&mut stream, 7, 3, 20);
         let ops = mutated(ops, &mut stream);
-        let Found::None(last) = search(&ops, 100_000) else { continue };
-        let few: Vec<Op> = reasons(&ops, last).into_iter().map(|at| ops[at]).collect();
-        assert!(!has_order(&few, NULL, 0), "{number}: {few:#?}");
-        sizes += few.len();
+        let Linearization::Invalid(last) = search(&ops, 100_000) else { continue };
+        let conflict: Vec<Op> = minimal_conflict(&ops, last).into_iter().map(|i| ops[i]).collect();
+        assert!(!has_order(&conflict, NULL, 0), "{seed}: {conflict:#?}");
+        total_len += conflict.len();
     }
-    assert!(sizes > 300, "{sizes}");
+    assert!(total_len > 300, "{total_len}");
 }

@@ -17,23 +17,23 @@ use crate::workload::{Entry, Outcome, Reason};
 ///
 /// Events at the same time happen in the order of the lines.
 #[derive(Default)]
-pub struct Story {
-    pub entries: Vec<Entry<Ask, ValueList>>,
+pub struct SetStory {
+    pub entries: Vec<Entry<SetRequest, ValueList>>,
     pub holders: Vec<(Time, NodeId, Value)>,
     pub wipes: Vec<(NodeId, Time)>,
     grace: Option<Span>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ask {
+pub enum SetRequest {
     Add(Value),
     Read,
 }
 
-pub fn story(text: &str) -> Story {
-    let mut story = Story::default();
+pub fn story(text: &str) -> SetStory {
+    let mut story = SetStory::default();
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
-        story.tell(line);
+        story.parse_line(line);
     }
     let stamps = story.entries.iter_mut().flat_map(|entry| [&mut entry.invoked, &mut entry.completed]);
     let mut stamps: Vec<&mut HistoryIndex> = stamps.collect();
@@ -42,37 +42,43 @@ pub fn story(text: &str) -> Story {
     story
 }
 
-impl Story {
+impl SetStory {
     /// Returns what a judge knows about the run in addition to the history.
-    pub fn facts<'a>(&'a self, members: &'a Members) -> RunContext<'a> {
+    pub fn run_context<'a>(&'a self, members: &'a Members) -> RunContext<'a> {
         RunContext { wipes: &self.wipes, grace: self.grace, ..RunContext::new(members) }
     }
 
-    fn tell(&mut self, line: &str) {
+    fn parse_line(&mut self, line: &str) {
         let (line, phase) = match line.strip_suffix(" final") {
             Some(line) => (line, Phase::Final),
             None => (line, Phase::Storm),
         };
         let words: Vec<&str> = line.split([' ', '[', ']']).filter(|word| !word.is_empty()).collect();
         match words[..] {
-            [at, "has", value, node] => self.holders.push((time(at), n(node), value_of(value))),
-            [at, "wipe", node] => self.wipes.push((n(node), time(at))),
+            [at, "has", value, node] => self.holders.push((time(at), parse_node(node), parse_value(value))),
+            [at, "wipe", node] => self.wipes.push((parse_node(node), time(at))),
             ["grace", length] => self.grace = Some(length.parse().unwrap()),
-            [from, "add", value, node, end, until] => {
-                let outcome = outcome(end, ValueList::default());
-                self.ask(Ask::Add(value_of(value)), n(node), phase, (from, until), outcome);
+            [from, "add", value, node, status, until] => {
+                let outcome = outcome(status, ValueList::default());
+                self.push_entry(
+                    SetRequest::Add(parse_value(value)),
+                    parse_node(node),
+                    phase,
+                    (from, until),
+                    outcome,
+                );
             }
-            [from, "read", node, end, until, ref values @ ..] => {
-                let outcome = outcome(end, values.iter().copied().map(value_of).collect());
-                self.ask(Ask::Read, n(node), phase, (from, until), outcome);
+            [from, "read", node, status, until, ref values @ ..] => {
+                let outcome = outcome(status, values.iter().copied().map(parse_value).collect());
+                self.push_entry(SetRequest::Read, parse_node(node), phase, (from, until), outcome);
             }
             _ => panic!("unknown event in a story: {line}"),
         }
     }
 
-    fn ask(
+    fn push_entry(
         &mut self,
-        request: Ask,
+        request: SetRequest,
         node: NodeId,
         phase: Phase,
         (from, until): (&str, &str),
@@ -87,40 +93,41 @@ impl Story {
 
     pub(super) fn adds(&self) -> Vec<Add<'_>> {
         let adds = self.entries.iter().filter_map(|entry| match &entry.request {
-            Ask::Add(value) => {
+            SetRequest::Add(value) => {
                 let acknowledged = matches!(entry.outcome, Outcome::Ok(_)).then_some(entry.completed);
                 Some(Add { value, node: entry.node, invoked: entry.invoked, acknowledged })
             }
-            Ask::Read => None,
+            SetRequest::Read => None,
         });
         adds.collect()
     }
 
     pub(super) fn reads(&self) -> Vec<Read<'_>> {
         let reads = self.entries.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
-            (Ask::Read, Outcome::Ok(values)) => Some(Read {
+            (SetRequest::Read, Outcome::Ok(values)) => Some(Read {
                 node: entry.node,
                 phase: entry.phase,
                 invoked: entry.invoked,
                 completed: entry.completed,
                 values,
             }),
-            (Ask::Add(_), _) | (Ask::Read, Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) => None,
+            (SetRequest::Add(_), _)
+            | (SetRequest::Read, Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) => None,
         });
         reads.collect()
     }
 
     pub(super) fn first_two(&self, value: &Value) -> Option<FirstTwo> {
-        let mut holders = self.holders.iter().filter(|(_, _, held)| held == value);
+        let mut holders = self.holders.iter().filter(|(_, _, other)| other == value);
         let &(at, first, _) = holders.next()?;
         let second = holders.find(|(_, node, _)| *node != first).map(|(at, _, _)| *at);
         Some(FirstTwo { first: (first, at), second })
     }
 }
 
-fn outcome(end: &str, answer: ValueList) -> Outcome<ValueList> {
-    match end {
-        "ok" => Outcome::Ok(answer),
+fn outcome(status: &str, values: ValueList) -> Outcome<ValueList> {
+    match status {
+        "ok" => Outcome::Ok(values),
         "fail" => Outcome::Fail(Reason::TimedOut),
         "info" => Outcome::Info(Reason::TimedOut),
         "rejected" => {
@@ -128,7 +135,7 @@ fn outcome(end: &str, answer: ValueList) -> Outcome<ValueList> {
             Outcome::Fail(Reason::Rejected(Rejection { code, text }))
         }
         "open" => Outcome::Open,
-        _ => panic!("unknown outcome in a story: {end}"),
+        _ => panic!("unknown outcome in a story: {status}"),
     }
 }
 
@@ -136,10 +143,10 @@ pub(super) fn time(text: &str) -> Time {
     text.parse().unwrap()
 }
 
-fn n(name: &str) -> NodeId {
+fn parse_node(name: &str) -> NodeId {
     NodeId(name.strip_prefix('n').unwrap().parse().unwrap())
 }
 
-fn value_of(text: &str) -> Value {
+fn parse_value(text: &str) -> Value {
     Value::parse(text).unwrap()
 }

@@ -8,7 +8,7 @@ fn every_acknowledged_value_in_every_final_read_passes() {
                  20ms add 2 n1 ok 22ms
                  30s read n1 ok 30s [2 1] final
                  30s read n0 ok 30s [1 2] final";
-    assert_eq!(strictly(2, story), "pass");
+    assert_eq!(strict_verdict(2, story), "pass");
 }
 
 #[test]
@@ -16,9 +16,9 @@ fn a_value_missing_at_one_node_for_good_is_lost_though_maelstrom_calls_it_stable
     let last_read_shows_it = "10ms add 1 n0 ok 12ms
                               30.000000000s read n1 ok 30s [] final
                               30.000000001s read n0 ok 31s [1] final";
-    assert_eq!(fates(last_read_shows_it), "1 stable after 29988 ms");
+    assert_eq!(outcomes(last_read_shows_it), "1 stable after 29988 ms");
     assert_eq!(set_full(last_read_shows_it).verdict(), Verdict::Pass);
-    assert_eq!(strictly(2, last_read_shows_it), "fail: 1 lost at [n1]");
+    assert_eq!(strict_verdict(2, last_read_shows_it), "fail: 1 lost at [n1]");
 }
 
 #[test]
@@ -29,35 +29,35 @@ fn each_lost_value_is_named_with_the_nodes_that_lack_it() {
                  30s read n2 ok 30s [3] final
                  30s read n0 ok 30s [1 2 3] final
                  30s read n1 ok 30s [1 3] final";
-    assert_eq!(strictly(3, story), "fail: 1 lost at [n2], 2 lost at [n1, n2]");
+    assert_eq!(strict_verdict(3, story), "fail: 1 lost at [n2], 2 lost at [n1, n2]");
 }
 
 #[test]
 fn a_node_silent_in_the_final_phase_fails() {
-    let asked_in_vain = "10ms add 1 n0 ok 12ms
+    let unanswered = "10ms add 1 n0 ok 12ms
                          20ms read n1 ok 21ms [1]
                          30s read n0 ok 30s [1] final
                          30s read n1 fail 35s final";
-    assert_eq!(strictly(2, asked_in_vain), "fail: n1 silent", "a read in the storm does not count");
-    assert_eq!(set_full(asked_in_vain).verdict(), Verdict::Pass);
+    assert_eq!(strict_verdict(2, unanswered), "fail: n1 silent", "a read in the storm does not count");
+    assert_eq!(set_full(unanswered).verdict(), Verdict::Pass);
     assert_eq!(
-        strictly(3, "30s read n1 ok 30s [] final"),
+        strict_verdict(3, "30s read n1 ok 30s [] final"),
         "fail: n0 silent, n2 silent",
         "no client sent a read to n0 and n2"
     );
 }
 
 #[test]
-fn only_final_reads_are_held_to_it() {
+fn only_final_reads_must_be_complete() {
     let gone_in_the_end = "10ms add 1 n0 ok 12ms
                            20ms read n0 ok 21ms [1]
                            30s read n0 ok 30s [] final";
-    assert_eq!(strictly(1, gone_in_the_end), "fail: 1 lost at [n0]");
+    assert_eq!(strict_verdict(1, gone_in_the_end), "fail: 1 lost at [n0]");
     let late = "10ms add 1 n0 ok 12ms
                 20ms read n0 ok 21ms []
                 30s read n0 ok 30s [1] final
                 40s read n0 ok 40s []";
-    assert_eq!(strictly(1, late), "pass");
+    assert_eq!(strict_verdict(1, late), "pass");
 }
 
 #[test]
@@ -66,23 +66,23 @@ fn the_latest_invoked_final_read_of_a_node_counts() {
     let last_lacks = ["10ms add 1 n0 ok 12ms", "30s read n0 ok 34s [1] final", "31s read n0 ok 32s [] final"];
     let backwards = |lines: [&str; 3]| lines.iter().rev().copied().collect::<Vec<_>>().join("\n");
     for story in [last_shows.join("\n"), backwards(last_shows)] {
-        assert_eq!(strictly(1, &story), "pass");
+        assert_eq!(strict_verdict(1, &story), "pass");
     }
     for story in [last_lacks.join("\n"), backwards(last_lacks)] {
-        assert_eq!(strictly(1, &story), "fail: 1 lost at [n0]");
+        assert_eq!(strict_verdict(1, &story), "fail: 1 lost at [n0]");
     }
 }
 
 #[test]
 fn unacknowledged_values_may_be_missing_anywhere() {
-    for end in ["info 5.02s", "fail 21ms", "open 20ms"] {
+    for outcome in ["info 5.02s", "fail 21ms", "open 20ms"] {
         let story = format!(
             "10ms add 1 n0 ok 12ms
-             20ms add 2 n0 {end}
+             20ms add 2 n0 {outcome}
              30s read n0 ok 30s [1 2] final
              30s read n1 ok 30s [1] final"
         );
-        assert_eq!(strictly(2, &story), "pass", "{end}");
+        assert_eq!(strict_verdict(2, &story), "pass", "{outcome}");
     }
 }
 
@@ -91,8 +91,8 @@ fn a_value_seen_but_never_acknowledged_may_be_missing() {
     let story = "10ms add 1 n0 info 5.01s
                  20ms read n0 ok 21ms [1]
                  30s read n0 ok 30s [] final";
-    assert_eq!(fates(story), "1 lost");
-    assert_eq!(strictly(1, story), "unknown", "no acknowledgement arrived");
+    assert_eq!(outcomes(story), "1 lost");
+    assert_eq!(strict_verdict(1, story), "unknown", "no acknowledgement arrived");
 }
 
 #[test]
@@ -104,17 +104,17 @@ fn a_value_added_twice_is_acknowledged_if_either_add_is() {
              30s read n0 ok 30s [] final
              30s read n1 ok 30s [1] final"
         );
-        assert_eq!(strictly(2, &story), "fail: 1 lost at [n0]", "{first}, {second}");
+        assert_eq!(strict_verdict(2, &story), "fail: 1 lost at [n0]", "{first}, {second}");
     }
 }
 
 #[test]
-fn absent_members_are_not_asked() {
+fn absent_members_need_no_final_read() {
     let members = Members::all(3).without(&"n1".parse().unwrap());
     let story = "10ms add 1 n0 ok 12ms
                  30s read n0 ok 30s [1] final
                  30s read n2 ok 30s [1] final";
-    assert_eq!(strictly_of(&members, story), "pass");
+    assert_eq!(strict_verdict_for(&members, story), "pass");
 }
 
 #[test]
@@ -125,26 +125,26 @@ fn the_strict_verdict_fails_for_each_reason_and_is_unknown_if_nothing_was_acknow
     assert_eq!(clean().verdict(1), Verdict::Pass);
     assert_eq!(clean().verdict(0), Verdict::Unknown);
     assert_eq!(Strict { forgiven: list(), ..clean() }.verdict(1), Verdict::Pass);
-    for guilty in [
+    for faulty in [
         Strict { lost: list(), ..clean() },
         Strict { silent: vec![NodeId(0)], ..clean() },
         Strict { duplicated: at_n0(), ..clean() },
         Strict { invented: at_n0(), ..clean() },
     ] {
-        assert_eq!(guilty.verdict(1), Verdict::Fail, "{guilty:?}");
-        assert_eq!(guilty.verdict(0), Verdict::Fail, "{guilty:?}");
+        assert_eq!(faulty.verdict(1), Verdict::Fail, "{faulty:?}");
+        assert_eq!(faulty.verdict(0), Verdict::Fail, "{faulty:?}");
     }
 }
 
 // ---- forgiven
 
 /// Returns the strict verdict if n0 acknowledges value 1 at 12 ms, and no final read of n0 and n1 shows it.
-fn verdict_if_missing_at_the_end(what_happened: &str) -> String {
-    strictly(
+fn verdict_if_missing_at_the_end(events: &str) -> String {
+    strict_verdict(
         2,
         &format!(
             "10ms add 1 n0 ok 12ms
-             {what_happened}
+             {events}
              30s read n0 ok 30s [] final
              30s read n1 ok 30s [] final"
         ),
@@ -188,13 +188,13 @@ fn a_value_wiped_before_the_acknowledgement_or_elsewhere_or_never_is_lost() {
                                       11ms read n0 ok 12ms [1]
                                       20ms wipe n0
                                       30s read n0 ok 30s [] final";
-    assert_eq!(strictly(1, known_but_not_acknowledged), "fail: 1 lost at [n0]");
+    assert_eq!(strict_verdict(1, known_but_not_acknowledged), "fail: 1 lost at [n0]");
     let elsewhere = "10ms has 1 n0\n 20ms wipe n1";
     assert_eq!(verdict_if_missing_at_the_end(elsewhere), LOST);
 }
 
 #[test]
-fn where_nobody_says_who_had_a_value_a_wipe_within_the_grace_forgives() {
+fn without_events_a_wipe_within_the_grace_period_forgives() {
     for (wipe, expected) in [
         ("12ms wipe n0", FORGIVEN),
         ("1.012s wipe n0", FORGIVEN),
@@ -227,10 +227,10 @@ fn a_wipe_at_the_instant_of_the_acknowledgement_excuses_and_one_just_before_it_d
 }
 
 #[test]
-fn another_node_that_has_it_at_the_instant_of_the_wipe_had_it_and_one_just_after_had_not() {
-    let at = |instant| format!("10ms has 1 n0\n 20ms wipe n0\n {instant} has 1 n1");
-    assert_eq!(verdict_if_missing_at_the_end(&at("20ms")), LOST);
-    assert_eq!(verdict_if_missing_at_the_end(&at("20.000001ms")), FORGIVEN);
+fn a_copy_made_at_the_instant_of_the_wipe_counts_but_a_later_one_does_not() {
+    let copied_at = |instant| format!("10ms has 1 n0\n 20ms wipe n0\n {instant} has 1 n1");
+    assert_eq!(verdict_if_missing_at_the_end(&copied_at("20ms")), LOST);
+    assert_eq!(verdict_if_missing_at_the_end(&copied_at("20.000001ms")), FORGIVEN);
 }
 
 #[test]
@@ -244,7 +244,7 @@ fn a_value_that_survived_the_wipe_needs_no_forgiving() {
                  10ms has 1 n0
                  20ms wipe n0
                  30s read n0 ok 30s [1] final";
-    assert_eq!(strictly(1, story), "pass");
+    assert_eq!(strict_verdict(1, story), "pass");
 }
 
 #[test]
@@ -257,13 +257,13 @@ fn forgiving_one_value_forgives_no_other() {
                  20ms wipe n0
                  30s read n0 ok 30s [] final
                  30s read n1 ok 30s [2] final";
-    assert_eq!(strictly(2, story), "fail: 2 lost at [n0], 1 forgiven at [n0, n1]");
+    assert_eq!(strict_verdict(2, story), "fail: 2 lost at [n0], 1 forgiven at [n0, n1]");
 }
 
 #[test]
 fn the_node_that_acknowledged_is_the_one_whose_wipe_excuses() {
     let wiped = |node: &str| {
-        strictly(
+        strict_verdict(
             2,
             &format!(
                 "10ms add 1 n0 info 5.01s
@@ -281,9 +281,9 @@ fn the_node_that_acknowledged_is_the_one_whose_wipe_excuses() {
 
 #[test]
 fn a_value_acknowledged_by_two_nodes_is_forgiven_only_if_both_are_excused() {
-    let told_again_after_the_wipe = "10ms has 1 n0
+    let added_again = "10ms has 1 n0
                                      20ms wipe n0
                                      25ms add 1 n1 ok 26ms
                                      25ms has 1 n1";
-    assert_eq!(verdict_if_missing_at_the_end(told_again_after_the_wipe), LOST, "n1 kept its disk");
+    assert_eq!(verdict_if_missing_at_the_end(added_again), LOST, "n1 kept its disk");
 }

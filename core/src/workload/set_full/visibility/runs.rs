@@ -5,66 +5,66 @@
 
 use super::VisibilityMatrix;
 use crate::base::value::Value;
-use crate::workload::set_full::{Read, Scope};
+use crate::workload::set_full::{IndexScope, Read};
 
 /// Processes all reads that extend the previous read of their node. Returns the numbers of the other reads in order; the caller
 /// must process each of them completely. Elements must be numbered in the order of the requests to add them.
-pub(in super::super) fn take_in(
+pub(in super::super) fn scan_incrementally(
     reads: &[Read<'_>],
-    sights: &mut VisibilityMatrix,
+    matrix: &mut VisibilityMatrix,
     look_up: impl Fn(&Value) -> Option<usize>,
 ) -> Vec<usize> {
     let mut by_node: Vec<usize> = (0..reads.len()).collect();
-    by_node.sort_by_key(|number| reads[*number].node);
-    let (mut others, mut run) = (Vec::new(), Run::default());
-    for of_node in by_node.chunk_by(|one, next| reads[*one].node == reads[*next].node) {
+    by_node.sort_by_key(|read_id| reads[*read_id].node);
+    let (mut remaining, mut run) = (Vec::new(), ReadRun::default());
+    for node_reads in by_node.chunk_by(|a, b| reads[*a].node == reads[*b].node) {
         run.clear();
-        let goes_on = |number: &&usize| run.try_extend(**number, &reads[**number], sights, &look_up);
-        let count = of_node.iter().take_while(goes_on).count();
-        if sights.scope == Scope::Everything {
-            run.end(sights);
+        let extends = |read_id: &&usize| run.try_extend(**read_id, &reads[**read_id], matrix, &look_up);
+        let count = node_reads.iter().take_while(extends).count();
+        if matrix.scope == IndexScope::Everything {
+            run.finish(matrix);
         }
-        others.extend_from_slice(&of_node[count..]);
+        remaining.extend_from_slice(&node_reads[count..]);
     }
-    others.sort_unstable();
-    others
+    remaining.sort_unstable();
+    remaining
 }
 
 /// Consecutive reads of one node, each of which extends the previous one.
 #[derive(Debug, Default)]
-struct Run<'a> {
+struct ReadRun<'a> {
     reads: Vec<u32>,
     /// Values that the last read showed.
     blocks: Vec<&'a [Value]>,
     /// History index of the completion of the last read.
     completed: u64,
     /// Whether the last read showed each element.
-    shown: Vec<bool>,
+    present: Vec<bool>,
     /// Each element that is shown, with the position in `reads` of the first read that shows it.
-    firsts: Vec<(u32, u32)>,
+    first_reads: Vec<(u32, u32)>,
     /// Number of elements that clients had tried to add when the last read completed.
-    asked: usize,
+    attempted: usize,
     /// Elements that clients had tried to add when the last read completed, but that this read lacked.
     missing: Vec<u32>,
 }
 
-impl<'a> Run<'a> {
+impl<'a> ReadRun<'a> {
     /// Adds the read to the run if it extends the previous one. Otherwise the run ends.
     fn try_extend(
         &mut self,
-        number: usize,
+        read_id: usize,
         read: &Read<'a>,
-        sights: &mut VisibilityMatrix,
+        matrix: &mut VisibilityMatrix,
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> bool {
-        let known = self.firsts.len();
-        if self.extend(read, sights, look_up).is_none() {
-            self.firsts.truncate(known);
+        let old_len = self.first_reads.len();
+        if self.extend(read, matrix, look_up).is_none() {
+            self.first_reads.truncate(old_len);
             return false;
         }
-        self.reads.push(number as u32);
-        if sights.scope == Scope::Everything {
-            self.record_missing(sights.by_invocation.of[number] + 1, sights);
+        self.reads.push(read_id as u32);
+        if matrix.scope == IndexScope::Everything {
+            self.record_missing(matrix.by_invocation.ranks[read_id] + 1, matrix);
         }
         true
     }
@@ -73,73 +73,73 @@ impl<'a> Run<'a> {
     fn extend(
         &mut self,
         read: &Read<'a>,
-        sights: &VisibilityMatrix,
+        matrix: &VisibilityMatrix,
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> Option<()> {
         let (completed, ordinal) = (read.completed.index, self.reads.len() as u32);
-        let later = completed >= std::mem::replace(&mut self.completed, completed);
-        self.shown.resize(sights.asked.len(), false);
-        let mut count = 0;
-        for (at, block) in read.values.blocks().enumerate() {
-            count += 1;
-            let before = self.blocks.get(at).copied().unwrap_or_default();
+        let is_in_order = completed >= std::mem::replace(&mut self.completed, completed);
+        self.present.resize(matrix.add_invoked.len(), false);
+        let mut block_count = 0;
+        for (index, block) in read.values.blocks().enumerate() {
+            block_count += 1;
+            let previous = self.blocks.get(index).copied().unwrap_or_default();
             // Blocks that both reads show are mostly the same block in memory.
-            if std::ptr::eq(before, block) {
+            if std::ptr::eq(previous, block) {
                 continue;
             }
-            for value in block.strip_prefix(before)? {
-                let element = look_up(value).filter(|element| sights.asked[*element] < completed)?;
-                if std::mem::replace(&mut self.shown[element], true) {
+            for value in block.strip_prefix(previous)? {
+                let element = look_up(value).filter(|element| matrix.add_invoked[*element] < completed)?;
+                if std::mem::replace(&mut self.present[element], true) {
                     return None;
                 }
-                self.firsts.push((element as u32, ordinal));
+                self.first_reads.push((element as u32, ordinal));
             }
-            match self.blocks.get_mut(at) {
+            match self.blocks.get_mut(index) {
                 Some(last) => *last = block,
                 None => self.blocks.push(block),
             }
         }
-        (later && count >= self.blocks.len()).then_some(())
+        (is_in_order && block_count >= self.blocks.len()).then_some(())
     }
 
     /// Records which elements the last read lacks; `rank` is the rank of that read.
-    fn record_missing(&mut self, rank: u32, sights: &mut VisibilityMatrix) {
-        let Run { asked, missing, shown, completed, .. } = self;
-        while sights.asked.get(*asked).is_some_and(|index| index < completed) {
-            missing.push(*asked as u32);
-            *asked += 1;
+    fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
+        let ReadRun { attempted, missing, present, completed, .. } = self;
+        while matrix.add_invoked.get(*attempted).is_some_and(|index| index < completed) {
+            missing.push(*attempted as u32);
+            *attempted += 1;
         }
-        missing.retain(|element| !shown.get(*element as usize).is_some_and(|shown| *shown));
+        missing.retain(|element| !present.get(*element as usize).is_some_and(|present| *present));
         for element in missing {
-            let missed = &mut sights.missed[*element as usize];
-            *missed = (*missed).max(rank);
+            let last_absent = &mut matrix.last_absent[*element as usize];
+            *last_absent = (*last_absent).max(rank);
         }
     }
 
     /// Removes all reads, but keeps the memory for the next node.
     fn clear(&mut self) {
-        let Run { reads, blocks, completed, shown, firsts, asked, missing } = self;
+        let ReadRun { reads, blocks, completed, present, first_reads, attempted, missing } = self;
         reads.clear();
         blocks.clear();
-        shown.clear();
-        firsts.clear();
+        present.clear();
+        first_reads.clear();
         missing.clear();
-        (*completed, *asked) = (0, 0);
+        (*completed, *attempted) = (0, 0);
     }
 
     /// Records for each element the first-completed and the latest-invoked read that show it. All reads from the first one with the
     /// element show it, so one pass from the last read backwards is enough.
-    fn end(&self, sights: &mut VisibilityMatrix) {
-        let (mut first, mut last, mut at) = (u32::MAX, 0, self.reads.len());
-        for (element, ordinal) in self.firsts.iter().copied().rev() {
-            for read in self.reads[ordinal as usize..at].iter().rev().map(|read| *read as usize) {
-                first = first.min(sights.by_completion.of[read]);
-                last = last.max(sights.by_invocation.of[read] + 1);
+    fn finish(&self, matrix: &mut VisibilityMatrix) {
+        let (mut first, mut last, mut end) = (u32::MAX, 0, self.reads.len());
+        for (element, ordinal) in self.first_reads.iter().copied().rev() {
+            for read in self.reads[ordinal as usize..end].iter().rev().map(|read| *read as usize) {
+                first = first.min(matrix.by_completion.ranks[read]);
+                last = last.max(matrix.by_invocation.ranks[read] + 1);
             }
-            at = at.min(ordinal as usize);
-            let shown = &mut sights.shown[element as usize];
-            shown.first = shown.first.min(first);
-            shown.last = shown.last.max(last);
+            end = end.min(ordinal as usize);
+            let present = &mut matrix.present[element as usize];
+            present.first = present.first.min(first);
+            present.last = present.last.max(last);
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use super::super::append::Lists;
 use super::super::config::Config;
-use super::super::kind::Tie;
+use super::super::kind::TxnOrdering;
 use super::super::model::{self, Model};
 use super::super::register::Registers;
 use super::super::serial::Serial;
@@ -13,43 +13,53 @@ use super::{History, entry};
 use crate::base::id::ClientId;
 use crate::base::rng::{Key, Stream};
 use crate::base::value::Value;
-use crate::workload::{Entry, HistoryIndex, Outcome, Verdict, cases};
+use crate::workload::{Entry, HistoryIndex, Outcome, Verdict, case_count};
 
 /// Returns whether there is an order that gives the results of the history. Transactions that ended before another began come
-/// before it, if `tie` is real time or both have the same client. Failed transactions are left out, and those without a response are optional.
-fn fits<S: Store>(history: &History<S>, left: &mut Vec<usize>, state: &Serial<S>, tie: Tie) -> bool {
-    let must = |at: &usize| matches!(history[*at].outcome, Outcome::Ok(_));
-    if !left.iter().any(must) {
+/// before it, if `ordering` is real time or both have the same client. Failed transactions are left out, and those without a response are optional.
+fn has_serial_order<S: Store>(
+    history: &History<S>,
+    remaining: &mut Vec<usize>,
+    state: &Serial<S>,
+    ordering: TxnOrdering,
+) -> bool {
+    let is_required = |id: &usize| matches!(history[*id].outcome, Outcome::Ok(_));
+    if !remaining.iter().any(is_required) {
         return true;
     }
-    (0..left.len()).any(|place| {
-        let at = left[place];
+    (0..remaining.len()).any(|index| {
+        let id = remaining[index];
         let is_before = |other: &Entry<_, _>| {
-            let is_tied = tie == Tie::Realtime || other.client == history[at].client;
-            is_tied && other.completed < history[at].invoked
+            let is_ordered = ordering == TxnOrdering::Realtime || other.client == history[id].client;
+            is_ordered && other.completed < history[id].invoked
         };
-        if left.iter().any(|other| must(other) && is_before(&history[*other])) {
+        if remaining.iter().any(|other| is_required(other) && is_before(&history[*other])) {
             return false;
         }
-        let Request::Txn { txn: asked } = &history[at].request;
-        let mut after = state.clone();
-        let answer = after.run(asked);
-        let fits_itself = match &history[at].outcome {
+        let Request::Txn { txn: steps } = &history[id].request;
+        let mut next_state = state.clone();
+        let answer = next_state.run(steps);
+        let matches_response = match &history[id].outcome {
             Outcome::Ok(Response::TxnOk { txn }) => *txn == answer,
             _ => true,
         };
-        fits_itself && {
-            left.remove(place);
-            let fits = fits(history, left, &after, tie);
-            left.insert(place, at);
-            fits
+        matches_response && {
+            remaining.remove(index);
+            let is_valid = has_serial_order(history, remaining, &next_state, ordering);
+            remaining.insert(index, id);
+            is_valid
         }
     })
 }
 
-fn is_serializable<S: Store>(history: &History<S>, tie: Tie) -> bool {
-    let counts = |at: &usize| !matches!(history[*at].outcome, Outcome::Fail(_));
-    fits(history, &mut (0..history.len()).filter(counts).collect(), &Serial::default(), tie)
+fn is_serializable<S: Store>(history: &History<S>, ordering: TxnOrdering) -> bool {
+    let may_commit = |id: &usize| !matches!(history[*id].outcome, Outcome::Fail(_));
+    has_serial_order(
+        history,
+        &mut (0..history.len()).filter(may_commit).collect(),
+        &Serial::default(),
+        ordering,
+    )
 }
 
 /// Assigns the transactions to as few clients as possible. Each client has one transaction at a time.
@@ -86,7 +96,7 @@ enum StoreFault {
 }
 
 /// Executes a transaction on a serial store with this fault. `old` is an earlier state.
-fn run<S: Store>(
+fn run_with_fault<S: Store>(
     state: &mut Serial<S>,
     old: &Serial<S>,
     steps: &[Step<S>],
@@ -119,22 +129,22 @@ fn run<S: Store>(
     }
 }
 
-/// Creates a history of up to six transactions on a serial store. Each takes effect between its request and its response. Every other
-/// store has faults, or one or two responses are changed.
-fn random<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
+/// Creates a history of up to six transactions on a serial store. Each takes effect between its request and its response. Half of the stores have
+/// faults; in some of the other histories one or two reads are corrupted.
+fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
     let count = 2 + stream.below(5);
-    let mut next = 0;
-    let mut moments: Vec<(u64, u64, u64)> = (0..count)
+    let mut next_value = 0;
+    let mut times: Vec<(u64, u64, u64)> = (0..count)
         .map(|_| {
             let (from, length) = (stream.below(40), 1 + stream.below(20));
             (from + stream.below(length + 1), from, from + length)
         })
         .collect();
-    moments.sort_unstable();
+    times.sort_unstable();
     let mut states = vec![Serial::<S>::default()];
     let mut history = History::<S>::new();
     let is_faulty = stream.below(2) == 0;
-    for (client, (_, from, to)) in moments.into_iter().enumerate() {
+    for (client, (_, from, to)) in times.into_iter().enumerate() {
         let mut steps = Vec::new();
         for _ in 0..1 + stream.below(3) {
             let key = Value::from(stream.below(2) as i64);
@@ -143,100 +153,100 @@ fn random<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
                 steps.push(Step::Read { key: key.clone(), seen: None });
             }
             if writes {
-                next += 1;
-                steps.push(Step::Write { key, value: Value::from(next) });
+                next_value += 1;
+                steps.push(Step::Write { key, value: Value::from(next_value) });
             }
         }
-        let fate = match stream.below(7) {
+        let status = match stream.below(7) {
             0 => "fail",
             1 if mode == Writes::Blind => "info",
             _ => "ok",
         };
-        let happens = fate == "ok" || (fate == "info" && stream.below(2) == 0);
+        let commits = status == "ok" || (status == "info" && stream.below(2) == 0);
         let faults =
             [StoreFault::LosesStep, StoreFault::Reverses, StoreFault::ReadsOld, StoreFault::RollsBack];
         let fault = (is_faulty && stream.below(2) == 0).then(|| faults[stream.below(4) as usize]);
         let (mut state, old) = (states[states.len() - 1].clone(), &states[states.len().saturating_sub(3)]);
-        let steps = if happens { run(&mut state, old, &steps, fault, stream) } else { steps };
+        let steps = if commits { run_with_fault(&mut state, old, &steps, fault, stream) } else { steps };
         states.push(state);
         // All times are different.
         let (from, to) = (from * 100 + client as u64, to * 100 + 50 + client as u64);
-        history.push(entry(client as u32, (from, to), fate, steps));
+        history.push(entry(client as u32, (from, to), status, steps));
     }
     history.sort_by_key(|entry| entry.invoked);
     if !is_faulty && stream.below(3) == 0 {
-        (0..=stream.below(2)).for_each(|_| change(&mut history, stream));
+        (0..=stream.below(2)).for_each(|_| corrupt_read(&mut history, stream));
     }
     history
 }
 
 /// Changes a read: it shows the value of another read of the key, or nothing.
-fn change<S: Store>(history: &mut History<S>, stream: &mut Stream) {
-    let mut shown: Vec<(Value, Option<S::Held>)> = Vec::new();
-    let mut places = Vec::new();
-    for (at, entry) in history.iter().enumerate() {
+fn corrupt_read<S: Store>(history: &mut History<S>, stream: &mut Stream) {
+    let mut candidates: Vec<(Value, Option<S::Held>)> = Vec::new();
+    let mut reads = Vec::new();
+    for (id, entry) in history.iter().enumerate() {
         let Outcome::Ok(Response::TxnOk { txn }) = &entry.outcome else { continue };
-        for (place, step) in txn.iter().enumerate() {
+        for (index, step) in txn.iter().enumerate() {
             if let Step::Read { key, seen } = step {
-                shown.extend([(key.clone(), seen.clone()), (key.clone(), None)]);
-                places.push((at, place));
+                candidates.extend([(key.clone(), seen.clone()), (key.clone(), None)]);
+                reads.push((id, index));
             }
         }
     }
-    if places.is_empty() {
+    if reads.is_empty() {
         return;
     }
-    let (at, place) = places[stream.below(places.len() as u64) as usize];
-    let Outcome::Ok(Response::TxnOk { txn }) = &mut history[at].outcome else { return };
-    let Step::Read { key, seen } = &mut txn[place] else { return };
-    shown.retain(|(other, _)| other == key);
-    *seen = shown[stream.below(shown.len() as u64) as usize].1.clone();
+    let (id, index) = reads[stream.below(reads.len() as u64) as usize];
+    let Outcome::Ok(Response::TxnOk { txn }) = &mut history[id].outcome else { return };
+    let Step::Read { key, seen } = &mut txn[index] else { return };
+    candidates.retain(|(other, _)| other == key);
+    *seen = candidates[stream.below(candidates.len() as u64) as usize].1.clone();
 }
 
 /// Counts how often judge and search both accept a history, how often both reject it, and how often only the search rejects it. The
 /// judge never rejects a history that the search accepts.
-fn agree<S: Store>(name: &str, mode: Writes, model: Model) -> (u64, u64, u64) {
-    let (mut right, mut wrong, mut missed) = (0, 0, 0);
-    let tie = model::tie(&[model]);
+fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) -> (u64, u64, u64) {
+    let (mut valid, mut invalid, mut missed) = (0, 0, 0);
+    let ordering = model::required_ordering(&[model]);
     let config = Config { consistency_models: vec![model], ..Config::default() };
-    for number in 0..cases(3_000) {
-        let mut history = random::<S>(&mut Key::new(number, name).stream(), mode);
-        if tie == Tie::Process {
+    for seed in 0..case_count(3_000) {
+        let mut history = random_history::<S>(&mut Key::new(seed, name).stream(), mode);
+        if ordering == TxnOrdering::Process {
             share_clients(&mut history);
         }
         let judged = judge::judge(&config, &history);
-        let shown = || format!("{name} {number}: {:?}\n{history:#?}", judged.problems);
-        match (is_serializable(&history, tie), judged.strict) {
-            (true, Verdict::Pass | Verdict::Unknown) => right += 1,
-            (false, Verdict::Fail) => wrong += 1,
+        let details = || format!("{name} {seed}: {:?}\n{history:#?}", judged.problems);
+        match (is_serializable(&history, ordering), judged.strict) {
+            (true, Verdict::Pass | Verdict::Unknown) => valid += 1,
+            (false, Verdict::Fail) => invalid += 1,
             (false, Verdict::Pass | Verdict::Unknown) => missed += 1,
-            (true, Verdict::Fail) => panic!("the judge is too strict; {}", shown()),
+            (true, Verdict::Fail) => panic!("the judge is too strict; {}", details()),
         }
-        let knows_all = S::NAME == Lists::NAME || mode == Writes::AfterReads;
-        assert!(missed == 0 || !knows_all, "the judge is too lenient; {}", shown());
+        let is_complete = S::NAME == Lists::NAME || mode == Writes::AfterReads;
+        assert!(missed == 0 || !is_complete, "the judge is too lenient; {}", details());
     }
-    (right, wrong, missed)
+    (valid, invalid, missed)
 }
 
 #[test]
 fn the_judge_agrees_with_a_search_of_all_orders() {
     for model in [Model::StrictSerializable, Model::StrongSessionSerializable] {
-        let lists = agree::<Lists>("lists", Writes::Blind, model);
-        let registers = agree::<Registers>("regs", Writes::AfterReads, model);
-        for (right, wrong, _) in [lists, registers] {
-            assert!(right > 1_000 && wrong > 500, "{right} right, {wrong} wrong, {model:?}");
+        let lists = compare_with_search::<Lists>("lists", Writes::Blind, model);
+        let registers = compare_with_search::<Registers>("regs", Writes::AfterReads, model);
+        for (valid, invalid, _) in [lists, registers] {
+            assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong, {model:?}");
         }
     }
 }
 
 /// The order of blind writes is not always known. The judge still never rejects a correct history, and misses few errors.
 #[test]
-fn of_blind_writes_the_judge_misses_little() {
+fn the_judge_misses_few_errors_with_blind_writes() {
     for model in [Model::StrictSerializable, Model::StrongSessionSerializable] {
-        let (right, wrong, missed) = agree::<Registers>("blind", Writes::Blind, model);
+        let (valid, invalid, missed) = compare_with_search::<Registers>("blind", Writes::Blind, model);
         assert!(
-            right > 1_000 && wrong > 500 && missed * 100 < wrong,
-            "{right} right, {wrong} wrong, {missed} missed, {model:?}"
+            valid > 1_000 && invalid > 500 && missed * 100 < invalid,
+            "{valid} right, {invalid} wrong, {missed} missed, {model:?}"
         );
     }
 }

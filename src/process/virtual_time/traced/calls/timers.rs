@@ -1,7 +1,7 @@
 //! System calls that set, read and create timers.
 
-use super::Call;
-use crate::process::virtual_time::traced::alarms::{AlarmCall, Timer};
+use super::Syscall;
+use crate::process::virtual_time::traced::alarms::{AlarmCall, KernelTimer};
 use crate::process::virtual_time::traced::time::ClockKind;
 
 pub(super) const GETITIMER: i64 = 36;
@@ -34,11 +34,11 @@ pub(super) const TIMERS: [i64; 12] = [
     TIMERFD_GETTIME,
 ];
 
-impl Call {
+impl Syscall {
     /// Returns what the call does with a timer, if anything.
-    pub(in crate::process::virtual_time::traced) fn alarm(&self) -> Option<AlarmCall> {
+    pub(in crate::process::virtual_time::traced) fn as_alarm_call(&self) -> Option<AlarmCall> {
         /// Maximum `which` of setitimer(2).
-        const OF_PROCESS: u64 = 2;
+        const ITIMER_PROF: u64 = 2;
         const ABSOLUTE: u64 = 1;
         let [first, second, third, fourth, ..] = self.arguments;
         let id = first as i32;
@@ -47,48 +47,53 @@ impl Call {
             is_absolute: second & ABSOLUTE != 0,
             new: third,
             old: fourth,
-            part: 1,
+            unit: 1,
         };
         match self.number {
             ALARM => Some(AlarmCall::SetSeconds(u64::from(first as u32))),
-            SETITIMER if first <= OF_PROCESS => Some(AlarmCall::Set {
-                timer: Timer::OfProcess(first),
+            SETITIMER if first <= ITIMER_PROF => Some(AlarmCall::Set {
+                timer: KernelTimer::OfProcess(first),
                 is_absolute: false,
                 new: second,
                 old: third,
-                part: 1_000,
+                unit: 1_000,
             }),
-            GETITIMER if first <= OF_PROCESS => {
-                Some(AlarmCall::Get { timer: Timer::OfProcess(first), at: second, part: 1_000 })
+            GETITIMER if first <= ITIMER_PROF => {
+                Some(AlarmCall::Get { timer: KernelTimer::OfProcess(first), address: second, unit: 1_000 })
             }
-            TIMER_CREATE => Some(AlarmCall::Create { clock: ClockKind::of(first), event: second, id: third }),
-            TIMER_SETTIME => Some(set(Timer::Created(id))),
-            TIMER_GETTIME => Some(AlarmCall::Get { timer: Timer::Created(id), at: second, part: 1 }),
+            TIMER_CREATE => {
+                Some(AlarmCall::Create { clock: ClockKind::from_id(first), event: second, id: third })
+            }
+            TIMER_SETTIME => Some(set(KernelTimer::Created(id))),
+            TIMER_GETTIME => {
+                Some(AlarmCall::Get { timer: KernelTimer::Created(id), address: second, unit: 1 })
+            }
             TIMER_GETOVERRUN => Some(AlarmCall::Overruns(id)),
             TIMER_DELETE => Some(AlarmCall::Delete(id)),
-            TIMERFD_SETTIME => Some(set(Timer::File(id))),
-            TIMERFD_GETTIME => Some(AlarmCall::Get { timer: Timer::File(id), at: second, part: 1 }),
+            TIMERFD_SETTIME => Some(set(KernelTimer::File(id))),
+            TIMERFD_GETTIME => {
+                Some(AlarmCall::Get { timer: KernelTimer::File(id), address: second, unit: 1 })
+            }
             _ => None,
         }
     }
 
-    /// Builds a call that makes a timerfd expire. `times` is the address of the number of expirations that the program will read from the
+    /// Builds a call that makes a timerfd expire. `ticks` is the address of the number of expirations that the program will read from the
     /// file.
-    pub(in crate::process::virtual_time::traced) fn expire_file(file: i32, times: u64) -> Call {
+    pub(in crate::process::virtual_time::traced) fn expire_timerfd(fd: i32, ticks: u64) -> Syscall {
         const IOCTL: i64 = 16;
-        /// The request `TFD_IOC_SET_TICKS`.
-        const SET_TIMES: u64 = 0x4008_5400;
-        Call { number: IOCTL, arguments: [file as u64, SET_TIMES, times, 0, 0, 0] }
+        const TFD_IOC_SET_TICKS: u64 = 0x4008_5400;
+        Syscall { number: IOCTL, arguments: [fd as u64, TFD_IOC_SET_TICKS, ticks, 0, 0, 0] }
     }
 
     /// Builds a call that sets a timerfd. `time` is the address of a `struct itimerspec`.
-    pub(in crate::process::virtual_time::traced) fn set_file_timer(file: i32, time: u64) -> Call {
-        Call { number: TIMERFD_SETTIME, arguments: [file as u64, 0, time, 0, 0, 0] }
+    pub(in crate::process::virtual_time::traced) fn set_timerfd(fd: i32, time: u64) -> Syscall {
+        Syscall { number: TIMERFD_SETTIME, arguments: [fd as u64, 0, time, 0, 0, 0] }
     }
 
     /// Returns a copy of this timerfd_settime(2) call that only disarms the timer. `zeros` is an address of 32 zero bytes.
-    pub(in crate::process::virtual_time::traced) fn without_time(&self, zeros: u64) -> Call {
-        self.with(2, zeros).with(3, 0)
+    pub(in crate::process::virtual_time::traced) fn to_disarm(&self, zeros: u64) -> Syscall {
+        self.with_argument(2, zeros).with_argument(3, 0)
     }
 
     /// Whether the call creates a timer with a file descriptor.

@@ -1,0 +1,127 @@
+//! Names that public items had in released versions. Each module re-exports its part, so that old programs compile. New code does not use them.
+
+pub(crate) mod figure {
+    #[doc(hidden)]
+    pub use crate::base::figure::Prominence as Place;
+}
+pub(crate) mod id {
+    #[doc(hidden)]
+    pub use crate::base::id::MAX_NODES as MOST_NODES;
+}
+pub(crate) mod rng {
+    #[doc(hidden)]
+    pub use crate::base::rng::OccurrenceCounter as Tally;
+}
+pub(crate) mod topology {
+    #[doc(hidden)]
+    pub use crate::base::topology::Adjacency as Layout;
+}
+pub(crate) mod stdio {
+    #[doc(hidden)]
+    pub use crate::node::stdio::{
+        ExtraRequestHandler as Aside, MAX_QUEUED_BYTES as MOST_WAITING_BYTES,
+        MAX_QUEUED_LINES as MOST_WAITING_LINES,
+    };
+}
+pub(crate) mod wire {
+    #[doc(hidden)]
+    pub use crate::node::wire::{
+        CheckedVariants as Seen, NotSerializable as Stranded, check_round_trip as crossed,
+    };
+}
+pub(crate) mod flood {
+    #[doc(hidden)]
+    pub use crate::protocol::flood::InlineList as Few;
+}
+pub(crate) mod explore {
+    #[doc(hidden)]
+    pub use crate::run::explore::SearchOrder as First;
+}
+pub(crate) mod run {
+    #[doc(hidden)]
+    pub use crate::run::RepeatedRuns as Trials;
+}
+pub(crate) mod why {
+    #[doc(hidden)]
+    pub use crate::run::why::{ReplayOutcome as Fate, SearchBudget as Effort};
+}
+pub(crate) mod document {
+    #[doc(hidden)]
+    pub use crate::scenario::document::{ItemOrigin as Place, ScenarioError as Misfit};
+}
+pub(crate) mod expect {
+    #[doc(hidden)]
+    pub use crate::scenario::expect::valid_bounds as good;
+}
+pub(crate) mod scenario {
+    #[doc(hidden)]
+    pub use crate::scenario::MAX_NODES as MOST_NODES;
+}
+pub(crate) mod deviations {
+    #[doc(hidden)]
+    pub use crate::sim::deviations::{
+        InjectionPointId as Decided, InjectionTarget as What, InputSource as Whence, NodeOutage as Spell,
+    };
+}
+pub(crate) mod sim {
+    #[doc(hidden)]
+    pub use crate::sim::{
+        Envelope as Passage, InjectionPoint as Decision, MultiObserver as Several, Observer as Onlooker,
+        RunOutcome as Stop, TraceEvent as Record,
+    };
+}
+pub(crate) mod network {
+    #[doc(hidden)]
+    pub use crate::sim::network::LinkOverride as LinkChange;
+}
+pub(crate) mod durable_copies {
+    #[doc(hidden)]
+    pub use crate::watch::durable_copies::DurableCopies as Disks;
+}
+pub(crate) mod watch {
+    #[doc(hidden)]
+    pub use crate::watch::{
+        durable_copies as disks, lost_values as stories, sequence_diagram as lanes, trace_reader as kept,
+    };
+}
+pub(crate) mod recording {
+    #[doc(hidden)]
+    pub use crate::watch::recording::{
+        Lifecycle as Life, RecordedFault as Spell, UpdateKind as How, ValueUpdate as News,
+    };
+}
+pub(crate) mod spread {
+    #[doc(hidden)]
+    pub use crate::watch::recording::spread::ValueSpread as Course;
+}
+pub(crate) mod sequence_diagram {
+    #[doc(hidden)]
+    pub use crate::watch::sequence_diagram::SequenceDiagram as Lanes;
+}
+pub(crate) mod trace {
+    #[doc(hidden)]
+    pub use crate::watch::trace::cause_name as word;
+}
+pub(crate) mod trace_reader {
+    #[doc(hidden)]
+    pub use crate::watch::trace_reader::{TraceReader as Kept, replay_trace as tell};
+}
+pub(crate) mod deliveries {
+    #[doc(hidden)]
+    pub use crate::workload::deliveries::PropagationLog as Deliveries;
+}
+pub(crate) mod load {
+    #[doc(hidden)]
+    pub use crate::workload::load::ClientAssignment as Turns;
+}
+pub(crate) mod workload {
+    #[doc(hidden)]
+    pub use crate::workload::{
+        ClientSession as Memory, EventCollector as Witness, FaultClass as Trouble, HistoryIndex as Stamp,
+        ReadOrWrite as Effects, ResponseAction as Heard, RunContext as Facts,
+    };
+}
+pub(crate) mod kind {
+    #[doc(hidden)]
+    pub use crate::workload::txn::kind::TxnOrdering as Tie;
+}

@@ -1,0 +1,56 @@
+//! Names that public items had in released versions. Each module re-exports its part, so that old programs compile. New code does not use them.
+
+pub(crate) mod picture {
+    #[doc(hidden)]
+    pub use crate::picture::RunView as Look;
+}
+pub(crate) mod rumour {
+    #[doc(hidden)]
+    pub use crate::picture::rumour::FanoutSeries as Way;
+}
+#[cfg(unix)]
+pub(crate) mod process {
+    #[doc(hidden)]
+    pub use crate::process::{
+        ErasedWorkload as Judge, ExternalNode as Foreign, ProgramPool as Company,
+        command_of_process as same_as, size_and_absent as absent, stop_then_exec as hold_still_and_become,
+    };
+}
+pub(crate) mod report {
+    #[doc(hidden)]
+    pub use crate::run::report::{
+        ReportSummary as Told, ReportedFigure as Shown, ReportedProblem as Trouble,
+    };
+}
+pub(crate) mod sweep {
+    #[doc(hidden)]
+    pub use crate::run::sweep::FAULT_EVENTS as SOMETIMES;
+}
+pub(crate) mod checksum {
+    #[doc(hidden)]
+    pub use crate::run::sweep::checksum::{verify_checksum as opened, with_checksum as sealed};
+}
+pub(crate) mod compare {
+    #[doc(hidden)]
+    pub use crate::run::sweep::compare::ComparedRuns as Side;
+}
+pub(crate) mod folder {
+    #[doc(hidden)]
+    pub use crate::run::sweep::folder::{FolderState as Found, read_available as look};
+}
+pub(crate) mod manifest {
+    #[doc(hidden)]
+    pub use crate::run::sweep::manifest::format_seeds as told;
+}
+pub(crate) mod merge {
+    #[doc(hidden)]
+    pub use crate::run::sweep::merge::read_parts as whole;
+}
+pub(crate) mod survey {
+    #[doc(hidden)]
+    pub use crate::run::sweep::survey::SweepSummary as Survey;
+}
+pub(crate) mod vary {
+    #[doc(hidden)]
+    pub use crate::run::sweep::vary::{MAX_GRID_POINTS as MOST_POINTS, format_unquoted as shown};
+}
