@@ -67,12 +67,12 @@ impl DualHasher {
 }
 
 /// The state of an unfinished hash.
-pub trait Chain {
+pub trait HashState {
     fn absorb(&mut self, word: u64);
     fn finalize(&self) -> u64;
 }
 
-impl Chain for u64 {
+impl HashState for u64 {
     #[inline]
     fn absorb(&mut self, word: u64) {
         *self = fold(self.rotate_left(23) ^ word);
@@ -83,7 +83,7 @@ impl Chain for u64 {
     }
 }
 
-impl Chain for (u64, u64) {
+impl HashState for (u64, u64) {
     #[inline]
     fn absorb(&mut self, word: u64) {
         self.0.absorb(word);
@@ -95,7 +95,7 @@ impl Chain for (u64, u64) {
     }
 }
 
-impl<C: Chain> Hasher for Words<C> {
+impl<C: HashState> Hasher for Words<C> {
     #[inline]
     fn finish(&self) -> u64 {
         self.0.finalize()

@@ -90,56 +90,35 @@ impl<'a, N: Node> Context<'a, N> {
     /// Otherwise it draws about one random number for each peer, and draws again if the number selects an excluded or absent node. So if a
     /// node is removed from the cluster, the other picks stay the same.
     pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
-        if picked.is_empty() && self.can_pick_few(k, except) {
-            return self.pick_few(k, except, picked);
-        }
+        self.sample_peers(k, except, picked, 0);
+    }
+
+    /// Appends up to `k` random peers to `list`, other than `except` and those in `list[start..]`.
+    #[inline]
+    fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let (me, members) = (self.me(), self.nodes());
-        let is_excluded = |node: NodeId, picked: &[NodeId]| {
-            node == me || Some(node) == except || !members.contains(node) || picked.contains(&node)
-        };
-        let count_peer = |node: NodeId| usize::from(node != me && members.contains(node));
-        let except_count = except.filter(|node| !picked.contains(node)).map_or(0, count_peer);
-        let excluded = picked.iter().map(|node| count_peer(*node)).sum::<usize>() + except_count;
-        let available = members.present() as usize - usize::from(members.contains(me)) - excluded;
-        let target_len = picked.len() + k.min(available);
-        if k >= available {
-            let rest: Vec<NodeId> = members.iter().filter(|node| !is_excluded(*node, picked)).collect();
-            picked.extend(rest);
-        } else if target_len * 2 > members.count() as usize {
-            let mut shuffled: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
-            self.rng().shuffle(&mut shuffled);
-            shuffled.retain(|node| !is_excluded(*node, picked));
-            picked.extend(&shuffled[..target_len - picked.len()]);
-        }
-        if picked.len() < target_len {
-            let stream = self.rng();
-            while picked.len() < target_len {
-                let node = NodeId(stream.below(u64::from(members.count())) as u32);
-                if !is_excluded(node, picked) {
-                    picked.push(node);
-                }
-            }
-        }
-    }
-
-    /// Returns whether [`pick_few`](Context::pick_few) can be used: no node is absent, and `k` is so small that few draws must be repeated.
-    fn can_pick_few(&self, k: usize, except: Option<NodeId>) -> bool {
-        let nodes = self.nodes();
-        nodes.present() == nodes.count() && 2 * (k + 2) <= nodes.count() as usize && except != Some(self.me())
-    }
-
-    /// A faster version of [`pick_peers`](Context::pick_peers) for few peers, with the same draws. It may pick peers that are already in
-    /// `list`.
-    fn pick_few(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>) {
-        let (me, count) = (self.me(), u64::from(self.nodes().count()));
         let except = except.unwrap_or(me);
+        let is_peer = |node: NodeId| node != me && node != except && members.contains(node);
+        let is_free = |node: NodeId, list: &[NodeId]| is_peer(node) && !list[start..].contains(&node);
+        let excluded = usize::from(members.contains(me))
+            + usize::from(except != me && members.contains(except))
+            + list[start..].iter().filter(|node| is_peer(**node)).count();
+        let available = members.present() as usize - excluded;
+        let target_len = list.len() + k.min(available);
+        if k >= available || 2 * (target_len - start) > members.count() as usize {
+            // Rejection sampling would repeat too many draws.
+            let mut candidates: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+            if k < available {
+                self.rng().shuffle(&mut candidates);
+            }
+            candidates.retain(|node| is_free(*node, list));
+            return list.extend(&candidates[..k.min(available)]);
+        }
         // While the generator is a local variable, the compiler can keep its state in registers during the loop.
         let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
-        let start = list.len();
-        list.reserve(k);
-        while list.len() < start + k {
-            let node = NodeId(stream.below(count) as u32);
-            if node != me && node != except && !list[start..].contains(&node) {
+        while list.len() < target_len {
+            let node = NodeId(stream.below(members.count().into()) as u32);
+            if is_free(node, list) {
                 list.push(node);
             }
         }
@@ -163,20 +142,14 @@ impl<'a, N: Node> Context<'a, N> {
     pub fn send_to_peers(&mut self, k: usize, except: Option<NodeId>, message: N::Message) -> usize {
         let mut receivers = std::mem::take(&mut self.outbox.receivers);
         let start = receivers.len();
-        if self.can_pick_few(k, except) {
-            self.pick_few(k, except, &mut receivers);
-        } else {
-            let mut picked = Vec::new();
-            self.pick_peers(k, except, &mut picked);
-            receivers.append(&mut picked);
-        }
+        self.sample_peers(k, except, &mut receivers, start);
         let count = receivers.len() - start;
         // A message with one receiver is moved, not copied.
         let single = if count == 1 { receivers.pop() } else { None };
         self.outbox.receivers = receivers;
         match single {
             Some(to) => self.outbox.push(Effect::Send(to, message)),
-            None if count > 0 => self.outbox.effects.push(QueuedEffect::Tell(count as u32, message)),
+            None if count > 0 => self.outbox.effects.push(QueuedEffect::SendToMany(count as u32, message)),
             None => {}
         }
         count

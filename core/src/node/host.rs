@@ -123,7 +123,7 @@ pub struct Outbox<N: Node> {
 pub enum QueuedEffect<N: Node> {
     /// Send a message to the next receivers in [`Outbox::receivers`]. The first field is the number of receivers. The message is stored
     /// once for all of them.
-    Tell(u32, N::Message),
+    SendToMany(u32, N::Message),
     /// Report an event to observers of the run.
     Emit(EventOf<N>),
     /// Any other effect. `None` after the host has taken it.
@@ -178,7 +178,7 @@ impl<N: Node> Outbox<N> {
         let (mut receivers, mut effects) = (self.receivers.into_iter(), Vec::new());
         for effect in self.effects {
             match effect {
-                QueuedEffect::Tell(count, message) => {
+                QueuedEffect::SendToMany(count, message) => {
                     let receivers = receivers.by_ref().take(count as usize);
                     effects.extend(receivers.map(|to| Effect::Send(to, message.clone())));
                 }

@@ -8,16 +8,14 @@ use std::sync::Arc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::Envelope;
 use super::network::Delivery;
-use super::pending::{ScheduledEvent, Slab};
+use super::pending::Slab;
 use super::regions::RegionLinks;
-use super::{Cause, Envelope, Sim};
 use crate::base::bit_rate::BitRate;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::wire::{Payload, line_length};
-use crate::node::{EventOf, Node};
-use crate::workload::EventCollector;
 
 /// Limits of how much can be sent in a second.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -48,7 +46,7 @@ pub(super) struct SendQueues {
     /// For each pair of regions, the time from which on the link between them is free.
     links: BTreeMap<RegionRoute, Time>,
     /// Messages that their nodes send to another region. Each one reaches the link between the regions once its node has sent it.
-    uplinks: Slab<Uplink>,
+    pub(super) uplinks: Slab<Uplink>,
     line_buffer: Vec<u8>,
 }
 
@@ -57,17 +55,17 @@ type RegionRoute = (usize, usize);
 
 /// A message that its node is still sending, on its way to a link between regions.
 #[derive(Clone, Copy, Debug)]
-struct Uplink {
-    link: RegionRoute,
+pub(super) struct Uplink {
+    pub(super) link: RegionRoute,
     /// How long the link needs for the message.
-    send_time: Span,
+    pub(super) send_time: Span,
     /// The slot of the message, and its delivery if it need not wait for the link. `None` if the message will be lost. It needs bandwidth all the same.
-    message: Option<(u32, Delivery)>,
+    pub(super) message: Option<(u32, Delivery)>,
 }
 
 /// The result of queueing a message for bandwidth.
 #[derive(Clone, Copy, Debug)]
-enum SendOutcome {
+pub(super) enum SendOutcome {
     /// The message has been sent after this time.
     SentAfter(Span),
     /// The message reaches a link between regions at this time, and the link needs this long for it.
@@ -95,7 +93,11 @@ impl SendQueues {
     }
 
     /// Adds a message to the queue of its node, and to that of a link between regions if the message reaches the link at once.
-    fn send(&mut self, Envelope { src, dst, sent: now }: Envelope, message: &dyn Payload) -> SendOutcome {
+    pub(super) fn send(
+        &mut self,
+        Envelope { src, dst, sent: now }: Envelope,
+        message: &dyn Payload,
+    ) -> SendOutcome {
         let bytes = line_length(&mut self.line_buffer, src, dst, message);
         let mut leaves_at = now;
         if let Some(rate) = self.limits.node {
@@ -124,7 +126,7 @@ impl SendQueues {
 
     /// Adds a message to the queue of a link between regions, which sends messages in the order in which they reach it. Returns how long the
     /// message waits for the link, or `None` if that is too long.
-    fn enter_link(&mut self, link: RegionRoute, now: Time, send_time: Span) -> Option<Span> {
+    pub(super) fn enter_link(&mut self, link: RegionRoute, now: Time, send_time: Span) -> Option<Span> {
         let free_at = self.links.entry(link).or_default();
         let start = now.max(*free_at);
         let wait = start.since(now);
@@ -136,94 +138,14 @@ impl SendQueues {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Sends a message when bandwidth is limited or deviations may apply. `planned` is its delivery without either.
-    #[cold]
-    #[inline(never)]
-    pub(super) fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
-        let Envelope { src, dst, .. } = envelope;
-        let sending = match &mut self.send_queues {
-            None => SendOutcome::SentAfter(Span::ZERO),
-            Some(queues) => queues.send(envelope, &message),
-        };
-        let mut delivery = match sending {
-            SendOutcome::Overflow => Delivery::Lost,
-            SendOutcome::SentAfter(wait) => planned.delayed_by(wait),
-            SendOutcome::ReachesLink(leaves_at, _, send_time) => {
-                planned.delayed_by(leaves_at.since(self.now) + send_time)
-            }
-        };
-        if self.send_queues.is_some() && !matches!(sending, SendOutcome::ReachesLink(..)) {
-            delivery = self.network.enforce_fifo(src, dst, delivery);
-        }
-        if self.fault_injector.is_some() {
-            // A deviation may deliver a message that would have been dropped.
-            delivery = self.inject_message_fault(src, dst, delivery);
-        }
-        let message = match (delivery, sending) {
-            (Delivery::Lost, SendOutcome::Overflow) => {
-                return self.drop_unsent(envelope, &message);
-            }
-            (Delivery::Lost, SendOutcome::SentAfter(_) | SendOutcome::ReachesLink(..)) => {
-                self.drop_message(envelope, Cause::Loss, &message);
-                None
-            }
-            (Delivery::Once(_) | Delivery::Twice(..), _) => Some(self.in_flight.insert((envelope, message))),
-        };
-        let message = message.map(|slot| (slot, delivery));
-        if let (SendOutcome::ReachesLink(leaves_at, link, send_time), Some(queues)) =
-            (sending, &mut self.send_queues)
-        {
-            let uplink = queues.uplinks.insert(Uplink { link, send_time, message });
-            self.queue.push(leaves_at, ScheduledEvent::ReachLink(uplink).into());
-        } else if let Some((slot, delivery)) = message {
-            self.schedule_slot(slot, delivery);
-        }
-    }
-
-    /// Passes a message from its node to a link between regions.
-    pub(super) fn reach_link(&mut self, uplink: u32) {
-        let Some(queues) = &mut self.send_queues else { return };
-        let Uplink { link, send_time, message } = queues.uplinks.remove(uplink);
-        let wait = queues.enter_link(link, self.now, send_time);
-        let Some((slot, delivery)) = message else { return };
-        let Some(wait) = wait else {
-            let (envelope, message) = self.in_flight.remove(slot);
-            return self.drop_unsent(envelope, &message);
-        };
-        let envelope = self.in_flight.get(slot).0;
-        let delayed = self.network.enforce_fifo(envelope.src, envelope.dst, delivery.delayed_by(wait));
-        if let Some(injector) = &mut self.fault_injector {
-            injector.postpone(envelope, delivery, delayed);
-        }
-        self.schedule_slot(slot, delayed);
-    }
-
-    /// Schedules the delivery of a message that is stored in a slot.
-    fn schedule_slot(&mut self, slot: u32, delivery: Delivery) {
-        let envelope = self.in_flight.get(slot).0;
-        match delivery {
-            Delivery::Lost => unreachable!("a lost message has no slot"),
-            Delivery::Once(due) => self.schedule_stored(due, envelope, slot),
-            Delivery::Twice(due, copy_due) => {
-                self.counters.duplicated += 1;
-                self.schedule_stored(due, envelope, slot);
-                let copy = self.in_flight.get(slot).clone();
-                let copy = self.in_flight.insert(copy);
-                self.schedule_stored(copy_due, envelope, copy);
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::base::id::{ClientId, NodeSet};
-    use crate::node::{Call, Context, Interface};
+    use crate::node::{Call, Context, Interface, Node};
     use crate::sim::network::Latency;
     use crate::sim::regions::RegionLink;
-    use crate::sim::{Observer, Setup, TraceEvent};
+    use crate::sim::{Cause, Observer, Setup, Sim, TraceEvent};
     use crate::workload::{Operation, Phase, ReadOrWrite};
 
     /// A node that sends texts to other nodes.

@@ -7,6 +7,7 @@ use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKi
 use super::pending::{Alarm, PackedEvent, ScheduledEvent};
 use super::{Envelope, RunOutcome, Sim};
 use crate::base::id::{Members, NodeId};
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
 use crate::workload::{Entry, EventCollector, Operation};
@@ -26,31 +27,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> ClusterState<N> for Sim<'_, N, W> {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Starts the nodes. Faults scheduled at time 0 begin before the nodes start.
-    pub fn start_nodes(&mut self) {
-        if !std::mem::replace(&mut self.booted, true) {
-            self.boot();
-        }
-    }
-
     /// Processes the next event that is due at `deadline` or earlier. Returns `false` if there is no such event.
     ///
     /// # Panics
     /// If time does not advance, or if a payload cannot be sent over the wire.
     pub fn process_next(&mut self, deadline: Time) -> bool {
         assert!(
-            self.instant_events <= self.livelock_threshold || !self.is_livelocked(),
+            self.livelock.instant_events <= self.livelock.threshold || !self.is_livelocked(),
             "livelock: at {}, events cause each other without end, so the virtual time does not advance",
             self.now
         );
         if let Some(error) = self.serialization_check.error() {
             panic!("{error}");
         }
-        self.limit = self.next_transition().min(deadline + Span::from_nanos(1));
-        if let Some((time, event)) = self.queue.pop_before(self.limit) {
+        self.bounds.next_check = self.next_transition().min(deadline + Span::from_nanos(1));
+        if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.advance_to(time);
             match event.unpack() {
-                Ok((slot, dst)) => self.deliver_fast_path(slot, dst),
+                Ok((slot, dst)) => self.deliver_slow_path(slot, dst),
                 Err(event) => self.process_event(event),
             }
             return true;
@@ -65,14 +59,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Runs like [`run`](Sim::run), and calls `check` after each recorded event. Returns `None` if `check` returned `false`, which stops the run.
     pub fn run_with_checks(&mut self, mut check: impl FnMut(&Self) -> bool) -> Option<RunOutcome> {
-        let max_events = self.max_events;
+        let max_events = self.bounds.max_events;
         loop {
             // This limit stops `run` after one event, without any cost for runs that are not checked.
-            self.max_events = max_events.min(self.counters.events + 1);
+            self.bounds.max_events = max_events.min(self.counters.events + 1);
             let outcome = self.run();
             let is_step_limit =
                 matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
-            self.max_events = max_events;
+            self.bounds.max_events = max_events;
             if !check(self) {
                 return None;
             }
@@ -102,11 +96,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Schedules the start of a fault whose end is not known yet. Returns the fault's index in the schedule.
     pub fn add_fault(&mut self, at: Time, fault: FaultKind) -> usize {
-        let index = self.faults.len();
-        self.faults.push(Fault { at, lasts: None, fault });
-        self.cut_by.push(0);
+        let index = self.faults.all.len();
+        self.faults.all.push(Fault { at, lasts: None, fault });
+        self.faults.cut_by.push(0);
         insert_transition(
-            &mut self.fault_transitions,
+            &mut self.faults.transitions,
             FaultTransition { at, side: TransitionKind::Begin, fault: index },
         );
         index
@@ -114,22 +108,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Schedules the end of a fault.
     pub fn end_fault_at(&mut self, fault: usize, at: Time) {
-        let entry = &mut self.faults[fault];
+        let entry = &mut self.faults.all[fault];
         entry.lasts = Some(at.since(entry.at));
         insert_transition(
-            &mut self.fault_transitions,
+            &mut self.faults.transitions,
             FaultTransition { at, side: TransitionKind::End, fault },
         );
     }
 
     /// Returns the faults in the form that judges use.
     pub fn fault_history(&self) -> FaultHistory<'_> {
-        FaultHistory { faults: &self.faults, members: &self.members, storm_end: self.storm_end }
+        FaultHistory { faults: &self.faults.all, members: &self.members, storm_end: self.faults.storm_end }
     }
 
     /// Returns all faults, including those that are over.
     pub fn faults(&self) -> &[Fault] {
-        &self.faults
+        &self.faults.all
     }
 
     /// Returns the messages in flight between nodes with their due times, earliest first. A message that its node is still sending may arrive later,
@@ -145,7 +139,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Some((due, *envelope, message))
         };
         let mut messages: Vec<_> = self.queue.iter().filter_map(message).collect();
-        messages.sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
+        sort::by_key(&mut messages, |(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
         messages
     }
 
@@ -158,7 +152,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             (*host == node && timers.is_pending(*timer, *generation)).then_some((due, *timer))
         };
         let mut timers: Vec<_> = self.queue.iter().filter_map(timer).collect();
-        timers.sort_by_key(|(due, _)| *due);
+        sort::by_key(&mut timers, |(due, _)| *due);
         timers
     }
 }

@@ -9,7 +9,8 @@ use super::digest::{rejection_parts, response_hashes};
 use super::host::{NodeState, QueuedInput};
 use super::network::RpcDirection;
 use super::pending::ScheduledEvent;
-use super::{Sim, TraceEvent, fold_digest};
+use super::digest::fold_digest;
+use super::{Sim, TraceEvent};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::wire::Payload;
 use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
@@ -116,18 +117,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         // response. So the trace event of this response needs a hash of its own.
         let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
-        if !self.skips_digest && (answer.is_err() || has_sessions) {
+        if !self.digest.is_skipped && (answer.is_err() || has_sessions) {
             let hash = event.hash(self.now, &answer.as_ref().map_err(rejection_parts));
-            self.digest = fold_digest(self.digest, hash);
+            self.digest.events = fold_digest(self.digest.events, hash);
         }
         self.notify_observer(event);
         self.clients.answer(operation, answer, self.now);
         if has_sessions {
             self.dispatch_next_client_op();
-        } else if !self.skips_digest
+        } else if !self.digest.is_skipped
             && let Some((event_hash, entry_hash)) = response_hashes(self.now, self.clients.entry(operation))
         {
-            self.digest = fold_digest(self.digest, event_hash);
+            self.digest.events = fold_digest(self.digest.events, event_hash);
             self.clients.store_hash(operation, entry_hash);
         }
     }

@@ -8,60 +8,12 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::network::Profile;
-use super::pending::ScheduledEvent;
-use super::{Cause, Sim};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::service::Service;
-use crate::node::{EventOf, Node};
-use crate::workload::EventCollector;
-
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    fn deliverers(&mut self) -> &mut Deliverers {
-        self.deliverers.as_mut().expect("deliverers are used only in the profile \"maelstrom\"")
-    }
-
-    /// Adds an item to the queue of a node.
-    pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
-        if self.deliverers().enqueue(node, deadline, item) {
-            self.take_next(node);
-        }
-    }
-
-    /// Takes the next item from the queue of an idle deliverer and schedules its delivery. Drops messages whose link is cut.
-    fn take_next(&mut self, node: NodeId) {
-        while let Some((deadline, item)) = self.deliverers().next(node) {
-            if let DeliveryItem::Message(slot) = item {
-                let src = self.in_flight.get(slot).0.src;
-                if let Some(fault) = self.network.cut(src, node) {
-                    let (envelope, message) = self.in_flight.remove(slot);
-                    self.drop_message(envelope, Cause::Cut(fault), &message);
-                    continue;
-                }
-            }
-            self.deliverers().hold(node, item);
-            let due = self.now + hold_time(deadline, self.now);
-            return self.queue.push(due, ScheduledEvent::FinishDelivery(node).into());
-        }
-    }
-
-    /// Delivers the item that a deliverer holds, and takes the next item.
-    pub(super) fn finish_delivery(&mut self, node: NodeId) {
-        match self.deliverers().take_held(node) {
-            DeliveryItem::Message(slot) => {
-                let (envelope, message) = self.in_flight.remove(slot);
-                self.handle_arrival(envelope, message);
-            }
-            DeliveryItem::Request(operation) => self.receive_request(operation as usize),
-            DeliveryItem::ServiceRequest(slot) => self.answer_service_request(slot),
-            DeliveryItem::ServiceResponse(slot) => self.deliver_service_response(slot),
-        }
-        self.take_next(node);
-    }
-}
 
 /// Returns how long a deliverer holds an item: the time until its deadline, rounded down to whole milliseconds.
-fn hold_time(deadline: Time, now: Time) -> Span {
+pub(super) fn hold_time(deadline: Time, now: Time) -> Span {
     Span::from_millis((deadline - now).as_millis())
 }
 

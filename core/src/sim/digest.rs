@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::fault::{Fault, FaultKind};
 use super::{Counters, Envelope, TraceEvent};
-use crate::base::hash::{DualHasher, WordHasher, absorb, stable_hash};
+use crate::base::hash::{DualHasher, WordHasher, absorb, fold, stable_hash};
 use crate::base::time::Time;
 use crate::node::Rejection;
 use crate::node::service::{Ask, Reply};
@@ -32,6 +32,31 @@ impl fmt::Display for Digest {
             Digest(hash) => f.pad(&format!("{hash:016x}")),
         }
     }
+}
+
+/// The digest of the events so far.
+#[derive(Clone)]
+pub(super) struct RunningDigest {
+    /// Hash state that contains the present time. The hashes of all events of this instant continue from it.
+    pub(super) time_hash: WordHasher,
+    pub(super) events: u64,
+    /// Whether events are not hashed. Searches that judge many runs need no digest of each.
+    pub(super) is_skipped: bool,
+}
+
+impl RunningDigest {
+    #[inline(always)]
+    pub(super) fn add(&mut self, event: &TraceEvent<'_>, payload: &impl Serialize) {
+        if !self.is_skipped {
+            self.events = fold_digest(self.events, event.hash_from(&self.time_hash, payload));
+        }
+    }
+}
+
+/// Folds the hash of one event into the digest.
+#[inline(always)]
+pub(super) const fn fold_digest(digest: u64, hash: u64) -> u64 {
+    fold(digest.rotate_left(17) ^ hash)
 }
 
 /// Number that identifies the event "a client receives a response" in its hash.

@@ -3,7 +3,10 @@
 //! At one instant, all faults begin and end first. Then the nodes that no other fault affects start or resume.
 
 use super::digest::hash_of_fault;
-use super::fault::{FaultKind, TransitionKind, end_pulses, insert_transition, next_pulse};
+use super::fault::{
+    Fault, FaultKind, FaultTransition, TransitionKind, end_pulses, insert_transition, next_pulse,
+    schedule_transitions,
+};
 use super::host::{NodeState, QueuedInput};
 use super::network::Override;
 use super::{Cause, Envelope, Sim, TraceEvent};
@@ -12,11 +15,33 @@ use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
+/// The faults of a run, and what they have caused so far.
+#[derive(Clone, Default)]
+pub(super) struct FaultSchedule {
+    pub(super) all: Vec<Fault>,
+    /// Future starts and ends of faults, the latest first.
+    pub(super) transitions: Vec<FaultTransition>,
+    pub(super) storm_end: Time,
+    /// For each fault, the number of messages that were dropped because it cut their links.
+    pub(super) cut_by: Vec<u64>,
+    pub(super) wipes: Vec<(NodeId, Time)>,
+    pub(super) crashes: Vec<(NodeId, Time)>,
+    /// The subset of `crashes` that were kills.
+    pub(super) kills: Vec<(NodeId, Time)>,
+}
+
+impl FaultSchedule {
+    pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
+        let transitions = schedule_transitions(&all, storm_end);
+        FaultSchedule { cut_by: vec![0; all.len()], all, transitions, storm_end, ..FaultSchedule::default() }
+    }
+}
+
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Begins and ends all faults of this instant. Then starts and resumes the nodes that no other fault affects.
     pub(super) fn apply_fault_transitions(&mut self, now: Time) {
         let mut ended_faults = Vec::new();
-        while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at == now) {
+        while let Some(transition) = self.faults.transitions.pop_if(|transition| transition.at == now) {
             match transition.side {
                 TransitionKind::Begin => self.begin_fault(transition.fault),
                 TransitionKind::Run => {
@@ -28,8 +53,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     ended_faults.push(transition.fault);
                 }
             }
-            if let Some(next) = next_pulse(&self.faults[transition.fault], transition, Span::ZERO) {
-                insert_transition(&mut self.fault_transitions, next);
+            if let Some(next) = next_pulse(&self.faults.all[transition.fault], transition, Span::ZERO) {
+                insert_transition(&mut self.faults.transitions, next);
             }
         }
         for fault in ended_faults {
@@ -38,7 +63,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     pub(super) fn begin_fault(&mut self, index: usize) {
-        let fault = self.faults[index].clone();
+        let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash_of_fault(&fault.fault));
         }
@@ -64,12 +89,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     fn end_fault(&mut self, index: usize) {
-        let fault = self.faults[index].clone();
+        let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
             self.record_rare(TraceEvent::FaultEnds(index, &fault), &());
         }
         if matches!(fault.fault, FaultKind::Busy(_)) {
-            end_pulses(&mut self.fault_transitions, index);
+            end_pulses(&mut self.faults.transitions, index);
         }
         self.network.end(index);
         self.clocks.end(index);
@@ -87,7 +112,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     fn for_each_host(&mut self, index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
-        let fault = self.faults[index].clone();
+        let fault = self.faults.all[index].clone();
         for id in fault.hosts_among(&self.members) {
             action(self, id, &fault.fault);
         }
@@ -105,10 +130,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if erase.is_some() {
             self.hosts[id.index()].wipe();
             self.counters.wipes += 1;
-            self.wipes.push((id, time));
+            self.faults.wipes.push((id, time));
             self.record_rare(TraceEvent::Wipe(id), &());
         } else if goes_down {
-            self.crashes.push((id, time));
+            self.faults.crashes.push((id, time));
             self.record_rare(TraceEvent::Crash(id), &());
         }
         for input in inbox {
@@ -132,9 +157,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Kills the process of a node, and keeps the first messages and requests that are sent to it until it starts again.
     fn kill(&mut self, id: NodeId) {
-        let old_len = self.crashes.len();
+        let old_len = self.faults.crashes.len();
         self.take_down(id, None);
-        self.kills.extend(&self.crashes[old_len..]);
+        self.faults.kills.extend(&self.faults.crashes[old_len..]);
         self.backlogs.open_queue(id);
     }
 

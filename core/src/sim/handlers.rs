@@ -104,7 +104,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut receivers = outbox.receivers.iter();
         for effect in &mut outbox.effects {
             match effect {
-                QueuedEffect::Tell(count, message) => {
+                QueuedEffect::SendToMany(count, message) => {
                     // All receivers are different. So it is enough to check once, before the first one, whether an earlier message of this
                     // instant may have used the same link.
                     let may_repeat = self.network.may_repeat();

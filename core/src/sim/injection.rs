@@ -158,7 +158,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Runs until the end of the recorded time range.
     pub fn run_recording(&mut self) -> RunOutcome {
-        self.stops_at =
+        self.bounds.stops_at =
             self.fault_injector.as_ref().map_or(Time::ZERO, |injector| injector.recorded_range.end);
         // This function shares the loop of `run`, because a second copy of the loop makes each event about 7% slower.
         self.run()
@@ -231,17 +231,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.record(TraceEvent::Deviates(index, deviation), deviation);
         let Some((side, fault)) = deviation.fault() else { return };
         // No fault lasts longer than the storm.
-        let end = fault.lasts.map_or(self.storm_end, |lasts| self.now + lasts).min(self.storm_end);
+        let end =
+            fault.lasts.map_or(self.faults.storm_end, |lasts| self.now + lasts).min(self.faults.storm_end);
         if self.now >= end {
             return;
         }
         let fault = {
-            self.faults.push(fault);
-            self.cut_by.push(0);
-            self.faults.len() - 1
+            self.faults.all.push(fault);
+            self.faults.cut_by.push(0);
+            self.faults.all.len() - 1
         };
         fault::insert_transition(
-            &mut self.fault_transitions,
+            &mut self.faults.transitions,
             FaultTransition { at: end, side: fault::TransitionKind::End, fault },
         );
         match side {
@@ -249,12 +250,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             // The fault begins after this input and before all other events of this instant.
             Side::After => {
                 fault::insert_transition(
-                    &mut self.fault_transitions,
+                    &mut self.faults.transitions,
                     FaultTransition { at: self.now, side: fault::TransitionKind::Begin, fault },
                 );
             }
         }
-        self.update_limit();
+        self.update_next_check();
     }
 
     /// Checks whether the last recorded input has changed its node's disk.

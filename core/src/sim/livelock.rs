@@ -10,8 +10,8 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-/// Number of events at one instant after which the run is checked for a livelock, unless set by [`livelock_threshold`](Sim::livelock_threshold).
-pub(super) const LIVELOCK_THRESHOLD: u64 = 1_000_000;
+/// Number of events at one instant after which the run is checked for a livelock, unless set by [`Sim::most_at_one_instant`].
+const LIVELOCK_THRESHOLD: u64 = 1_000_000;
 
 /// Maximum number of waves (rounds of events at one instant, each caused by the round before) for each node. On a line topology, each
 /// node adds a few steps to the longest chain of causes.
@@ -25,9 +25,24 @@ const MAX_MESSAGES_PER_LINK: u64 = 4;
 /// before it reaches the maximum number of waves.
 const MAX_MESSAGES_PER_EVENT: u64 = 4;
 
+/// The state of the search for a livelock at the present instant.
+#[derive(Clone, Copy)]
+pub(super) struct LivelockCheck {
+    pub(super) instant_events: u64,
+    /// Number of events at one instant from which on waves are counted.
+    pub(super) threshold: u64,
+    waves: Waves,
+}
+
+impl LivelockCheck {
+    pub(super) fn new() -> LivelockCheck {
+        LivelockCheck { instant_events: 0, threshold: LIVELOCK_THRESHOLD, waves: Waves::default() }
+    }
+}
+
 /// The waves of one instant: rounds of events, each caused by the round before.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Waves {
+struct Waves {
     time: Time,
     count: u64,
     /// Number of events of this instant when the last wave began or ended.
@@ -42,26 +57,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn is_livelocked(&mut self) -> bool {
-        if self.waves.time != self.now {
-            self.waves = Waves { time: self.now, ..Waves::default() };
+        if self.livelock.waves.time != self.now {
+            self.livelock.waves = Waves { time: self.now, ..Waves::default() };
         }
         // Begin a wave only if an event other than the end of the last wave has happened since.
-        if !self.waves.is_end_queued && self.instant_events > self.waves.events {
-            self.waves.is_end_queued = true;
-            self.waves.events = self.instant_events;
+        if !self.livelock.waves.is_end_queued && self.livelock.instant_events > self.livelock.waves.events {
+            self.livelock.waves.is_end_queued = true;
+            self.livelock.waves.events = self.livelock.instant_events;
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
         let nodes = u64::from(self.members.present());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
-        let max_messages = link_budget + MAX_MESSAGES_PER_EVENT * self.livelock_threshold;
-        self.waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES
+        let max_messages = link_budget + MAX_MESSAGES_PER_EVENT * self.livelock.threshold;
+        self.livelock.waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES
             || self.in_flight.len() as u64 > max_messages
     }
 
     /// Ends a wave: all events that were pending at its start have been processed.
     pub(super) fn end_wave(&mut self) {
-        self.waves.count += 1;
-        self.waves.events = self.instant_events;
-        self.waves.is_end_queued = false;
+        self.livelock.waves.count += 1;
+        self.livelock.waves.events = self.livelock.instant_events;
+        self.livelock.waves.is_end_queued = false;
     }
 }

@@ -1,17 +1,22 @@
-//! Sending and delivery of messages between nodes.
+//! The way of a message between nodes, from top to bottom: sent, delayed by bandwidth and deviations, passed through Maelstrom's pipe and
+//! deliverer, and then delivered, queued or dropped.
+//!
+//! All steps are here. The models that they ask for delays and losses are `network`, `bandwidth`, `injection`, `pipes` and `deliverer`.
 
 use std::borrow::Borrow;
 
 use super::backlog::CAPACITY;
+use super::bandwidth::{SendOutcome, Uplink};
+use super::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::deviations::InputSource;
 use super::handlers::InputRef;
 use super::host::{NodeState, QueuedInput};
 use super::network::Delivery;
-use super::pending::PackedEvent;
-use super::{Cause, Envelope, Sim, TraceEvent, call_observer, fold_digest};
+use super::pending::{PackedEvent, ScheduledEvent};
+use super::{Cause, Envelope, Sim, TraceEvent, call_observer};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::node::wire::Unsent;
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
@@ -56,62 +61,155 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return self.send_adjusted(envelope, delivery, into_owned(source));
         }
         match delivery {
-            Delivery::Once(due) => self.schedule_message(due, envelope, || into_owned(source)),
+            Delivery::Once(due) => {
+                let slot = self.in_flight.insert_with(|| (envelope, into_owned(source)));
+                self.schedule_stored(due, envelope, slot);
+            }
             Delivery::Lost => self.drop_message(envelope, Cause::Loss, message),
-            Delivery::Twice(due, copy_due) => self.schedule_duplicates(due, copy_due, envelope, message),
+            Delivery::Twice(..) => self.send_adjusted(envelope, delivery, into_owned(source)),
         }
     }
 
+    /// Sends a message that is duplicated, or that bandwidth or a deviation may affect. `planned` is what the network has drawn.
     #[cold]
     #[inline(never)]
-    fn schedule_duplicates(&mut self, due: Time, copy_due: Time, envelope: Envelope, message: &N::Message) {
-        self.counters.duplicated += 1;
-        self.schedule_message(due, envelope, || message.clone());
-        self.schedule_message(copy_due, envelope, || message.clone());
+    fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
+        let Envelope { src, dst, .. } = envelope;
+        let sending = match &mut self.send_queues {
+            None => SendOutcome::SentAfter(Span::ZERO),
+            Some(queues) => queues.send(envelope, &message),
+        };
+        let mut delivery = match sending {
+            SendOutcome::Overflow => Delivery::Lost,
+            SendOutcome::SentAfter(wait) => planned.delayed_by(wait),
+            SendOutcome::ReachesLink(leaves_at, _, send_time) => {
+                planned.delayed_by(leaves_at.since(self.now) + send_time)
+            }
+        };
+        if self.send_queues.is_some() && !matches!(sending, SendOutcome::ReachesLink(..)) {
+            delivery = self.network.enforce_fifo(src, dst, delivery);
+        }
+        if self.fault_injector.is_some() {
+            // A deviation may deliver a message that would have been dropped.
+            delivery = self.inject_message_fault(src, dst, delivery);
+        }
+        let message = match (delivery, sending) {
+            (Delivery::Lost, SendOutcome::Overflow) => {
+                return self.drop_unsent(envelope, &message);
+            }
+            (Delivery::Lost, SendOutcome::SentAfter(_) | SendOutcome::ReachesLink(..)) => {
+                self.drop_message(envelope, Cause::Loss, &message);
+                None
+            }
+            (Delivery::Once(_) | Delivery::Twice(..), _) => Some(self.in_flight.insert((envelope, message))),
+        };
+        let message = message.map(|slot| (slot, delivery));
+        if let (SendOutcome::ReachesLink(leaves_at, link, send_time), Some(queues)) =
+            (sending, &mut self.send_queues)
+        {
+            let uplink = queues.uplinks.insert(Uplink { link, send_time, message });
+            self.queue.push(leaves_at, ScheduledEvent::ReachLink(uplink).into());
+        } else if let Some((slot, delivery)) = message {
+            self.schedule_slot(slot, delivery);
+        }
     }
 
-    #[inline(always)]
-    fn schedule_message(&mut self, due: Time, envelope: Envelope, message: impl FnOnce() -> N::Message) {
-        let slot = self.in_flight.insert_with(|| (envelope, message()));
-        self.schedule_stored(due, envelope, slot);
+    /// Passes a message from its node to a link between regions.
+    pub(super) fn reach_link(&mut self, uplink: u32) {
+        let Some(queues) = &mut self.send_queues else { return };
+        let Uplink { link, send_time, message } = queues.uplinks.remove(uplink);
+        let wait = queues.enter_link(link, self.now, send_time);
+        let Some((slot, delivery)) = message else { return };
+        let Some(wait) = wait else {
+            let (envelope, message) = self.in_flight.remove(slot);
+            return self.drop_unsent(envelope, &message);
+        };
+        let envelope = self.in_flight.get(slot).0;
+        let delayed = self.network.enforce_fifo(envelope.src, envelope.dst, delivery.delayed_by(wait));
+        if let Some(injector) = &mut self.fault_injector {
+            injector.postpone(envelope, delivery, delayed);
+        }
+        self.schedule_slot(slot, delayed);
+    }
+
+    /// Schedules one or two deliveries of a stored message.
+    fn schedule_slot(&mut self, slot: u32, delivery: Delivery) {
+        let envelope = self.in_flight.get(slot).0;
+        match delivery {
+            Delivery::Lost => unreachable!("a lost message has no slot"),
+            Delivery::Once(due) => self.schedule_stored(due, envelope, slot),
+            Delivery::Twice(due, copy_due) => {
+                self.counters.duplicated += 1;
+                self.schedule_stored(due, envelope, slot);
+                let copy = self.in_flight.get(slot).clone();
+                let copy = self.in_flight.insert(copy);
+                self.schedule_stored(copy_due, envelope, copy);
+            }
+        }
     }
 
     /// Schedules the delivery of a message that is stored in a slot.
     #[inline(always)]
-    pub(super) fn schedule_stored(&mut self, due: Time, envelope: Envelope, slot: u32) {
+    fn schedule_stored(&mut self, due: Time, envelope: Envelope, slot: u32) {
         match self.deliverers {
             None => self.queue.push(due, PackedEvent::message(slot, envelope.dst)),
             Some(_) => self.enter_stdout_pipe(envelope.src, envelope.dst, due, slot),
         }
     }
 
-    #[inline(never)]
-    pub(super) fn drop_message(&mut self, envelope: Envelope, cause: Cause, message: &N::Message) {
-        *match cause {
-            Cause::Loss => &mut self.counters.lost,
-            Cause::Cut(_) => &mut self.counters.cut,
-            Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
-                &mut self.counters.down
-            }
-            Cause::UnderWay => {
-                unreachable!("a message gets the cause `UnderWay` only after the end of the run")
-            }
-        } += 1;
-        if let Cause::Cut(fault) = cause {
-            self.cut_by[fault] += 1;
-        }
-        self.record(TraceEvent::Drop(envelope, cause, message), &(cause, message));
+    /// Puts a message into the stdout pipe of its sender.
+    fn enter_stdout_pipe(&mut self, src: NodeId, dst: NodeId, due: Time, slot: u32) {
+        let delay = self.pipes.delay(src, self.now);
+        let deadline = self.network.fifo_arrival(src, dst, due + delay);
+        self.pipes.set_deadline(slot, deadline);
+        self.queue.push(self.now + delay, PackedEvent::message(slot, dst));
     }
 
-    /// Drops a message that would wait too long for bandwidth, before it leaves its sender.
-    #[cold]
-    #[inline(never)]
-    pub(super) fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message) {
-        /// Distinguishes these drops in digests, where the variants of `Cause` have the numbers 0 to 6.
-        const BANDWIDTH: u32 = 7;
-        self.counters.lost += 1;
-        self.counters.overflows += 1;
-        self.record(TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message)), &(BANDWIDTH, message));
+    /// Moves a message from its sender's stdout to the queue of the receiver's deliverer.
+    fn leave_stdout_pipe(&mut self, slot: u32, dst: NodeId) {
+        self.enqueue_delivery(dst, self.pipes.deadlines[slot as usize], DeliveryItem::Message(slot));
+    }
+
+    fn deliverers(&mut self) -> &mut Deliverers {
+        self.deliverers.as_mut().expect("deliverers are used only in the profile \"maelstrom\"")
+    }
+
+    /// Adds an item to the queue of a node.
+    pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
+        if self.deliverers().enqueue(node, deadline, item) {
+            self.take_next(node);
+        }
+    }
+
+    /// Takes the next item from the queue of an idle deliverer and schedules its delivery. Drops messages whose link is cut.
+    fn take_next(&mut self, node: NodeId) {
+        while let Some((deadline, item)) = self.deliverers().next(node) {
+            if let DeliveryItem::Message(slot) = item {
+                let src = self.in_flight.get(slot).0.src;
+                if let Some(fault) = self.network.cut(src, node) {
+                    let (envelope, message) = self.in_flight.remove(slot);
+                    self.drop_message(envelope, Cause::Cut(fault), &message);
+                    continue;
+                }
+            }
+            self.deliverers().hold(node, item);
+            let due = self.now + hold_time(deadline, self.now);
+            return self.queue.push(due, ScheduledEvent::FinishDelivery(node).into());
+        }
+    }
+
+    /// Delivers the item that a deliverer holds, and takes the next item.
+    pub(super) fn finish_delivery(&mut self, node: NodeId) {
+        match self.deliverers().take_held(node) {
+            DeliveryItem::Message(slot) => {
+                let (envelope, message) = self.in_flight.remove(slot);
+                self.handle_arrival(envelope, message);
+            }
+            DeliveryItem::Request(operation) => self.receive_request(operation as usize),
+            DeliveryItem::ServiceRequest(slot) => self.answer_service_request(slot),
+            DeliveryItem::ServiceResponse(slot) => self.deliver_service_response(slot),
+        }
+        self.take_next(node);
     }
 
     /// Delivers a message that is due. On the fast path, without active faults, the message is read in its slot and moved only once, to
@@ -125,9 +223,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.counters.delivered += 1;
             let event = TraceEvent::Deliver(envelope, message);
             self.counters.events += 1;
-            if !self.skips_digest {
-                self.digest = fold_digest(self.digest, event.hash_from(&self.time_hash, message));
-            }
+            self.digest.add(&event, message);
             if let Some(observer) = &mut self.observer {
                 call_observer(*observer, self.now, event);
             }
@@ -138,7 +234,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     #[inline(never)]
-    fn deliver_slow_path(&mut self, slot: u32, dst: NodeId) {
+    pub(super) fn deliver_slow_path(&mut self, slot: u32, dst: NodeId) {
         if self.deliverers.is_some() {
             return self.leave_stdout_pipe(slot, dst);
         }
@@ -179,5 +275,34 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.counters.delivered += 1;
         self.record(TraceEvent::Deliver(envelope, &message), &message);
         self.dispatch_input(envelope.dst, Input::Message(envelope.src, message), Source::Peer(envelope.src));
+    }
+
+    #[inline(never)]
+    pub(super) fn drop_message(&mut self, envelope: Envelope, cause: Cause, message: &N::Message) {
+        *match cause {
+            Cause::Loss => &mut self.counters.lost,
+            Cause::Cut(_) => &mut self.counters.cut,
+            Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
+                &mut self.counters.down
+            }
+            Cause::UnderWay => {
+                unreachable!("a message gets the cause `UnderWay` only after the end of the run")
+            }
+        } += 1;
+        if let Cause::Cut(fault) = cause {
+            self.faults.cut_by[fault] += 1;
+        }
+        self.record(TraceEvent::Drop(envelope, cause, message), &(cause, message));
+    }
+
+    /// Drops a message that would wait too long for bandwidth, before it leaves its sender.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message) {
+        /// Distinguishes these drops in digests, where the variants of `Cause` have the numbers 0 to 6.
+        const BANDWIDTH: u32 = 7;
+        self.counters.lost += 1;
+        self.counters.overflows += 1;
+        self.record(TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message)), &(BANDWIDTH, message));
     }
 }

@@ -12,8 +12,6 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use crate::base::hash::WordHasher;
-use crate::base::hash::fold;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
@@ -45,7 +43,6 @@ mod livelock;
 mod messages;
 pub mod network;
 mod observer;
-mod outcome;
 mod pacing;
 mod pending;
 mod pipes;
@@ -67,8 +64,8 @@ pub use digest::Digest;
 pub use event::{Cause, Envelope, TraceEvent};
 pub use injection::InjectionPoint;
 pub use observer::{MultiObserver, Observer};
-pub use outcome::RunOutcome;
 pub use pacing::Pace;
+pub use results::RunOutcome;
 pub use setup::Setup;
 #[cfg(all(unix, feature = "cli"))]
 pub use setup::size_and_absent;
@@ -79,10 +76,11 @@ use bandwidth::SendQueues;
 use client::{ClientResponse, Clients};
 use clock::Clocks;
 use deliverer::Deliverers;
-use fault::{Fault, FaultTransition, schedule_transitions};
+use digest::RunningDigest;
+use faults::FaultSchedule;
 use host::{Host, QueuedInput};
 use injection::FaultInjector;
-use livelock::Waves;
+use livelock::LivelockCheck;
 use network::{Network, Profile};
 use pending::{Alarm, PackedEvent, ScheduledEvent, Slab};
 use pipes::Pipes;
@@ -97,70 +95,70 @@ pub const ENGINE: u32 = 4;
 
 /// A simulated cluster in virtual time.
 pub struct Sim<'a, N: Node, W = ()> {
+    // The event loop.
     now: Time,
-    /// Hash state that contains the present time. The hashes of all events of this instant continue from it.
-    time_hash: WordHasher,
-    node_keys: DomainKeys,
+    queue: Queue<PackedEvent>,
+    bounds: RunBounds,
+    livelock: LivelockCheck,
+    booted: bool,
+
+    // The nodes, and what their handlers use.
+    hosts: Vec<Host<N>>,
     config: N::Config,
     members: Members,
     adjacency: Adjacency,
-    hosts: Vec<Host<N>>,
+    node_keys: DomainKeys,
     inputs: OccurrenceCounter,
-    network: Network,
     clocks: Clocks,
-    /// `None` in the ideal profile.
-    deliverers: Option<Deliverers>,
-    pipes: Pipes,
-    queue: Queue<PackedEvent>,
-    in_flight: Slab<(Envelope, N::Message)>,
     alarms: Slab<Alarm<N::Timer>>,
-    responses: Slab<(usize, ClientResponse<ResponseOf<N>>)>,
-    clients: Clients<RequestOf<N>, ResponseOf<N>>,
-    faults: Vec<Fault>,
-    /// Starts and ends of faults, sorted by time, the latest first.
-    fault_transitions: Vec<FaultTransition>,
-    /// Events before this instant can be taken without checking for faults, for client operations or for the end of the run. Handling
-    /// a message does not change this limit, except when an injected fault begins.
-    limit: Time,
-    storm_end: Time,
-    /// `None` if no deviations are left to apply and no injection points are recorded.
-    fault_injector: Option<Box<FaultInjector>>,
-    send_queues: Option<Box<SendQueues>>,
-    /// Whether there is a fault injector, or bandwidth is limited.
-    adjusts_deliveries: bool,
-    end: Time,
-    timeout: Span,
     timer_generation: u64,
     /// `None` while a handler runs and while its effects are applied.
     outbox: Option<Box<Outbox<N>>>,
-    /// Hash of all events so far.
-    digest: u64,
-    /// Whether events are only counted. Searches that judge many runs need no digest of each.
-    skips_digest: bool,
-    counters: Counters,
-    max_events: u64,
-    instant_events: u64,
-    livelock_threshold: u64,
-    waves: Waves,
-    /// The run stops after the first event at this instant or later. [`Time::MAX`] means no such limit.
-    stops_at: Time,
-    /// The run stops before the first event at this instant or later. [`Time::MAX`] means no such limit.
-    pauses_at: Time,
     active_handler: Option<(NodeId, &'static str)>,
-    booted: bool,
-    /// Nodes that lost their disks, with the times.
-    wipes: Vec<(NodeId, Time)>,
-    /// Nodes that went down and kept their disks, with the times.
-    crashes: Vec<(NodeId, Time)>,
-    /// The subset of `crashes` that were kills.
-    kills: Vec<(NodeId, Time)>,
+
+    // Messages between nodes, in the order of their way through `messages.rs`.
+    serialization_check: SerializationCheck,
+    network: Network,
+    /// Whether there is a fault injector, or bandwidth is limited.
+    adjusts_deliveries: bool,
+    send_queues: Option<Box<SendQueues>>,
+    in_flight: Slab<(Envelope, N::Message)>,
+    pipes: Pipes,
+    /// `None` in the ideal profile.
+    deliverers: Option<Deliverers>,
     backlogs: Backlogs<QueuedInput<N>>,
-    /// For each fault, the number of messages that were dropped because the fault cut their links.
-    cut_by: Vec<u64>,
+
+    // Clients and services.
+    clients: Clients<RequestOf<N>, ResponseOf<N>>,
+    responses: Slab<(usize, ClientResponse<ResponseOf<N>>)>,
+    timeout: Span,
+    service_queue: ServiceQueue,
+
+    // Faults.
+    faults: FaultSchedule,
+    /// `None` if no deviations are left to apply and no injection points are recorded.
+    fault_injector: Option<Box<FaultInjector>>,
+
+    // Results.
+    digest: RunningDigest,
+    counters: Counters,
     collector: W,
     observer: Option<&'a mut dyn Observer>,
-    serialization_check: SerializationCheck,
-    service_queue: ServiceQueue,
+}
+
+/// When the event loop stops. [`Time::MAX`] means never.
+#[derive(Clone, Copy)]
+struct RunBounds {
+    /// The run ends at this instant, or when the last operation has ended.
+    end: Time,
+    max_events: u64,
+    /// The loop stops after the first event at this instant or later.
+    stops_at: Time,
+    /// The loop stops before the first event at this instant or later.
+    pauses_at: Time,
+    /// Events before this instant can be taken without checking for faults, for client operations or for the end of the run. Handling
+    /// a message does not change it, except when an injected fault begins.
+    next_check: Time,
 }
 
 impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
@@ -180,7 +178,6 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             .with_sessions((setup.memory)(), setup.workers);
         Sim {
             now: Time::ZERO,
-            time_hash: digest::hash_time(Time::ZERO),
             node_keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
             adjacency: setup
                 .neighbours
@@ -200,37 +197,30 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             } else {
                 clients
             },
-            fault_transitions: schedule_transitions(&setup.faults, setup.storm_end),
-            cut_by: vec![0; setup.faults.len()],
-            faults: setup.faults,
+            faults: FaultSchedule::new(setup.faults, setup.storm_end),
             members: setup.members,
             config: setup.config,
-            limit: Time::ZERO,
-            storm_end: setup.storm_end,
             adjusts_deliveries: setup.network.bandwidth.is_some() || !setup.deviations.is_empty(),
             send_queues: setup
                 .network
                 .bandwidth
                 .map(|limits| Box::new(SendQueues::new(limits, setup.network.regions))),
             fault_injector: FaultInjector::for_deviations(setup.deviations),
-            end: setup.end,
             timeout: setup.timeout,
             timer_generation: 0,
             outbox: Some(Box::new(Outbox::new())),
-            digest: 0,
-            skips_digest: false,
+            digest: RunningDigest { time_hash: digest::hash_time(Time::ZERO), events: 0, is_skipped: false },
             counters: Counters::default(),
-            max_events: setup.max_events,
-            instant_events: 0,
-            livelock_threshold: livelock::LIVELOCK_THRESHOLD,
-            waves: Waves::default(),
-            stops_at: Time::MAX,
-            pauses_at: Time::MAX,
+            bounds: RunBounds {
+                end: setup.end,
+                max_events: setup.max_events,
+                stops_at: Time::MAX,
+                pauses_at: Time::MAX,
+                next_check: Time::ZERO,
+            },
+            livelock: LivelockCheck::new(),
             active_handler: None,
             booted: false,
-            wipes: Vec::new(),
-            crashes: Vec::new(),
-            kills: Vec::new(),
             backlogs: Backlogs::default(),
             collector,
             observer: None,
@@ -249,7 +239,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Omits the hashes of events, which take up to a quarter of the time. The run then has no digest.
     #[must_use]
     pub fn without_digest(mut self) -> Self {
-        self.skips_digest = true;
+        self.digest.is_skipped = true;
         self
     }
 
@@ -257,24 +247,22 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// for nodes with slow handlers.
     #[must_use]
     pub fn most_at_one_instant(mut self, livelock_threshold: u64) -> Self {
-        self.livelock_threshold = livelock_threshold;
+        self.livelock.threshold = livelock_threshold;
         self
     }
 
     /// Starts the nodes and processes events until all operations have ended and the run's time is over. Faults scheduled at time 0
     /// begin before the nodes start.
     pub fn run(&mut self) -> RunOutcome {
-        if !std::mem::replace(&mut self.booted, true) {
-            self.boot();
-        }
-        while self.now < self.stops_at {
-            if self.counters.events >= self.max_events {
+        self.start_nodes();
+        while self.now < self.bounds.stops_at {
+            if self.counters.events >= self.bounds.max_events {
                 return self
                     .serialization_check
                     .error()
                     .map_or(RunOutcome::MaxEvents(self.now), RunOutcome::Stranded);
             }
-            if self.instant_events > self.livelock_threshold && self.is_livelocked() {
+            if self.livelock.instant_events > self.livelock.threshold && self.is_livelocked() {
                 return RunOutcome::Livelock(self.now);
             }
             if !self.step() {
@@ -289,7 +277,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.now
     }
 
-    fn boot(&mut self) {
+    /// Starts the nodes, unless they have started. Faults scheduled at time 0 begin first.
+    pub fn start_nodes(&mut self) {
+        if std::mem::replace(&mut self.booted, true) {
+            return;
+        }
         if !self.clients.is_closed_loop() {
             for (index, operation) in self.clients.schedule().iter().enumerate() {
                 self.queue.push(operation.at, ScheduledEvent::Invoke(index as u32).into());
@@ -301,35 +293,37 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 self.start_or_defer(id);
             }
         }
-        self.update_limit();
+        self.update_next_check();
     }
 
     fn next_transition(&self) -> Time {
-        self.fault_transitions.last().map_or(Time::MAX, |transition| transition.at)
+        self.faults.transitions.last().map_or(Time::MAX, |transition| transition.at)
     }
 
-    fn update_limit(&mut self) {
-        let end = if self.clients.has_unfinished() { Time::MAX } else { self.end + Span::from_nanos(1) };
-        self.limit = self.next_transition().min(self.clients.due()).min(end).min(self.pauses_at);
+    fn update_next_check(&mut self) {
+        let end =
+            if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
+        self.bounds.next_check =
+            self.next_transition().min(self.clients.due()).min(end).min(self.bounds.pauses_at);
     }
 
     /// Processes the next event, fault transition or operation of a closed loop. Returns `false` if the run is over.
     fn step(&mut self) -> bool {
-        if let Some((time, event)) = self.queue.pop_before(self.limit) {
+        if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.prefetch();
             self.advance_to(time);
             match event.unpack() {
                 Ok((slot, dst)) => self.deliver_fast_path(slot, dst),
                 Err(event) => {
                     self.process_event(event);
-                    self.update_limit();
+                    self.update_next_check();
                 }
             }
             return true;
         }
         let (transition, next_invoke) = (self.next_transition(), self.clients.due());
         let next = transition.min(next_invoke);
-        if next >= self.pauses_at || (!self.clients.has_unfinished() && next > self.end) {
+        if next >= self.bounds.pauses_at || (!self.clients.has_unfinished() && next > self.bounds.end) {
             return false;
         }
         self.advance_to(next);
@@ -338,17 +332,17 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         } else if let Some(operation) = self.clients.take_due(&self.members, next) {
             self.invoke(operation);
         }
-        self.update_limit();
+        self.update_next_check();
         true
     }
 
     fn advance_to(&mut self, time: Time) {
         if time != self.now {
             self.now = time;
-            self.time_hash = digest::hash_time(time);
-            self.instant_events = 0;
+            self.digest.time_hash = digest::hash_time(time);
+            self.livelock.instant_events = 0;
         }
-        self.instant_events += 1;
+        self.livelock.instant_events += 1;
     }
 
     #[inline(never)]
@@ -385,12 +379,10 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Folds the hash of an event and its payload into the digest, and reports the event to the observer.
     #[inline(always)]
-    fn record(&mut self, record: TraceEvent<'_>, payload: &impl Serialize) {
+    fn record(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
         self.counters.events += 1;
-        if !self.skips_digest {
-            self.digest = fold_digest(self.digest, record.hash_from(&self.time_hash, payload));
-        }
-        self.notify_observer(record);
+        self.digest.add(&event, payload);
+        self.notify_observer(event);
     }
 
     /// As [`record`](Sim::record), for events that are less frequent than messages. Not inlined, because each copy is code to compile for each node
@@ -407,12 +399,6 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             call_observer(*observer, self.now, event);
         }
     }
-}
-
-/// Folds the hash of one event into the digest.
-#[inline(always)]
-const fn fold_digest(digest: u64, hash: u64) -> u64 {
-    fold(digest.rotate_left(17) ^ hash)
 }
 
 /// Calls the observer. Kept out of the hot path, because most runs have no observer.

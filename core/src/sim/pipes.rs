@@ -4,15 +4,10 @@
 //! different times, and other events can happen between them. Without this delay, a simulation would hide race conditions of
 //! nodes that rely on both messages being sent at once. A node's messages leave in the order in which it printed them.
 
-use super::Sim;
-use super::deliverer::DeliveryItem;
 use super::network::Profile;
-use super::pending::PackedEvent;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, Reseed};
 use crate::base::time::{Span, Time};
-use crate::node::{EventOf, Node};
-use crate::workload::EventCollector;
 
 /// Minimum delay between a node's handler and the network. Half of all messages take one to two times this long, a
 /// quarter two to four times, and so on.
@@ -32,7 +27,7 @@ pub(super) struct Pipes {
     /// Empty in the ideal profile, in which messages leave immediately.
     nodes: Vec<Pipe>,
     /// For each message slot, the time at which the message is due at its receiver.
-    deadlines: Vec<Time>,
+    pub(super) deadlines: Vec<Time>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -76,24 +71,9 @@ impl Pipes {
         pipe.leaves_at.since(now)
     }
 
-    fn set_deadline(&mut self, slot: u32, deadline: Time) {
+    pub(super) fn set_deadline(&mut self, slot: u32, deadline: Time) {
         let index = slot as usize;
         self.deadlines.resize(self.deadlines.len().max(index + 1), Time::ZERO);
         self.deadlines[index] = deadline;
-    }
-}
-
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Puts a message into the stdout pipe of its sender.
-    pub(super) fn enter_stdout_pipe(&mut self, src: NodeId, dst: NodeId, due: Time, slot: u32) {
-        let delay = self.pipes.delay(src, self.now);
-        let deadline = self.network.fifo_arrival(src, dst, due + delay);
-        self.pipes.set_deadline(slot, deadline);
-        self.queue.push(self.now + delay, PackedEvent::message(slot, dst));
-    }
-
-    /// Moves a message from its sender's stdout to the queue of the receiver's deliverer.
-    pub(super) fn leave_stdout_pipe(&mut self, slot: u32, dst: NodeId) {
-        self.enqueue_delivery(dst, self.pipes.deadlines[slot as usize], DeliveryItem::Message(slot));
     }
 }

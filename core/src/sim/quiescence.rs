@@ -39,7 +39,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Some((time, event)) = self.queue.pop_before(Time::MAX) else { return false };
         self.advance_to(time);
         match event.unpack() {
-            Ok((slot, dst)) => self.deliver_fast_path(slot, dst),
+            Ok((slot, dst)) => self.deliver_slow_path(slot, dst),
             Err(
                 event @ (ScheduledEvent::FinishDelivery(_)
                 | ScheduledEvent::ReachLink(_)

@@ -1,28 +1,42 @@
 //! What a run has recorded so far.
 
 use super::client::Clients;
-use super::digest::{hash_of_counters, hash_of_schedule};
+use super::digest::{fold_digest, hash_of_counters, hash_of_schedule};
 use super::host::NodeState;
-use super::{Counters, Digest, Sim, fold_digest};
+use super::{Counters, Digest, Sim};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
+use crate::node::wire::NotSerializable;
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
 use crate::workload::{Entry, EventCollector};
+
+/// The way in which a run ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RunOutcome {
+    /// All operations ended, and the run's time is over.
+    Done,
+    /// Events at this instant cause each other without end, so time does not advance.
+    Livelock(Time),
+    /// The maximum number of events was reached at this instant.
+    MaxEvents(Time),
+    /// A payload cannot be sent over the wire. Checked only after [`on_the_wire`](super::Sim::on_the_wire).
+    Stranded(NotSerializable),
+}
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of all events so far, of everything that is in flight, and of the counters.
     pub fn digest(&self) -> Digest {
         // The counters of clients that had to wait are left out: an explicit schedule of the same requests has no such waits.
         let parts = [self.hash_of_in_flight(), hash_of_counters(&self.counters)];
-        Digest(parts.into_iter().fold(self.digest, fold_digest))
+        Digest(parts.into_iter().fold(self.digest.events, fold_digest))
     }
 
     /// Returns the digest of a run that has ended: the hash of all that its trace and its report show.
     pub fn sealed(&self) -> Digest {
-        if self.skips_digest {
+        if self.digest.is_skipped {
             return Digest::NONE;
         }
-        let schedule = hash_of_schedule(&self.faults, &self.missed(), self.now);
+        let schedule = hash_of_schedule(&self.faults.all, &self.missed(), self.now);
         Digest(self.clients.hashes().chain([schedule]).fold(self.digest().0, fold_digest))
     }
 
@@ -52,22 +66,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the nodes that lost their disks, with the times.
     pub fn wipes(&self) -> &[(NodeId, Time)] {
-        &self.wipes
+        &self.faults.wipes
     }
 
     /// Returns the nodes that went down and kept their disks, with the times.
     pub fn crashes(&self) -> &[(NodeId, Time)] {
-        &self.crashes
+        &self.faults.crashes
     }
 
     /// Returns the subset of the [crashes](Sim::crashes) in which only the process was killed.
     pub fn kills(&self) -> &[(NodeId, Time)] {
-        &self.kills
+        &self.faults.kills
     }
 
     /// Returns for each fault, in the order of the schedule, the number of messages that were dropped because the fault cut their links.
     pub fn cut_by(&self) -> &[u64] {
-        &self.cut_by
+        &self.faults.cut_by
     }
 
     /// Returns the event collector of the run.

@@ -105,7 +105,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     #[inline(never)]
     pub(super) fn check_payload<T: Data>(&mut self, payload: &T) {
         if self.serialization_check.check_serializable(payload) == IsSerializable::No {
-            self.max_events = 0;
+            self.bounds.max_events = 0;
         }
     }
 
@@ -116,7 +116,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
         if self.serialization_check.message(message, self.counters.sent, self.members.count())
             == IsSerializable::No
         {
-            self.max_events = 0;
+            self.bounds.max_events = 0;
         }
     }
 }

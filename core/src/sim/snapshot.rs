@@ -17,16 +17,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns a copy of the cluster, which continues in the same way. Observers of this run do not see the copy. Returns `None` if the nodes,
     /// the clients or the event collector cannot be copied.
     pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
-        let Sim { now, node_keys, limit, storm_end, adjusts_deliveries, end, timeout, .. } = *self;
-        let Sim {
-            timer_generation, digest, counters, max_events, instant_events, livelock_threshold, ..
-        } = *self;
-        let Sim { waves, stops_at, pauses_at, active_handler, booted, skips_digest, .. } = *self;
+        let Sim { now, node_keys, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
+        let Sim { timer_generation, counters, active_handler, booted, .. } = *self;
         let hosts = self.hosts.iter().map(Host::snapshot).collect::<Option<_>>()?;
         let (clients, collector) = (self.clients.snapshot()?, self.collector.snapshot()?);
         Some(Sim {
             now,
-            time_hash: copy(&self.time_hash),
+            bounds,
+            livelock,
+            digest: copy(&self.digest),
+            faults: copy(&self.faults),
             node_keys,
             config: copy(&self.config),
             members: copy(&self.members),
@@ -42,33 +42,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             alarms: copy(&self.alarms),
             responses: copy(&self.responses),
             clients,
-            faults: copy(&self.faults),
-            fault_transitions: copy(&self.fault_transitions),
-            limit,
-            storm_end,
             fault_injector: copy(&self.fault_injector),
             send_queues: copy(&self.send_queues),
             adjusts_deliveries,
-            end,
             timeout,
             timer_generation,
             outbox: Some(Box::new(Outbox::new())),
-            digest,
-            skips_digest,
             counters,
-            max_events,
-            instant_events,
-            livelock_threshold,
-            waves,
-            stops_at,
-            pauses_at,
             active_handler,
             booted,
-            wipes: copy(&self.wipes),
-            crashes: copy(&self.crashes),
-            kills: copy(&self.kills),
             backlogs: copy(&self.backlogs),
-            cut_by: copy(&self.cut_by),
             collector,
             observer: None,
             serialization_check: copy(&self.serialization_check),
@@ -81,13 +64,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if time == Time::ZERO {
             return RunOutcome::Done;
         }
-        self.pauses_at = time;
+        self.bounds.pauses_at = time;
         if self.booted {
-            self.update_limit();
+            self.update_next_check();
         }
         let outcome = self.run();
-        self.pauses_at = Time::MAX;
-        self.update_limit();
+        self.bounds.pauses_at = Time::MAX;
+        self.update_next_check();
         outcome
     }
 

@@ -11,7 +11,7 @@ use std::hash::Hasher;
 
 use serde::ser::{self, Serialize, Serializer};
 
-use super::{Chain, WordHasher, Words};
+use super::{HashState, WordHasher, Words};
 
 /// Returns the 64-bit hash of a value's parts. It is the same on every machine and with every version of Rust.
 pub fn stable_hash<T: Serialize + ?Sized>(value: &T) -> u64 {
@@ -22,7 +22,7 @@ pub fn stable_hash<T: Serialize + ?Sized>(value: &T) -> u64 {
 
 /// Feeds the parts of a value to a hasher. A value that cannot be serialized counts as the parts before the error, and a mark.
 #[inline(always)]
-pub fn absorb<T: Serialize + ?Sized, C: Chain>(value: &T, hasher: &mut Words<C>) {
+pub fn absorb<T: Serialize + ?Sized, C: HashState>(value: &T, hasher: &mut Words<C>) {
     if value.serialize(Feeder(hasher)).is_err() {
         hasher.write_u64(UNSERIALIZABLE);
     }
@@ -54,20 +54,20 @@ impl ser::Error for Unserializable {
     }
 }
 
-type Fed = Result<(), Unserializable>;
+type HashResult = Result<(), Unserializable>;
 
 /// Feeds numbers of one width as words.
 macro_rules! numbers {
     ($($serialize:ident $write:ident $number:ty),*) => {
         $(#[inline(always)]
-        fn $serialize(self, number: $number) -> Fed {
+        fn $serialize(self, number: $number) -> HashResult {
             self.0.$write(number);
             Ok(())
         })*
     };
 }
 
-impl<'a, C: Chain> Serializer for Feeder<'a, C> {
+impl<'a, C: HashState> Serializer for Feeder<'a, C> {
     type Ok = ();
     type Error = Unserializable;
     type SerializeSeq = Elements<'a, C>;
@@ -90,44 +90,44 @@ impl<'a, C: Chain> Serializer for Feeder<'a, C> {
         false
     }
 
-    fn serialize_bool(self, value: bool) -> Fed {
+    fn serialize_bool(self, value: bool) -> HashResult {
         self.serialize_u8(value.into())
     }
-    fn serialize_char(self, c: char) -> Fed {
+    fn serialize_char(self, c: char) -> HashResult {
         self.serialize_u32(c.into())
     }
-    fn serialize_f32(self, number: f32) -> Fed {
+    fn serialize_f32(self, number: f32) -> HashResult {
         self.serialize_u32(number.to_bits())
     }
-    fn serialize_f64(self, number: f64) -> Fed {
+    fn serialize_f64(self, number: f64) -> HashResult {
         self.serialize_u64(number.to_bits())
     }
-    fn serialize_str(self, text: &str) -> Fed {
+    fn serialize_str(self, text: &str) -> HashResult {
         self.serialize_bytes(text.as_bytes())
     }
-    fn serialize_bytes(self, bytes: &[u8]) -> Fed {
+    fn serialize_bytes(self, bytes: &[u8]) -> HashResult {
         self.0.write(bytes);
         Ok(())
     }
-    fn serialize_none(self) -> Fed {
+    fn serialize_none(self) -> HashResult {
         self.serialize_u8(0)
     }
-    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Fed {
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> HashResult {
         self.0.write_u8(1);
         value.serialize(self)
     }
-    fn serialize_unit(self) -> Fed {
+    fn serialize_unit(self) -> HashResult {
         Ok(())
     }
-    fn serialize_unit_struct(self, _: &'static str) -> Fed {
+    fn serialize_unit_struct(self, _: &'static str) -> HashResult {
         Ok(())
     }
     #[inline(always)]
-    fn serialize_unit_variant(self, _: &'static str, variant: u32, _: &'static str) -> Fed {
+    fn serialize_unit_variant(self, _: &'static str, variant: u32, _: &'static str) -> HashResult {
         self.serialize_u32(variant)
     }
     #[inline(always)]
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &'static str, value: &T) -> Fed {
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &'static str, value: &T) -> HashResult {
         value.serialize(self)
     }
     #[inline(always)]
@@ -137,7 +137,7 @@ impl<'a, C: Chain> Serializer for Feeder<'a, C> {
         variant: u32,
         _: &'static str,
         value: &T,
-    ) -> Fed {
+    ) -> HashResult {
         self.0.write_u32(variant);
         value.serialize(self)
     }
@@ -178,44 +178,44 @@ impl<'a, C: Chain> Serializer for Feeder<'a, C> {
         self.0.write_u32(variant);
         Ok(self)
     }
-    fn collect_str<T: Display + ?Sized>(self, text: &T) -> Fed {
+    fn collect_str<T: Display + ?Sized>(self, text: &T) -> HashResult {
         self.serialize_str(&text.to_string())
     }
 }
 
-impl<C: Chain> Elements<'_, C> {
-    fn feed<T: Serialize + ?Sized>(&mut self, element: &T) -> Fed {
+impl<C: HashState> Elements<'_, C> {
+    fn feed<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
         self.count += 1;
         element.serialize(Feeder(self.hasher))
     }
 
-    fn finish(self) -> Fed {
+    fn finish(self) -> HashResult {
         self.hasher.write_u64(self.count);
         Ok(())
     }
 }
 
-impl<C: Chain> ser::SerializeSeq for Elements<'_, C> {
+impl<C: HashState> ser::SerializeSeq for Elements<'_, C> {
     type Ok = ();
     type Error = Unserializable;
-    fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> Fed {
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
         self.feed(element)
     }
-    fn end(self) -> Fed {
+    fn end(self) -> HashResult {
         self.finish()
     }
 }
 
-impl<C: Chain> ser::SerializeMap for Elements<'_, C> {
+impl<C: HashState> ser::SerializeMap for Elements<'_, C> {
     type Ok = ();
     type Error = Unserializable;
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Fed {
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> HashResult {
         self.feed(key)
     }
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Fed {
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> HashResult {
         self.feed(value)
     }
-    fn end(self) -> Fed {
+    fn end(self) -> HashResult {
         self.finish()
     }
 }
@@ -223,15 +223,15 @@ impl<C: Chain> ser::SerializeMap for Elements<'_, C> {
 /// Feeds the fields of structs, tuples and variants. Their number is part of the type, so only the fields count.
 macro_rules! fields {
     ($($kind:ident $serialize:ident ($($name:ty)?) { $($skip:item)? })*) => {
-        $(impl<C: Chain> ser::$kind for Feeder<'_, C> {
+        $(impl<C: HashState> ser::$kind for Feeder<'_, C> {
             type Ok = ();
             type Error = Unserializable;
             #[inline(always)]
-            fn $serialize<T: Serialize + ?Sized>(&mut self, $(_: $name,)? field: &T) -> Fed {
+            fn $serialize<T: Serialize + ?Sized>(&mut self, $(_: $name,)? field: &T) -> HashResult {
                 field.serialize(Feeder(self.0))
             }
             #[inline(always)]
-            fn end(self) -> Fed {
+            fn end(self) -> HashResult {
                 Ok(())
             }
             $($skip)?
@@ -244,10 +244,10 @@ fields! {
     SerializeTupleStruct serialize_field () {}
     SerializeTupleVariant serialize_field () {}
     SerializeStruct serialize_field (&'static str) {
-        fn skip_field(&mut self, _: &'static str) -> Fed { self.0.write_u64(LEFT_OUT); Ok(()) }
+        fn skip_field(&mut self, _: &'static str) -> HashResult { self.0.write_u64(LEFT_OUT); Ok(()) }
     }
     SerializeStructVariant serialize_field (&'static str) {
-        fn skip_field(&mut self, _: &'static str) -> Fed { self.0.write_u64(LEFT_OUT); Ok(()) }
+        fn skip_field(&mut self, _: &'static str) -> HashResult { self.0.write_u64(LEFT_OUT); Ok(()) }
     }
 }
 

@@ -14,31 +14,31 @@ struct VariantNameFinder;
 
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("the search for the type has ended")]
-struct Found(Option<&'static str>);
+struct VariantName(Option<&'static str>);
 
-impl ser::Error for Found {
-    fn custom<T: fmt::Display>(_: T) -> Found {
-        Found(None)
+impl ser::Error for VariantName {
+    fn custom<T: fmt::Display>(_: T) -> VariantName {
+        VariantName(None)
     }
 }
 
 /// Methods for values that are not enums.
 macro_rules! other {
     ($($serialize:ident($($argument:ty),*) -> $result:ty;)*) => {
-        $(fn $serialize(self, $(_: $argument),*) -> Result<$result, Found> { Err(Found(None)) })*
+        $(fn $serialize(self, $(_: $argument),*) -> Result<$result, VariantName> { Err(VariantName(None)) })*
     };
 }
 
 impl Serializer for VariantNameFinder {
     type Ok = ();
-    type Error = Found;
-    type SerializeSeq = Impossible<(), Found>;
-    type SerializeTuple = Impossible<(), Found>;
-    type SerializeTupleStruct = Impossible<(), Found>;
-    type SerializeTupleVariant = Impossible<(), Found>;
-    type SerializeMap = Impossible<(), Found>;
-    type SerializeStruct = Impossible<(), Found>;
-    type SerializeStructVariant = Impossible<(), Found>;
+    type Error = VariantName;
+    type SerializeSeq = Impossible<(), VariantName>;
+    type SerializeTuple = Impossible<(), VariantName>;
+    type SerializeTupleStruct = Impossible<(), VariantName>;
+    type SerializeTupleVariant = Impossible<(), VariantName>;
+    type SerializeMap = Impossible<(), VariantName>;
+    type SerializeStruct = Impossible<(), VariantName>;
+    type SerializeStructVariant = Impossible<(), VariantName>;
 
     other! {
         serialize_bool(bool) -> ();
@@ -58,25 +58,30 @@ impl Serializer for VariantNameFinder {
         serialize_none() -> ();
         serialize_unit() -> ();
         serialize_unit_struct(&'static str) -> ();
-        serialize_seq(Option<usize>) -> Impossible<(), Found>;
-        serialize_tuple(usize) -> Impossible<(), Found>;
-        serialize_tuple_struct(&'static str, usize) -> Impossible<(), Found>;
-        serialize_map(Option<usize>) -> Impossible<(), Found>;
-        serialize_struct(&'static str, usize) -> Impossible<(), Found>;
+        serialize_seq(Option<usize>) -> Impossible<(), VariantName>;
+        serialize_tuple(usize) -> Impossible<(), VariantName>;
+        serialize_tuple_struct(&'static str, usize) -> Impossible<(), VariantName>;
+        serialize_map(Option<usize>) -> Impossible<(), VariantName>;
+        serialize_struct(&'static str, usize) -> Impossible<(), VariantName>;
     }
 
-    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Found> {
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), VariantName> {
         value.serialize(self)
     }
     fn serialize_newtype_struct<T: Serialize + ?Sized>(
         self,
         _: &'static str,
         value: &T,
-    ) -> Result<(), Found> {
+    ) -> Result<(), VariantName> {
         value.serialize(self)
     }
-    fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), Found> {
-        Err(Found(Some(name)))
+    fn serialize_unit_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        name: &'static str,
+    ) -> Result<(), VariantName> {
+        Err(VariantName(Some(name)))
     }
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
         self,
@@ -84,8 +89,8 @@ impl Serializer for VariantNameFinder {
         _: u32,
         name: &'static str,
         _: &T,
-    ) -> Result<(), Found> {
-        Err(Found(Some(name)))
+    ) -> Result<(), VariantName> {
+        Err(VariantName(Some(name)))
     }
     fn serialize_tuple_variant(
         self,
@@ -93,8 +98,8 @@ impl Serializer for VariantNameFinder {
         _: u32,
         name: &'static str,
         _: usize,
-    ) -> Result<Impossible<(), Found>, Found> {
-        Err(Found(Some(name)))
+    ) -> Result<Impossible<(), VariantName>, VariantName> {
+        Err(VariantName(Some(name)))
     }
     fn serialize_struct_variant(
         self,
@@ -102,8 +107,8 @@ impl Serializer for VariantNameFinder {
         _: u32,
         name: &'static str,
         _: usize,
-    ) -> Result<Impossible<(), Found>, Found> {
-        Err(Found(Some(name)))
+    ) -> Result<Impossible<(), VariantName>, VariantName> {
+        Err(VariantName(Some(name)))
     }
 }
 

@@ -1,12 +1,14 @@
-//! Partitions: their notation in scenario files, and how random ones are drawn.
+//! Partitions: their notation in scenario files, how random ones are drawn, and which links they cut.
 
 use std::borrow::Cow;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use super::{Fault, FaultKind};
 use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::rng::Stream;
+use crate::base::rng::{Key, Stream};
+use crate::sim::network::{Cut, NodeBits};
 
 /// Division of the nodes into groups that cannot reach each other.
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
@@ -157,6 +159,68 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
         DrawnPartition::Bridge => {
             let half = (shuffled.len() - 1) / 2;
             Partition::Groups(vec![group(&shuffled[1..=half]), group(&shuffled[half + 1..])])
+        }
+    }
+}
+
+impl Fault {
+    /// Returns the fault with all random choices made. The draws are keyed by the kind and the start of the fault, so removing another
+    /// fault does not change them. `ordinal` is the number of earlier faults with the same start.
+    pub fn drawn(&self, seed: u64, members: &Members, ordinal: u64) -> Fault {
+        let FaultKind::Partition(Partition::Drawn(kind)) = &self.fault else { return self.clone() };
+        let mut stream =
+            Key::new(seed, "fault").with(self.at.as_nanos()).with(*kind as u64).with(ordinal).stream();
+        Fault { fault: FaultKind::Partition(draw_partition(*kind, members, &mut stream)), ..self.clone() }
+    }
+
+    /// Returns the links that the fault cuts, or `None` if it is not a partition or a cut.
+    ///
+    /// # Panics
+    /// If the fault has random choices that are not made yet.
+    pub fn cut(&self, members: &Members) -> Option<Cut> {
+        let count = members.count();
+        match &self.fault {
+            FaultKind::Partition(Partition::Drawn(_)) => {
+                unreachable!("the random choices of a fault are made before the run")
+            }
+            FaultKind::Partition(Partition::Groups(groups)) => {
+                let rest = groups.iter().position(|group| *group == Group::Rest).map(|index| index as u32);
+                let mut group_of = vec![rest; count as usize];
+                for (index, group) in groups.iter().enumerate() {
+                    if let Group::Nodes(nodes) = group {
+                        nodes.iter().for_each(|node| group_of[node.index()] = Some(index as u32));
+                    }
+                }
+                Some(Cut::Groups(group_of))
+            }
+            FaultKind::Partition(Partition::Ring { ring }) => {
+                let mut positions = vec![None; count as usize];
+                let mut len = 0;
+                for node in ring.iter() {
+                    positions[node.index()] = Some(len);
+                    len += 1;
+                }
+                if len == 3 {
+                    // With three nodes, the nearest majority would be all of them. So cut one link, and the ring becomes a path.
+                    return Some(Cut::Groups(
+                        positions.iter().map(|position| position.filter(|position| *position != 1)).collect(),
+                    ));
+                }
+                // A majority of p nodes is a node and floor(p/2) others: half of them on each side, rounded up.
+                Some(Cut::Ring { place: positions, len, reach: (len / 2).div_ceil(2) })
+            }
+            FaultKind::Cut { from, to } => {
+                Some(Cut::OneWay(NodeBits::of(from.iter(), count), NodeBits::of(to.iter(), count)))
+            }
+            FaultKind::Link(_)
+            | FaultKind::Crash(_)
+            | FaultKind::Wipe(_)
+            | FaultKind::Pause(_)
+            | FaultKind::Skew(_)
+            | FaultKind::Kill(_)
+            | FaultKind::Join(_)
+            | FaultKind::Busy(_)
+            | FaultKind::Suspend(_) => None,
         }
     }
 }

@@ -1,0 +1,41 @@
+//! What faults are called: in scenario files, and in reports.
+
+use super::FaultKind;
+
+impl FaultKind {
+    /// Returns the name of the fault's kind in scenario files, such as "partition".
+    pub fn name(&self) -> &'static str {
+        match self {
+            FaultKind::Partition(_) => "partition",
+            FaultKind::Cut { .. } => "cut",
+            FaultKind::Link(_) => "link",
+            FaultKind::Crash(_) => "crash",
+            FaultKind::Wipe(_) => "wipe",
+            FaultKind::Pause(_) => "pause",
+            FaultKind::Skew(_) => "skew",
+            FaultKind::Kill(_) => "kill",
+            FaultKind::Suspend(_) => "suspend",
+            FaultKind::Join(_) => "join",
+            FaultKind::Busy(_) => "busy",
+        }
+    }
+
+    /// Returns what the fault does, in words for readers who do not know scenario files.
+    #[cfg(feature = "cli")]
+    pub fn description(&self) -> &'static str {
+        match self {
+            FaultKind::Link(change) if change.loss.is_some() => "lossy links",
+            FaultKind::Link(change) if change.latency.is_some() => "slow links",
+            FaultKind::Link(_) => "changed links",
+            FaultKind::Cut { .. } => "one-way cut",
+            FaultKind::Skew(_) => "wrong clock",
+            FaultKind::Wipe(_) => "crash with a lost disk",
+            FaultKind::Suspend(_) => "pause",
+            FaultKind::Join(_) => "late start",
+            FaultKind::Busy(_) => "slow node",
+            FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {
+                self.name()
+            }
+        }
+    }
+}

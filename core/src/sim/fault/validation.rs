@@ -1,0 +1,93 @@
+//! Checks that a fault has an effect, and names only nodes of its cluster.
+
+use super::{Busy, Fault, FaultKind, Group, Partition, Skew};
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::ratio::Rate;
+use crate::base::time::{Offset, Span};
+
+/// The error is the path of the invalid key and a description.
+type Validation = Result<(), (String, String)>;
+
+impl Fault {
+    /// Checks the fault for a cluster. Returns the path of the invalid key, relative to the fault, and a description.
+    pub fn problem(&self, members: &Members) -> Option<(String, String)> {
+        self.validate(members).err()
+    }
+
+    fn validate(&self, members: &Members) -> Validation {
+        let is_join = matches!(self.fault, FaultKind::Join(_));
+        reject_if(is_join && self.lasts.is_some(), "for", "a node joins at one instant; remove `for`")?;
+        let no_effect = "a fault that lasts 0s has no effect; write a longer duration, or leave out `for`";
+        reject_if(self.lasts == Some(Span::ZERO), "for", no_effect)?;
+        let in_fault = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
+        validate_kind(&self.fault, members).map_err(in_fault)
+    }
+}
+
+fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
+    let check_nodes = |path: &str, nodes: &NodeSet| {
+        let Some(node) = nodes.greatest() else { return reject_if(true, path, "no node is named") };
+        let last = members.count() - 1;
+        reject_if(node.0 > last, path, &format!("there is no {node}; the nodes are n0 to n{last}"))
+    };
+    match kind {
+        FaultKind::Partition(Partition::Drawn(_)) => Ok(()),
+        FaultKind::Partition(Partition::Ring { ring }) => {
+            check_nodes(".ring", ring)?;
+            check_distinct(".ring", ring)
+        }
+        FaultKind::Partition(Partition::Groups(groups)) => {
+            let mut listed = NodeSet::default();
+            for (index, group) in groups.iter().enumerate() {
+                let Group::Nodes(nodes) = group else { continue };
+                check_nodes(&format!(".{index}"), nodes)?;
+                listed = NodeSet::of(listed.iter().chain(nodes.iter()));
+                check_distinct(&format!(".{index}"), &listed)?;
+            }
+            let rest_count = groups.iter().filter(|group| **group == Group::Rest).count();
+            reject_if(rest_count > 1, "", "only one group can be \"rest\"")?;
+            reject_if(groups.len() < 2, "", "a partition needs two groups or more")
+        }
+        FaultKind::Cut { from, to } => check_nodes(".from", from).and(check_nodes(".to", to)),
+        FaultKind::Link(change) => {
+            if let Some([a, b]) = &change.between {
+                let has_direction = change.from.is_some() || change.to.is_some();
+                reject_if(has_direction, ".between", "write either `between` or `from` and `to`")?;
+                check_nodes(".between.0", a).and(check_nodes(".between.1", b))?;
+            }
+            change.from.iter().try_for_each(|nodes| check_nodes(".from", nodes))?;
+            change.to.iter().try_for_each(|nodes| check_nodes(".to", nodes))?;
+            if let Some(text) = change.latency.and_then(|latency| latency.problem()) {
+                return Err((".latency".into(), text));
+            }
+            let is_empty = change.latency.is_none() && change.loss.is_none() && change.duplicate.is_none();
+            reject_if(is_empty, "", "the fault changes nothing; add latency, loss or duplicate")
+        }
+        FaultKind::Crash(nodes)
+        | FaultKind::Wipe(nodes)
+        | FaultKind::Pause(nodes)
+        | FaultKind::Kill(nodes)
+        | FaultKind::Join(nodes)
+        | FaultKind::Suspend(nodes) => check_nodes("", nodes),
+        FaultKind::Busy(Busy { nodes, every }) => {
+            check_nodes(".nodes", nodes)?;
+            reject_if(every.is_zero(), ".every", "0s has no effect; write a longer duration")
+        }
+        FaultKind::Skew(Skew { nodes, offset, rate }) => {
+            check_nodes(".nodes", nodes)?;
+            let is_correct = *offset == Offset::ZERO && *rate == Rate::TRUE;
+            reject_if(is_correct, "", "the fault changes nothing; add an offset or a rate")
+        }
+    }
+}
+
+fn check_distinct(path: &str, nodes: &NodeSet) -> Validation {
+    let mut sorted: Vec<NodeId> = nodes.iter().collect();
+    sorted.sort_unstable();
+    let duplicate = sorted.windows(2).find(|pair| pair[0] == pair[1]);
+    duplicate.map_or(Ok(()), |pair| Err((path.into(), format!("{} is named twice", pair[0]))))
+}
+
+fn reject_if(is_invalid: bool, path: &str, text: &str) -> Validation {
+    if is_invalid { Err((path.into(), text.into())) } else { Ok(()) }
+}
