@@ -177,7 +177,9 @@ fn canonical_huge_float(token: &str) -> String {
     let sign = if token.starts_with('-') { "-" } else { "" };
     // A number whose exponent does not fit into 64 bits is returned unchanged.
     match exponent.parse::<i64>() {
-        Ok(exponent) => format!("{sign}{significant}e{}", exponent - fraction.len() as i64 + zeros as i64),
+        Ok(exponent) => {
+            format!("{sign}{significant}e{}", i128::from(exponent) - fraction.len() as i128 + zeros as i128)
+        }
         Err(_) => token.to_owned(),
     }
 }

@@ -75,12 +75,7 @@ impl Serializer for VariantNameFinder {
     ) -> Result<(), VariantName> {
         value.serialize(self)
     }
-    fn serialize_unit_variant(
-        self,
-        _: &'static str,
-        _: u32,
-        name: &'static str,
-    ) -> Result<(), VariantName> {
+    fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), VariantName> {
         Err(VariantName(Some(name)))
     }
     fn serialize_newtype_variant<T: Serialize + ?Sized>(

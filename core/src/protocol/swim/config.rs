@@ -1,5 +1,7 @@
 //! Settings of the protocol, and the lengths of time that follow from them.
 
+use std::f64::consts::E;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -97,7 +99,12 @@ impl Config {
 
 /// Returns ln(members + 1), rounded up: the number of rounds in which news reaches everybody, up to a factor.
 fn rounds(members: u32) -> u32 {
-    libm::ceil(libm::log(f64::from(members) + 1.0)).max(1.0) as u32
+    // Each message needs this number, and a few multiplications are faster than a logarithm.
+    let (mut rounds, mut reached) = (1, E);
+    while reached < f64::from(members) + 1.0 {
+        (rounds, reached) = (rounds + 1, reached * E);
+    }
+    rounds
 }
 
 #[cfg(test)]

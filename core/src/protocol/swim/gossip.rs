@@ -1,53 +1,63 @@
 //! News that a node passes on, attached to its other messages. Newer pieces go first, and each is sent a limited number of times.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::table::News;
 use crate::base::id::NodeId;
 
-/// The sort key of an update: how often it was sent, then the order of insertion.
-type Rank = (u32, u64);
-
 /// The updates that have not reached the retransmit limit. There is at most one for each member.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PiggybackQueue {
-    queue: BTreeMap<Rank, News>,
-    rank_of: BTreeMap<NodeId, Rank>,
+    /// Sorted by `times_sent`, and then by the order of insertion. Replaced updates are removed lazily.
+    queue: VecDeque<QueuedUpdate>,
+    /// The sequence number of the current update about each member.
+    current: BTreeMap<NodeId, u64>,
     last_seq: u64,
+    /// Buffer of `take`.
+    batch: Vec<QueuedUpdate>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct QueuedUpdate {
+    news: News,
+    seq: u64,
+    times_sent: u32,
 }
 
 impl PiggybackQueue {
-    /// Adds a piece of news. It replaces an earlier one about the same member.
+    /// Adds an update. It replaces an earlier one about the same member.
     pub(super) fn add(&mut self, news: News) {
-        if let Some(rank) = self.rank_of.remove(&news.node) {
-            self.queue.remove(&rank);
-        }
-        self.insert(0, news);
-    }
-
-    fn insert(&mut self, times_sent: u32, news: News) {
         self.last_seq += 1;
-        let rank = (times_sent, self.last_seq);
-        self.queue.insert(rank, news);
-        self.rank_of.insert(news.node, rank);
+        self.current.insert(news.node, self.last_seq);
+        enqueue(&mut self.queue, QueuedUpdate { news, seq: self.last_seq, times_sent: 0 });
+        if self.queue.len() > 2 * self.current.len() {
+            self.queue.retain(|update| self.current.get(&update.news.node) == Some(&update.seq));
+        }
     }
 
-    /// Returns up to `max_count` pieces for a message. Each is sent `repeats` times in total.
+    /// Returns up to `max_count` updates for a message. Each is sent `repeats` times in total.
     pub(super) fn take(&mut self, max_count: usize, repeats: u32) -> Vec<News> {
-        let mut batch = Vec::new();
-        while batch.len() < max_count
-            && let Some(((times_sent, _), news)) = self.queue.pop_first()
+        self.batch.clear();
+        while self.batch.len() < max_count
+            && let Some(update) = self.queue.pop_front()
         {
-            self.rank_of.remove(&news.node);
-            batch.push((times_sent, news));
-        }
-        for (times_sent, news) in &batch {
-            if times_sent + 1 < repeats {
-                self.insert(times_sent + 1, *news);
+            if self.current.get(&update.news.node) == Some(&update.seq) {
+                self.batch.push(QueuedUpdate { times_sent: update.times_sent + 1, ..update });
             }
         }
-        batch.into_iter().map(|(_, news)| news).collect()
+        for update in &self.batch {
+            if update.times_sent < repeats {
+                enqueue(&mut self.queue, *update);
+            } else {
+                self.current.remove(&update.news.node);
+            }
+        }
+        self.batch.iter().map(|update| update.news).collect()
     }
+}
+
+fn enqueue(queue: &mut VecDeque<QueuedUpdate>, update: QueuedUpdate) {
+    queue.insert(queue.partition_point(|other| other.times_sent <= update.times_sent), update);
 }
 
 #[cfg(test)]

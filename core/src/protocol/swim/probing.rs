@@ -1,6 +1,6 @@
 //! Probes: which member is next, and what happens if it does not answer.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
 use super::table::{News, Status};
 use super::{Message, Swim, Timer};
@@ -158,27 +158,32 @@ impl Swim {
     }
 }
 
-/// Probes that a node forwarded for others and that have no answer yet, by their numbers at this node.
+/// Probes that a node forwarded for others and that have no answer yet, sorted by their numbers at this node.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ForwardedProbes(BTreeMap<u64, (NodeId, u64)>);
+pub(super) struct ForwardedProbes(VecDeque<(u64, (NodeId, u64))>);
 
 impl ForwardedProbes {
     /// Records that probe `seq` is for `requester`, which numbers it `their_seq`. Evicts the oldest probe if there are too many.
     pub(super) fn insert(&mut self, seq: u64, requester: NodeId, their_seq: u64) {
         const MAX_FORWARDED_PROBES: usize = 1_000;
-        self.0.insert(seq, (requester, their_seq));
+        self.0.push_back((seq, (requester, their_seq)));
         if self.0.len() > MAX_FORWARDED_PROBES {
-            self.0.pop_first();
+            self.0.pop_front();
         }
     }
 
     /// Returns the requester of a probe and the requester's sequence number for it.
     pub(super) fn get(&self, seq: u64) -> Option<(NodeId, u64)> {
-        self.0.get(&seq).copied()
+        Some(self.0[self.find(seq)?].1)
     }
 
     /// Removes a probe that was answered, and returns the same as [`get`](ForwardedProbes::get).
     pub(super) fn remove(&mut self, seq: u64) -> Option<(NodeId, u64)> {
-        self.0.remove(&seq)
+        self.0.remove(self.find(seq)?).map(|(_, request)| request)
+    }
+
+    /// Searches from the end, because most answers are to the newest probe.
+    fn find(&self, seq: u64) -> Option<usize> {
+        self.0.iter().rposition(|(other, _)| *other <= seq).filter(|index| self.0[*index].0 == seq)
     }
 }

@@ -1,7 +1,5 @@
 //! What a node knows about the members. In a large cluster most members have never changed, so only the others are stored.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::{NodeId, by_name};
@@ -52,7 +50,8 @@ pub(super) struct MemberTable {
     pub(super) assumes_alive: bool,
     /// Number of nodes in the cluster, known or not.
     pub(super) nodes: u32,
-    entries: BTreeMap<NodeId, MemberEntry>,
+    /// Sorted by node.
+    entries: Vec<(NodeId, MemberEntry)>,
     /// Number of members that are alive or suspected, without this node.
     peer_count: u32,
     /// Members with the status [`Status::Dead`], in ascending order. Nodes ask for them much more often than a status changes.
@@ -62,17 +61,30 @@ pub(super) struct MemberTable {
 impl MemberTable {
     pub(super) fn new(nodes: u32, assumes_alive: bool) -> MemberTable {
         let peer_count = if assumes_alive { nodes - 1 } else { 0 };
-        MemberTable { assumes_alive, nodes, entries: BTreeMap::new(), peer_count, dead: Vec::new() }
+        MemberTable { assumes_alive, nodes, entries: Vec::new(), peer_count, dead: Vec::new() }
     }
 
     pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
         let initial = MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION };
-        self.entries.get(&node).copied().or(self.assumes_alive.then_some(initial))
+        self.find(node).map_or(self.assumes_alive.then_some(initial), |index| Some(self.entries[index].1))
+    }
+
+    /// Returns the index of a node's entry, or where to insert it. The index is the node's number minus the gaps before it, so a table with
+    /// few gaps, as after a long run, is searched in a step or two.
+    fn find(&self, node: NodeId) -> Result<usize, usize> {
+        let gaps = self.entries.last().map_or(0, |(last, _)| last.index() + 1 - self.entries.len());
+        let end = self.entries.len().min(node.index() + 1);
+        let start = node.index().saturating_sub(gaps).min(end);
+        let offset = self.entries[start..end].binary_search_by_key(&node, |(node, _)| *node);
+        offset.map(|offset| start + offset).map_err(|offset| start + offset)
     }
 
     pub(super) fn set(&mut self, node: NodeId, entry: MemberEntry) {
         let was_member = self.is_member(node);
-        self.entries.insert(node, entry);
+        match self.find(node) {
+            Ok(index) => self.entries[index].1 = entry,
+            Err(index) => self.entries.insert(index, (node, entry)),
+        }
         match (self.dead.binary_search(&node), entry.status == Status::Dead) {
             (Err(index), true) => self.dead.insert(index, node),
             (Ok(index), false) => _ = self.dead.remove(index),
@@ -97,13 +109,13 @@ impl MemberTable {
 
     /// Returns the entries that differ from the first state.
     pub(super) fn entries(&self) -> impl Iterator<Item = (NodeId, MemberEntry)> {
-        self.entries.iter().map(|(node, entry)| (*node, *entry))
+        self.entries.iter().copied()
     }
 
     /// Iterates over the members that are alive as far as this node knows, and this node itself, in ascending order.
     pub(super) fn alive(&self, me: NodeId) -> impl Iterator<Item = NodeId> {
         let mut entries = self.entries.iter().peekable();
-        let mut is_alive = move |node: NodeId| match entries.next_if(|(other, _)| **other == node) {
+        let mut is_alive = move |node: NodeId| match entries.next_if(|(other, _)| *other == node) {
             Some((_, entry)) => entry.status == Status::Alive,
             None => self.assumes_alive,
         };

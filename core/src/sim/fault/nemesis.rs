@@ -6,8 +6,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{DrawnPartition, Fault, FaultKind, Skew};
 use super::partition::draw_partition;
+use super::{DrawnPartition, Fault, FaultKind, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
 use crate::base::rng::{Key, Stream};
