@@ -4,13 +4,15 @@
 //! "Linearizability", 1990). The search is that of Wing and Gong ("Testing and verifying concurrent objects", 1993), with Lowe's
 //! cache of visited states and his just-in-time linearization ("Testing for linearizability", 2017): operations are only placed in
 //! the order when the end of an operation requires it. This module knows no client, no node and no JSON.
-
-use std::collections::{BTreeMap, BTreeSet};
+//!
+//! An operation is *pending* between its invocation and its end, and *placed* once it is in the order. Each pending operation has a *slot*,
+//! a small index that is reused after its end, so that sets of pending operations are small bit sets.
 
 use indexmap::IndexMap;
 
 use super::search_paths::{ParetoFrontier, SearchPath, SlotSet};
 use crate::base::hash::BuildWordHasher;
+use crate::base::sort;
 
 /// Effect of an operation. Values are numbers. A register initially holds [`NULL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -48,6 +50,10 @@ impl RegisterAction {
         self.written_value().is_none_or(|value| self.required_value() == Some(value))
     }
 
+    fn writes_one_of(self, values: &[u32]) -> bool {
+        self.written_value().is_some_and(|value| values.contains(&value))
+    }
+
     /// Returns the value after the operation, or `None` if it is impossible while the register holds `value`.
     fn apply(self, value: u32) -> Option<u32> {
         let is_enabled = self.required_value().is_none_or(|required| required == value);
@@ -69,7 +75,7 @@ pub(super) enum Certainty {
 pub(super) struct Op {
     pub(super) action: RegisterAction,
     pub(super) invoked: u64,
-    /// If the operation took effect, it did so before this time. `Invalid` if it can still take effect at any later time. Operations
+    /// If the operation took effect, it did so before this time. `None` if it can still take effect at any later time. Operations
     /// that certainly took effect have an end.
     pub(super) ended: Option<u64>,
     pub(super) certainty: Certainty,
@@ -100,25 +106,25 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     let mut stack = vec![SearchNode { end: 0, state: start, path }];
     let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier, BuildWordHasher> = IndexMap::default();
     let (mut steps, mut furthest) = (0, 0);
-    while let Some(SearchNode { end, state, mut path }) = stack.pop() {
-        let Some(next) = ends.get(end) else { return Linearization::Valid(state.value) };
-        furthest = furthest.max(end);
+    while let Some(mut node) = stack.pop() {
+        let Some(end) = ends.get(node.end) else { return Linearization::Valid(node.state.value) };
+        furthest = furthest.max(node.end);
         // An operation that changes nothing can be placed as early as possible: this never excludes a valid order.
-        let satisfied = next.pending_reads.iter().filter(|(_, value)| *value == state.value);
-        satisfied.for_each(|(slot, _)| path.placed_reads.set(*slot));
-        let insertion = visited.entry((end, state.clone())).or_default().add(&path);
+        let satisfied = end.pending_reads.iter().filter(|(_, value)| *value == node.state.value);
+        satisfied.for_each(|(slot, _)| node.path.placed_reads.set(*slot));
+        let insertion = visited.entry((node.end, node.state.clone())).or_default().add(&node.path);
         steps += 1 + insertion.comparisons;
         if steps > max_steps {
             return Linearization::GaveUp(ends[furthest].op);
         }
         if insertion.is_new {
-            next.push_successors(&unended, SearchNode { end, state, path }, &mut stack);
+            end.push_successors(&unended, node, &mut stack);
         }
     }
     Linearization::Invalid(ends[furthest].op)
 }
 
-/// State of a search: the value of the register, and the slots of the open operations that must happen and are already in the
+/// State of a search: the value of the register, and the slots of the pending operations that must happen and are already in the
 /// order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RegisterState {
@@ -134,7 +140,20 @@ struct SearchNode {
     path: SearchPath,
 }
 
-/// Operations of one kind that have no end. Each may be placed in the order at any time after its beginning, or never.
+impl SearchNode {
+    fn has_placed_update(&self, slot: usize) -> bool {
+        self.state.placed_updates.has(slot) || self.path.used_updates.has(slot)
+    }
+
+    /// Returns a copy in which the register holds `value`.
+    fn with_value(&self, value: u32) -> SearchNode {
+        let mut next = self.clone();
+        next.state.value = value;
+        next
+    }
+}
+
+/// Operations with the same action that have no end. Each may be placed in the order at any time after its beginning, or never.
 #[derive(Clone, Debug)]
 struct UnendedOps {
     action: RegisterAction,
@@ -142,13 +161,13 @@ struct UnendedOps {
     invoked: Vec<u64>,
 }
 
-/// An open operation that changes the register. In sorted order, operations that must happen come first, then those that end first.
+/// A pending operation that changes the register. In sorted order, operations that must happen come first, then those that end first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct PendingUpdate {
     certainty: Certainty,
     ended: u64,
     action: RegisterAction,
-    /// Slot of the operation. Operations that are open at the same time have different slots.
+    /// Slot of the operation. Operations that are pending at the same time have different slots.
     slot: usize,
 }
 
@@ -160,67 +179,61 @@ struct OpEnd {
     certainty: Certainty,
     /// Value that the operation must read.
     required_value: Option<u32>,
-    /// Open operations that change nothing, with the values that they must read.
+    /// Pending operations that change nothing, with the values that they must read.
     pending_reads: Vec<(usize, u32)>,
     updates: Vec<PendingUpdate>,
 }
 
-/// Returns the ends of all operations in order, each with the operations that are open at that time, and the number of slots.
+/// Returns the ends of all operations in order, each with the operations that are pending at that time, and the number of slots.
 fn op_ends(ops: &[Op]) -> (Vec<OpEnd>, usize) {
-    let starts =
-        ops.iter().enumerate().filter(|(_, op)| op.ended.is_some()).map(|(i, op)| (op.invoked, i, false));
-    let stops = ops.iter().enumerate().filter_map(|(i, op)| Some((op.ended?, i, true)));
-    let mut events: Vec<(u64, usize, bool)> = starts.chain(stops).collect();
+    let mut events = Vec::with_capacity(2 * ops.len());
+    for (index, op) in ops.iter().enumerate() {
+        if let Some(ended) = op.ended {
+            events.extend([(op.invoked, index, false), (ended, index, true)]);
+        }
+    }
     events.sort_unstable();
-    let (mut open, mut ends): (Vec<Option<usize>>, Vec<OpEnd>) = (Vec::new(), Vec::new());
+    let (mut pending, mut ends): (Vec<Option<usize>>, Vec<OpEnd>) = (Vec::new(), Vec::new());
     for (time, op, is_end) in events {
         if !is_end {
-            match open.iter_mut().find(|slot| slot.is_none()) {
+            match pending.iter_mut().find(|slot| slot.is_none()) {
                 Some(slot) => *slot = Some(op),
-                None => open.push(Some(op)),
+                None => pending.push(Some(op)),
             }
             continue;
         }
-        let slot =
-            open.iter().position(|open| *open == Some(op)).expect("every operation that ends has begun");
-        ends.push(OpEnd::new(ops, time, slot, &open));
-        open[slot] = None;
+        let slot = pending
+            .iter()
+            .position(|pending| *pending == Some(op))
+            .expect("every operation that ends has begun");
+        ends.push(OpEnd::new(ops, time, slot, &pending));
+        pending[slot] = None;
     }
-    (ends, open.len())
+    (ends, pending.len())
 }
 
 impl OpEnd {
-    fn new(ops: &[Op], time: u64, slot: usize, open: &[Option<usize>]) -> OpEnd {
-        let (mut reads, mut updates) = (Vec::new(), Vec::new());
-        for (slot, op) in open.iter().enumerate().filter_map(|(slot, op)| Some((slot, &ops[(*op)?]))) {
-            match (op.action.required_value(), op.ended) {
-                (Some(value), _) if op.action.is_read_only() => reads.push((slot, value)),
-                (_, Some(ended)) => {
-                    updates.push(PendingUpdate { certainty: op.certainty, ended, action: op.action, slot })
-                }
-                (_, None) => {}
+    fn new(ops: &[Op], time: u64, slot: usize, pending: &[Option<usize>]) -> OpEnd {
+        let (mut pending_reads, mut updates) = (Vec::new(), Vec::new());
+        for (slot, op) in pending.iter().enumerate() {
+            let Some(Op { action, certainty, ended: Some(ended), .. }) = op.map(|op| ops[op]) else {
+                continue;
+            };
+            match action.required_value() {
+                Some(value) if action.is_read_only() => pending_reads.push((slot, value)),
+                Some(_) | None => updates.push(PendingUpdate { certainty, ended, action, slot }),
             }
         }
         updates.sort_unstable();
-        let op = open[slot].expect("the slot contains the operation that ends");
-        OpEnd {
-            op,
-            time,
-            slot,
-            certainty: ops[op].certainty,
-            required_value: ops[op].action.required_value(),
-            pending_reads: reads,
-            updates,
-        }
+        let op = pending[slot].expect("the slot contains the operation that ends");
+        let Op { action, certainty, .. } = ops[op];
+        OpEnd { op, time, slot, certainty, required_value: action.required_value(), pending_reads, updates }
     }
 
     /// Adds all successors of a search state to `stack`. The search continues with the last one, so the most promising is added
     /// last.
     fn push_successors(&self, unended: &[UnendedOps], node: SearchNode, stack: &mut Vec<SearchNode>) {
-        let SearchNode { end, state, path } = &node;
-        let is_placed = state.placed_updates.has(self.slot)
-            || path.placed_reads.has(self.slot)
-            || path.used_updates.has(self.slot);
+        let is_placed = node.has_placed_update(self.slot) || node.path.placed_reads.has(self.slot);
         if !is_placed {
             let first_new = stack.len();
             self.push_placements(unended, &node, stack);
@@ -229,7 +242,7 @@ impl OpEnd {
             stack[first_new..].sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
         if is_placed || self.certainty == Certainty::Indeterminate {
-            let mut next = SearchNode { end: end + 1, ..node };
+            let mut next = SearchNode { end: node.end + 1, ..node };
             next.state.placed_updates.clear(self.slot);
             next.path.placed_reads.clear(self.slot);
             next.path.used_updates.clear(self.slot);
@@ -239,70 +252,64 @@ impl OpEnd {
 
     /// Adds to `stack` one search state for each operation that is possible next and can help to explain a read.
     fn push_placements(&self, unended: &[UnendedOps], node: &SearchNode, stack: &mut Vec<SearchNode>) {
-        let SearchNode { end, state, path } = node;
-        let is_unplaced = |update: &&PendingUpdate| {
-            !state.placed_updates.has(update.slot) && !path.used_updates.has(update.slot)
-        };
-        let unplaced: Vec<&PendingUpdate> = self.updates.iter().filter(is_unplaced).collect();
-        let group = |(kind, group): (usize, &UnendedOps)| {
-            let invoked = group
-                .invoked
-                .get(path.used_unended[kind] as usize)
-                .is_some_and(|invoked| *invoked < self.time);
-            invoked.then_some((kind, group.action))
-        };
-        let unended: Vec<(usize, RegisterAction)> = unended.iter().enumerate().filter_map(group).collect();
-        let needed = self.needed_values(&unplaced, &unended, path);
-        let is_useful = |value: u32| value != state.value && needed.contains(&value);
-        for (i, update) in unplaced.iter().enumerate() {
+        let current = node.state.value;
+        let unplaced: Vec<_> =
+            self.updates.iter().filter(|update| !node.has_placed_update(update.slot)).collect();
+        let available = self.available_unended(unended, &node.path);
+        let needed = self.needed_values(&unplaced, &available, &node.path);
+        let is_useful = |value: u32| value != current && needed.contains(&value);
+        for (index, update) in unplaced.iter().enumerate() {
+            let PendingUpdate { action, certainty, slot, .. } = **update;
+            let Some(value) = action.apply(current) else { continue };
             // Of equal operations, only the one that ends first is tried.
-            let is_equal =
-                |other: &&PendingUpdate| (other.action, other.certainty) == (update.action, update.certainty);
-            let Some(value) =
-                update.action.apply(state.value).filter(|_| !unplaced[..i].iter().any(is_equal))
-            else {
+            if unplaced[..index].iter().any(|other| other.action == action && other.certainty == certainty) {
                 continue;
-            };
-            let (mut state, mut path) = (RegisterState { value, ..state.clone() }, path.clone());
-            match update.certainty {
-                // The operation must happen anyway, so placing it in the order is progress even if the value stays the same.
-                Certainty::Definite => state.placed_updates.set(update.slot),
-                Certainty::Indeterminate if update.slot == self.slot || is_useful(value) => {
-                    path.used_updates.set(update.slot)
-                }
-                Certainty::Indeterminate => continue,
             }
-            stack.push(SearchNode { end: *end, state, path });
+            if self.is_always_tried(update) || is_useful(value) {
+                let mut next = node.with_value(value);
+                match certainty {
+                    Certainty::Definite => next.state.placed_updates.set(slot),
+                    Certainty::Indeterminate => next.path.used_updates.set(slot),
+                }
+                stack.push(next);
+            }
         }
-        for (kind, action) in unended {
+        for (group, action) in available {
+            let Some(value) = action.apply(current) else { continue };
             // Equal operations with an end are used before those without.
-            let has_no_pending = !unplaced.iter().any(|update| update.action == action);
-            if let Some(value) = action.apply(state.value).filter(|value| has_no_pending && is_useful(*value))
-            {
-                let (state, mut path) = (RegisterState { value, ..state.clone() }, path.clone());
-                path.used_unended[kind] += 1;
-                stack.push(SearchNode { end: *end, state, path });
+            if is_useful(value) && unplaced.iter().all(|update| update.action != action) {
+                let mut next = node.with_value(value);
+                next.path.used_unended[group] += 1;
+                stack.push(next);
             }
         }
     }
 
-    /// Returns the values that open operations still have to read, and the values from which compare-and-sets lead to these.
+    /// Returns whether an update is tried even if no pending operation needs its value: it must happen, or this is its last chance.
+    fn is_always_tried(&self, update: &PendingUpdate) -> bool {
+        update.certainty == Certainty::Definite || update.slot == self.slot
+    }
+
+    /// Returns the index and the action of each group whose next unused operation has been invoked by now.
+    fn available_unended(&self, groups: &[UnendedOps], path: &SearchPath) -> Vec<(usize, RegisterAction)> {
+        let available = groups.iter().enumerate().filter_map(|(index, group)| {
+            let invoked = *group.invoked.get(path.used_unended[index] as usize)?;
+            (invoked < self.time).then_some((index, group.action))
+        });
+        available.collect()
+    }
+
+    /// Returns the values that pending operations still have to read, and the values from which compare-and-sets lead to these.
     fn needed_values(
         &self,
         unplaced: &[&PendingUpdate],
         unended: &[(usize, RegisterAction)],
         path: &SearchPath,
     ) -> Vec<u32> {
-        let reads = self
-            .pending_reads
-            .iter()
-            .filter(|(slot, _)| !path.placed_reads.has(*slot))
-            .map(|(_, value)| *value);
-        let mandatory = unplaced
-            .iter()
-            .filter(|update| update.certainty == Certainty::Definite || update.slot == self.slot);
-        let mut needed: Vec<u32> =
-            reads.chain(mandatory.filter_map(|update| update.action.required_value())).collect();
+        let reads = self.pending_reads.iter().filter(|(slot, _)| !path.placed_reads.has(*slot));
+        let updates = unplaced.iter().filter(|update| self.is_always_tried(update));
+        let mut needed: Vec<u32> = reads.map(|(_, value)| *value).collect();
+        needed.extend(updates.filter_map(|update| update.action.required_value()));
         let pending = unplaced.iter().map(|update| update.action);
         let actions: Vec<RegisterAction> = pending.chain(unended.iter().map(|(_, action)| *action)).collect();
         add_predecessors(&mut needed, &actions);
@@ -310,38 +317,31 @@ impl OpEnd {
     }
 }
 
-/// Returns the kinds of operations without an end that could help to explain a read.
+/// Returns the operations without an end that could help to explain a read, grouped by action.
 fn unended_ops(ops: &[Op]) -> Vec<UnendedOps> {
-    let mut kinds: BTreeMap<RegisterAction, Vec<u64>> = BTreeMap::new();
-    for op in ops.iter().filter(|op| op.ended.is_none() && !op.action.is_read_only()) {
-        kinds.entry(op.action).or_default().push(op.invoked);
-    }
-    let actions: Vec<RegisterAction> = kinds.keys().copied().collect();
-    let observed: BTreeSet<u32> =
-        ops.iter().filter(|op| op.ended.is_some()).filter_map(|op| op.action.required_value()).collect();
-    let mut needed: Vec<u32> = observed.into_iter().collect();
+    let mut updates: Vec<&Op> =
+        ops.iter().filter(|op| op.ended.is_none() && !op.action.is_read_only()).collect();
+    sort::by_key(&mut updates, |op| (op.action, op.invoked));
+    let groups = || updates.chunk_by(|a, b| a.action == b.action);
+    let actions: Vec<RegisterAction> = groups().map(|group| group[0].action).collect();
+    let ended = ops.iter().filter(|op| op.ended.is_some());
+    let mut needed: Vec<u32> = ended.filter_map(|op| op.action.required_value()).collect();
+    needed.sort_unstable();
+    needed.dedup();
     add_predecessors(&mut needed, &actions);
-    kinds.retain(|action, _| action.written_value().is_some_and(|value| needed.contains(&value)));
-    let group = |(action, mut invoked): (RegisterAction, Vec<u64>)| {
-        invoked.sort_unstable();
-        UnendedOps { action, invoked }
-    };
-    kinds.into_iter().map(group).collect()
+    groups()
+        .filter(|ops| ops[0].action.writes_one_of(&needed))
+        .map(|ops| UnendedOps { action: ops[0].action, invoked: ops.iter().map(|op| op.invoked).collect() })
+        .collect()
 }
 
 /// Adds every value from which a chain of these actions leads to a value in `needed`.
 fn add_predecessors(needed: &mut Vec<u32>, actions: &[RegisterAction]) {
     loop {
-        let writes_needed =
-            |action: &&RegisterAction| action.written_value().is_some_and(|value| needed.contains(&value));
-        let source = actions
-            .iter()
-            .filter(writes_needed)
-            .find_map(|action| action.required_value().filter(|value| !needed.contains(value)));
-        match source {
-            Some(value) => needed.push(value),
-            None => return,
-        }
+        let writers = actions.iter().filter(|action| action.writes_one_of(needed));
+        let mut sources = writers.filter_map(|action| action.required_value());
+        let Some(source) = sources.find(|value| !needed.contains(value)) else { return };
+        needed.push(source);
     }
 }
 

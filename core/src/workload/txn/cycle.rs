@@ -13,7 +13,7 @@ use super::kind::{Kind, Shape, TxnOrdering};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Cycle<'a> {
     pub(super) kind: Kind,
-    pub(super) steps: Vec<(usize, CycleEdge<'a>)>,
+    pub(super) steps: CycleSteps<'a>,
 }
 
 /// Why a transaction came before another.
@@ -41,25 +41,35 @@ pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> V
     cycles
 }
 
-/// A search for cycles of one shape. Each search starts with a dependency that the shape requires.
+/// A search for cycles of one shape.
+///
+/// For each link with the dependency that the shape requires, a breadth-first search looks for a path from the end of the link back to its
+/// beginning. It visits *states*: a transaction and, if the shape depends on it, whether an anti-dependency led there. The searches share
+/// their tables, whose entries carry the id of a search so that they need no clearing.
 struct CycleSearch<'g, 'a> {
     graph: &'g Graph<'a>,
     first_dependency: Dependency,
     /// Which dependencies may follow the first one.
     filter: EdgeFilter,
+    /// The strongly connected component of each state. No path leads to a component with a greater number.
     components: Vec<u32>,
-    /// Number of search states in each strongly connected component.
-    sizes: Vec<u32>,
-    /// For each search state the last search that reached it, after how many dependencies, and from which state.
+    component_sizes: Vec<u32>,
+    /// The last visit of each state.
     visits: Vec<StateVisit<'a>>,
     /// For each timeline: the last search that used it, and the index from which that search has visited all its transactions.
-    swept: Vec<(usize, usize)>,
+    visited_suffixes: Vec<(usize, usize)>,
+    /// Id of the current search, from 1.
     search_id: usize,
+    /// The state that the current search must reach.
+    goal: usize,
+    queue: VecDeque<usize>,
 }
 
+/// How a search reached a state.
 #[derive(Clone, Copy)]
 struct StateVisit<'a> {
-    search: usize,
+    search_id: usize,
+    /// Number of edges on the path, including the first link.
     length: usize,
     from: usize,
     edge: CycleEdge<'a>,
@@ -81,18 +91,20 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             nonadjacent_rw: shape == Shape::Nonadjacent,
         };
         let components = graph.components(filter);
-        let mut sizes = vec![0; components.iter().max().map_or(0, |max| *max as usize + 1)];
-        components.iter().for_each(|component| sizes[*component as usize] += 1);
-        let unvisited = StateVisit { search: 0, length: 0, from: 0, edge: CycleEdge::Order };
+        let mut component_sizes = vec![0; components.iter().max().map_or(0, |max| *max as usize + 1)];
+        components.iter().for_each(|component| component_sizes[*component as usize] += 1);
+        let unvisited = StateVisit { search_id: 0, length: 0, from: 0, edge: CycleEdge::Order };
         CycleSearch {
             graph,
             first_dependency,
             filter,
             visits: vec![unvisited; components.len()],
-            swept: vec![(0, 0); graph.timelines.lines.len()],
+            visited_suffixes: vec![(0, 0); graph.timelines.lines.len()],
             components,
-            sizes,
+            component_sizes,
             search_id: 0,
+            goal: 0,
+            queue: VecDeque::new(),
         }
     }
 
@@ -115,27 +127,21 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
     /// Returns the shortest path from the end of a link back to its beginning, together with the link, if it has fewer than
     /// `shorter_than` steps.
     fn cycle_through(&mut self, link: TxnLink<'a>, shorter_than: usize) -> Option<CycleSteps<'a>> {
-        let (start, goal) =
-            (self.filter.state(link.to, Some(link.dependency)), self.filter.state(link.from, None));
-        if self.components[start] < self.components[goal] {
-            return None;
-        }
+        let start = self.filter.state(link.to, Some(link.dependency));
+        self.goal = self.filter.state(link.from, None);
         self.search_id += 1;
-        self.mark_visited(
-            start,
-            StateVisit { search: 0, length: 1, from: start, edge: CycleEdge::Link(link) },
-        );
-        let mut queue = VecDeque::from([start]);
-        while let Some(state) = queue.pop_front() {
+        self.queue.clear();
+        self.visit(self.goal, CycleEdge::Link(link), start, 1);
+        while let Some(state) = self.queue.pop_front() {
             let length = self.visits[state].length + 1;
             if length >= shorter_than {
                 return None;
             }
             if let Some(edge) = self.closing_edge(state, link.from) {
-                return self.trace_cycle(link, start, state, edge);
+                return self.trace_cycle(state, edge);
             }
             if length + 1 < shorter_than {
-                self.expand(state, goal, length, &mut queue);
+                self.visit_successors(state, length);
             }
         }
         None
@@ -154,67 +160,56 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
     }
 
     /// Queues the successors of the state `from`: along its links, and along its timeline.
-    fn expand(&mut self, from: usize, goal: usize, length: usize, queue: &mut VecDeque<usize>) {
+    fn visit_successors(&mut self, from: usize, length: usize) {
         let (graph, filter, txn) = (self.graph, self.filter, self.filter.txn(from));
         for link in graph.links[txn].iter().filter(|link| filter.allows(from, link.dependency)) {
-            let to = filter.state(link.to, Some(link.dependency));
-            self.enqueue(
-                to,
-                goal,
-                StateVisit { search: 0, length, from, edge: CycleEdge::Link(*link) },
-                queue,
-            );
+            self.visit(from, CycleEdge::Link(*link), filter.state(link.to, Some(link.dependency)), length);
         }
-        let Some(start) = graph.timelines.first_successor(txn).filter(|_| filter.use_timelines) else {
-            return;
-        };
-        let line = &graph.timelines.lines[start.line];
-        // If a transaction that comes after `goal` on the line led back to `goal`, `goal` would be in a cycle. So if `goal` is in no cycle,
-        // the search skips these transactions.
-        let in_cycle = self.sizes[self.components[goal] as usize] > 1;
-        let end = graph
-            .timelines
-            .first_successor(filter.txn(goal))
-            .filter(|end| end.line == start.line && !in_cycle);
-        let end = end.map_or(line.len(), |end| end.index);
-        let swept = &mut self.swept[start.line];
-        let end = if swept.0 == self.search_id { end.min(swept.1) } else { end };
-        if start.index < end {
-            *swept = (self.search_id, start.index);
-            for txn in &line[start.index..end] {
-                let to = filter.state(*txn, None);
-                self.enqueue(to, goal, StateVisit { search: 0, length, from, edge: CycleEdge::Order }, queue);
+        if filter.use_timelines {
+            for later in self.take_timeline_successors(txn) {
+                self.visit(from, CycleEdge::Order, filter.state(*later, None), length);
             }
         }
     }
 
-    /// Queues a state that this search has not reached yet, if it can lead to the goal.
-    fn enqueue(&mut self, to: usize, goal: usize, visit: StateVisit<'a>, queue: &mut VecDeque<usize>) {
-        if self.visits[to].search < self.search_id && self.components[to] >= self.components[goal] {
-            self.mark_visited(to, visit);
-            queue.push_back(to);
+    /// Returns the transactions after `txn` on its timeline, each at most once in a search. Returning all would take quadratic time.
+    fn take_timeline_successors(&mut self, txn: usize) -> &'g [usize] {
+        let timelines = &self.graph.timelines;
+        let Some(start) = timelines.first_successor(txn) else { return &[] };
+        let line = &timelines.lines[start.line];
+        // Transactions after the goal can lead back to it only if it is in a cycle of allowed edges.
+        let is_goal_in_cycle = self.component_sizes[self.components[self.goal] as usize] > 1;
+        let mut end = match timelines.first_successor(self.filter.txn(self.goal)) {
+            Some(after_goal) if after_goal.line == start.line && !is_goal_in_cycle => after_goal.index,
+            Some(_) | None => line.len(),
+        };
+        let (search_id, visited_from) = self.visited_suffixes[start.line];
+        if search_id == self.search_id {
+            end = end.min(visited_from);
+        }
+        if start.index >= end {
+            return &[];
+        }
+        self.visited_suffixes[start.line] = (self.search_id, start.index);
+        &line[start.index..end]
+    }
+
+    /// Queues the state `to`, if this search has not reached it yet and it may lead to the goal.
+    fn visit(&mut self, from: usize, edge: CycleEdge<'a>, to: usize, length: usize) {
+        if self.components[to] >= self.components[self.goal] && self.visits[to].search_id < self.search_id {
+            self.visits[to] = StateVisit { search_id: self.search_id, length, from, edge };
+            self.queue.push_back(to);
         }
     }
 
-    fn mark_visited(&mut self, state: usize, visit: StateVisit<'a>) {
-        self.visits[state] = StateVisit { search: self.search_id, ..visit };
-    }
-
     /// Returns the cycle, starting with its first link. `None` if it contains a transaction twice.
-    fn trace_cycle(
-        &self,
-        link: TxnLink<'a>,
-        start: usize,
-        last: usize,
-        closing: CycleEdge<'a>,
-    ) -> Option<CycleSteps<'a>> {
+    fn trace_cycle(&self, last: usize, closing: CycleEdge<'a>) -> Option<CycleSteps<'a>> {
         let (mut steps, mut state) = (vec![(self.filter.txn(last), closing)], last);
-        while state != start {
+        for _ in 0..self.visits[last].length {
             let StateVisit { from, edge, .. } = self.visits[state];
             steps.push((self.filter.txn(from), edge));
             state = from;
         }
-        steps.push((link.from, CycleEdge::Link(link)));
         steps.reverse();
         // If anti-dependencies must not be adjacent, a path can pass a transaction twice. The part in between is then a shorter
         // cycle.
