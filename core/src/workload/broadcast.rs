@@ -13,11 +13,8 @@ use crate::node::Interface;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::load::Load;
 use crate::workload::set_figures;
-use crate::workload::set_full::{Add, Read, unacknowledged};
-use crate::workload::{
-    EntryOf, FaultClass, Figure, Judged, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict,
-    Workload,
-};
+use crate::workload::set_judge::{self, SetWorkload};
+use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
 
 pub use super::deliveries::Event;
 #[doc(hidden)]
@@ -78,7 +75,6 @@ impl Workload for Broadcast {
     const ABOUT: &'static str = "clients send values; every node must get all of them";
     const METRICS: &'static [Figure] = set_figures::METRICS;
     const ANNOUNCED: &'static [&'static str] = set_figures::ANNOUNCED;
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     const GREETINGS: u64 = 4;
     type Config = Load;
     type Witness = PropagationLog;
@@ -106,6 +102,7 @@ impl Workload for Broadcast {
         }
     }
 
+    /// Equals the default, but compares no names: `explore` calls this for each operation of each run.
     fn answers(request: &Request, response: &Response) -> bool {
         match request {
             Request::Broadcast { .. } => matches!(response, Response::BroadcastOk),
@@ -114,111 +111,45 @@ impl Workload for Broadcast {
         }
     }
 
-    fn function(request: &Request) -> &'static str {
-        match request {
-            Request::Broadcast { .. } => "broadcast",
-            Request::Read => "read",
-            Request::GossipStats => "gossip_stats",
-        }
-    }
-
     fn witness(members: &Members) -> PropagationLog {
         PropagationLog::new(members)
     }
 
-    fn judge(
-        history: &[EntryOf<Broadcast>],
-        log: &PropagationLog,
-        run_context: &RunContext<'_>,
-    ) -> Judged<Figures> {
-        let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, log, run_context, None).with_problems(unacked_problems(
-            history,
-            &reads,
-            log,
-            run_context,
-        ))
+    fn judge(history: &[EntryOf<Self>], log: &PropagationLog, context: &RunContext<'_>) -> Judged<Figures> {
+        set_judge::judge::<Self>(history, log, context, None)
     }
 
     fn judge_for(
         _: &Load,
-        history: &[EntryOf<Broadcast>],
+        history: &[EntryOf<Self>],
         log: &PropagationLog,
-        run_context: &RunContext<'_>,
+        context: &RunContext<'_>,
         figures: &[&str],
     ) -> Judged<Figures> {
-        let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, log, run_context, Some(figures))
-            .with_problems(unacked_problems(history, &reads, log, run_context))
+        set_judge::judge::<Self>(history, log, context, Some(figures))
     }
 
     fn verdict(
         _: &Load,
-        history: &[EntryOf<Broadcast>],
+        history: &[EntryOf<Self>],
         log: &PropagationLog,
-        run_context: &RunContext<'_>,
+        context: &RunContext<'_>,
     ) -> Verdict {
-        let reads = reads(history);
-        match set_figures::verdict(&adds(history), &reads, log, run_context) {
-            Verdict::Pass | Verdict::Unknown
-                if !unacked_problems(history, &reads, log, run_context).is_empty() =>
-            {
-                Verdict::Fail
-            }
-            verdict => verdict,
+        set_judge::verdict::<Self>(history, log, context)
+    }
+}
+
+impl SetWorkload for Broadcast {
+    fn added_value(request: &Request) -> Option<&Value> {
+        match request {
+            Request::Broadcast { message } => Some(message),
+            Request::Read | Request::GossipStats => None,
         }
     }
-}
 
-fn adds(history: &[EntryOf<Broadcast>]) -> Vec<Add<'_>> {
-    let ack_index = |entry: &'_ EntryOf<Broadcast>| {
-        matches!(entry.outcome, Outcome::Ok(Response::BroadcastOk)).then_some(entry.completed)
-    };
-    let adds = history.iter().filter_map(|entry| match &entry.request {
-        Request::Broadcast { message } => Some(Add {
-            value: message,
-            node: entry.node,
-            invoked: entry.invoked,
-            acknowledged: ack_index(entry),
-        }),
-        Request::Read | Request::GossipStats => None,
-    });
-    adds.collect()
-}
-
-fn reads(history: &[EntryOf<Broadcast>]) -> Vec<Read<'_>> {
-    let requests = history.iter().filter(|entry| entry.request == Request::Read);
-    let reads = requests.filter_map(|entry| match &entry.outcome {
-        Outcome::Ok(Response::ReadOk { messages }) => Some(Read {
-            node: entry.node,
-            phase: entry.phase,
-            invoked: entry.invoked,
-            completed: entry.completed,
-            values: messages,
-        }),
-        Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
-    });
-    reads.collect()
-}
-
-/// Returns the value that a request adds.
-fn added_value(request: &Request) -> Option<&Value> {
-    match request {
-        Request::Broadcast { message } => Some(message),
-        Request::Read | Request::GossipStats => None,
+    fn read_values(response: &Response) -> Option<&ValueList> {
+        if let Response::ReadOk { messages } = response { Some(messages) } else { None }
     }
-}
-
-/// Returns problems with values that no node acknowledged: they may not vanish once a read has shown them.
-fn unacked_problems(
-    history: &[EntryOf<Broadcast>],
-    reads: &[Read<'_>],
-    log: &PropagationLog,
-    run_context: &RunContext<'_>,
-) -> Vec<Problem> {
-    unacknowledged::problems::<Broadcast>(history, added_value, reads, run_context, |value| {
-        log.first_two(value)
-    })
 }
 
 #[cfg(test)]

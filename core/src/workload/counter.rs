@@ -12,7 +12,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::node::Interface;
 use crate::workload::load::Load;
-use crate::workload::{EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
+use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
 pub mod figures;
 pub mod ledger;
@@ -146,7 +146,6 @@ impl<D: Deltas> Workload for Counter<D> {
     const ABOUT: &'static str = D::ABOUT;
     const METRICS: &'static [Figure] = figures::METRICS;
     const ANNOUNCED: &'static [&'static str] = figures::ANNOUNCED;
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     type Config = Load;
     type Witness = Ledger;
     type Figures = Figures;
@@ -169,27 +168,6 @@ impl<D: Deltas> Workload for Counter<D> {
 
     fn final_request() -> Option<Request> {
         Some(Request::Read)
-    }
-
-    fn is_read(request: &Request) -> bool {
-        match request {
-            Request::Add { .. } => false,
-            Request::Read => true,
-        }
-    }
-
-    fn answers(request: &Request, response: &Response) -> bool {
-        match request {
-            Request::Add { .. } => matches!(response, Response::AddOk),
-            Request::Read => matches!(response, Response::ReadOk { .. }),
-        }
-    }
-
-    fn function(request: &Request) -> &'static str {
-        match request {
-            Request::Add { .. } => "add",
-            Request::Read => "read",
-        }
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {

@@ -17,8 +17,7 @@ use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::validity::Validity;
 use crate::workload::{
-    EntryOf, FaultClass, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
-    Verdict, Workload,
+    EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict, Workload,
 };
 
 /// The echo workload.
@@ -89,7 +88,6 @@ impl Workload for Echo {
         Figure::gain("acknowledged", "the requests that were answered").headline(),
         Figure::count("wrong", "the responses with another value than the request").headline(),
     ];
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     type Config = Load;
     type Witness = ();
     type Figures = Figures;
@@ -99,31 +97,9 @@ impl Workload for Echo {
             // The text that Maelstrom sends.
             let text = format!("\"Please echo {}\"", stream.below(128));
             let echo = Value::parse(&text).expect("a sentence in quotes is JSON");
+            // Not a read: as in Maelstrom, an echo that times out is `info`.
             (Request::Echo { echo }, ReadOrWrite::Changes)
         })
-    }
-
-    fn final_request() -> Option<Request> {
-        None
-    }
-
-    /// An echo does not count as a read. As in Maelstrom, an echo that times out is `info`.
-    fn is_read(request: &Request) -> bool {
-        match request {
-            Request::Echo { .. } => false,
-        }
-    }
-
-    fn answers(request: &Request, response: &Response) -> bool {
-        match (request, response) {
-            (Request::Echo { .. }, Response::EchoOk { .. }) => true,
-        }
-    }
-
-    fn function(request: &Request) -> &'static str {
-        match request {
-            Request::Echo { .. } => "echo",
-        }
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
@@ -137,10 +113,7 @@ impl Workload for Echo {
         let wrong: Vec<&EchoExchange<'_>> =
             answers.iter().filter(|answer| answer.sent != answer.received).collect();
         let (attempts, acknowledged) = (history.len() as u64, answers.len() as u64);
-        let maelstrom = match (wrong.is_empty(), rejected.is_empty()) {
-            (true, true) => Verdict::Pass,
-            (false, _) | (_, false) => Verdict::Fail,
-        };
+        let maelstrom = if wrong.is_empty() && rejected.is_empty() { Verdict::Pass } else { Verdict::Fail };
         let strict = match (wrong.is_empty(), acknowledged) {
             (false, _) => Verdict::Fail,
             (true, 0) => Verdict::Unknown,
@@ -204,7 +177,7 @@ impl EchoExchange<'_> {
         let (node, invoked, completed) = (entry.node, entry.invoked.at, entry.completed.at);
         let text =
             format!("{node} was asked at {invoked} to echo {sent}, and answered {received} at {completed}");
-        Problem { kind: "wrong".into(), text, value: None }
+        Problem::new("wrong", text)
     }
 
     fn mismatch(&self) -> Mismatch {

@@ -11,11 +11,8 @@ use crate::node::Interface;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::load::Load;
 use crate::workload::set_figures;
-use crate::workload::set_full::{Add, Read, unacknowledged};
-use crate::workload::{
-    EntryOf, FaultClass, Figure, Judged, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict,
-    Workload,
-};
+use crate::workload::set_judge::{self, SetWorkload};
+use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
 
 pub use super::deliveries::Event;
 pub use super::set_figures::Figures;
@@ -64,7 +61,6 @@ impl Workload for GSet {
         "clients add elements to a set that only grows; every node must get all of them";
     const METRICS: &'static [Figure] = set_figures::METRICS;
     const ANNOUNCED: &'static [&'static str] = set_figures::ANNOUNCED;
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     type Config = Load;
     type Witness = PropagationLog;
     type Figures = Figures;
@@ -84,27 +80,6 @@ impl Workload for GSet {
         Some(Request::Read)
     }
 
-    fn is_read(request: &Request) -> bool {
-        match request {
-            Request::Add { .. } => false,
-            Request::Read => true,
-        }
-    }
-
-    fn answers(request: &Request, response: &Response) -> bool {
-        match request {
-            Request::Add { .. } => matches!(response, Response::AddOk),
-            Request::Read => matches!(response, Response::ReadOk { .. }),
-        }
-    }
-
-    fn function(request: &Request) -> &'static str {
-        match request {
-            Request::Add { .. } => "add",
-            Request::Read => "read",
-        }
-    }
-
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         false
     }
@@ -113,89 +88,41 @@ impl Workload for GSet {
         PropagationLog::new(members)
     }
 
-    fn judge(
-        history: &[EntryOf<GSet>],
-        log: &PropagationLog,
-        run_context: &RunContext<'_>,
-    ) -> Judged<Figures> {
-        let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, log, run_context, None).with_problems(unacked_problems(
-            history,
-            &reads,
-            log,
-            run_context,
-        ))
+    fn judge(history: &[EntryOf<Self>], log: &PropagationLog, context: &RunContext<'_>) -> Judged<Figures> {
+        set_judge::judge::<Self>(history, log, context, None)
     }
 
     fn judge_for(
         _: &Load,
-        history: &[EntryOf<GSet>],
+        history: &[EntryOf<Self>],
         log: &PropagationLog,
-        run_context: &RunContext<'_>,
+        context: &RunContext<'_>,
         figures: &[&str],
     ) -> Judged<Figures> {
-        let reads = reads(history);
-        set_figures::judge(&adds(history), &reads, log, run_context, Some(figures))
-            .with_problems(unacked_problems(history, &reads, log, run_context))
+        set_judge::judge::<Self>(history, log, context, Some(figures))
     }
 
     fn verdict(
         _: &Load,
-        history: &[EntryOf<GSet>],
+        history: &[EntryOf<Self>],
         log: &PropagationLog,
-        run_context: &RunContext<'_>,
+        context: &RunContext<'_>,
     ) -> Verdict {
-        let reads = reads(history);
-        match set_figures::verdict(&adds(history), &reads, log, run_context) {
-            Verdict::Pass | Verdict::Unknown
-                if !unacked_problems(history, &reads, log, run_context).is_empty() =>
-            {
-                Verdict::Fail
-            }
-            verdict => verdict,
+        set_judge::verdict::<Self>(history, log, context)
+    }
+}
+
+impl SetWorkload for GSet {
+    fn added_value(request: &Request) -> Option<&Value> {
+        match request {
+            Request::Add { element } => Some(element),
+            Request::Read => None,
         }
     }
-}
 
-fn adds(history: &[EntryOf<GSet>]) -> Vec<Add<'_>> {
-    let adds = history.iter().filter_map(|entry| {
-        let Request::Add { element } = &entry.request else { return None };
-        let acknowledged = matches!(entry.outcome, Outcome::Ok(_)).then_some(entry.completed);
-        Some(Add { value: element, node: entry.node, invoked: entry.invoked, acknowledged })
-    });
-    adds.collect()
-}
-
-fn reads(history: &[EntryOf<GSet>]) -> Vec<Read<'_>> {
-    let reads = history.iter().filter_map(|entry| match &entry.outcome {
-        Outcome::Ok(Response::ReadOk { value }) => Some(Read {
-            node: entry.node,
-            phase: entry.phase,
-            invoked: entry.invoked,
-            completed: entry.completed,
-            values: value,
-        }),
-        Outcome::Ok(Response::AddOk) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
-    });
-    reads.collect()
-}
-
-/// Returns the value that a request adds.
-fn added_value(request: &Request) -> Option<&Value> {
-    match request {
-        Request::Add { element } => Some(element),
-        Request::Read => None,
+    fn read_values(response: &Response) -> Option<&ValueList> {
+        if let Response::ReadOk { value } = response { Some(value) } else { None }
     }
-}
-
-/// Returns problems with values that no node acknowledged: they may not vanish once a read has shown them.
-fn unacked_problems(
-    history: &[EntryOf<GSet>],
-    reads: &[Read<'_>],
-    log: &PropagationLog,
-    run_context: &RunContext<'_>,
-) -> Vec<Problem> {
-    unacknowledged::problems::<GSet>(history, added_value, reads, run_context, |value| log.first_two(value))
 }
 
 #[cfg(test)]
@@ -207,30 +134,15 @@ mod tests {
     use crate::base::time::Time;
     use crate::workload::EventCollector as _;
     use crate::workload::set_full::tests::{SetRequest, story};
-    use crate::workload::{Entry, Metric, Phase, Verdict, case_count};
+    use crate::workload::{Entry, Metric, Outcome, Phase, Verdict, case_count};
 
     /// Judges a story as a g-set history, with these crashes.
     fn judge_story(nodes: u32, text: &str, crashes: &[(NodeId, Time)]) -> Judged<Figures> {
         let (members, story) = (Members::all(nodes), story(text));
-        let history = story.entries.iter().map(|entry| Entry {
-            client: entry.client,
-            node: entry.node,
-            request: match &entry.request {
-                SetRequest::Add(value) => Request::Add { element: value.clone() },
-                SetRequest::Read => Request::Read,
-            },
-            phase: entry.phase,
-            invoked: entry.invoked,
-            completed: entry.completed,
-            outcome: match &entry.outcome {
-                Outcome::Ok(_) if entry.request != SetRequest::Read => Outcome::Ok(Response::AddOk),
-                Outcome::Ok(values) => Outcome::Ok(Response::ReadOk { value: values.clone() }),
-                Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
-                Outcome::Info(reason) => Outcome::Info(reason.clone()),
-                Outcome::Open => Outcome::Open,
-            },
-        });
-        let history: Vec<EntryOf<GSet>> = history.collect();
+        let history = story.history(
+            (|element| Request::Add { element }, Response::AddOk),
+            (Request::Read, |value| Response::ReadOk { value }),
+        );
         let mut log = GSet::witness(&members);
         for (time, node, value) in &story.holders {
             log.see(*time, *node, &Event::Delivered { value: value.clone(), hops: 0 });

@@ -12,7 +12,7 @@ use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::{
-    ClientSession, EntryOf, FaultClass, Figure, Judged, Operation, Outcome, ReadOrWrite, RunContext, Workload,
+    ClientSession, EntryOf, Figure, Judged, Operation, Outcome, ReadOrWrite, RunContext, Workload,
 };
 
 mod client_state;
@@ -113,7 +113,6 @@ impl Workload for Kafka {
     const ABOUT: &'static str =
         "clients append messages to logs and poll them; none may be lost, skipped or out of order";
     const METRICS: &'static [Figure] = figures::METRICS;
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     type Config = Knobs;
     type Witness = ();
     type Figures = Figures;
@@ -134,17 +133,6 @@ impl Workload for Kafka {
         match request {
             Request::Send { .. } | Request::Poll { .. } | Request::CommitOffsets { .. } => false,
             Request::ListCommittedOffsets { .. } => true,
-        }
-    }
-
-    fn answers(request: &Request, response: &Response) -> bool {
-        match request {
-            Request::Send { .. } => matches!(response, Response::SendOk { .. }),
-            Request::Poll { .. } => matches!(response, Response::PollOk { .. }),
-            Request::CommitOffsets { .. } => matches!(response, Response::CommitOffsetsOk),
-            Request::ListCommittedOffsets { .. } => {
-                matches!(response, Response::ListCommittedOffsetsOk { .. })
-            }
         }
     }
 

@@ -116,30 +116,10 @@ impl Workload for LinKv {
         groups::draw(load, members, clients, key)
     }
 
-    fn final_request() -> Option<Request> {
-        None
-    }
-
     fn is_read(request: &Request) -> bool {
         match request {
             Request::Read { .. } => true,
             Request::Write { .. } | Request::Cas { .. } => false,
-        }
-    }
-
-    fn answers(request: &Request, response: &Response) -> bool {
-        match request {
-            Request::Read { .. } => matches!(response, Response::ReadOk { .. }),
-            Request::Write { .. } => matches!(response, Response::WriteOk),
-            Request::Cas { .. } => matches!(response, Response::CasOk),
-        }
-    }
-
-    fn function(request: &Request) -> &'static str {
-        match request {
-            Request::Read { .. } => "read",
-            Request::Write { .. } => "write",
-            Request::Cas { .. } => "cas",
         }
     }
 

@@ -116,6 +116,74 @@ impl Load {
     }
 }
 
+/// Declares the `Config` of a workload: a field `load`, and the given fields. A scenario file has all their keys in one object.
+///
+/// With `#[serde(flatten)]`, errors would lose their position and the allowed keys, and `load` could have no defaults of its own.
+macro_rules! config_with_load {
+    (
+        schema_name: $name:literal,
+        rate_doc: $rate_doc:literal,
+        $($(#[$attribute:meta])* pub $field:ident: $type:ty,)*
+    ) => {
+        /// Settings of the workload.
+        #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+        #[serde(from = "Flat", into = "Flat")]
+        pub struct Config {
+            /// How many requests clients send, and for how long.
+            pub load: Load,
+            $($(#[$attribute])* pub $field: $type,)*
+        }
+
+        /// The settings as they are in the scenario file, without nesting.
+        #[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+        #[serde(default, deny_unknown_fields)]
+        struct Flat {
+            #[doc = $rate_doc]
+            rate: f64,
+            /// How long clients send requests. The storm, which is the phase with faults, ends then.
+            time_limit: $crate::base::time::Span,
+            /// Which client sends the next request.
+            workers: $crate::workload::load::ClientAssignment,
+            $($(#[$attribute])* $field: $type,)*
+        }
+
+        impl Default for Flat {
+            fn default() -> Flat {
+                Config::default().into()
+            }
+        }
+
+        impl From<Flat> for Config {
+            fn from(Flat { rate, time_limit, workers, $($field),* }: Flat) -> Config {
+                Config { load: Load { rate, time_limit, workers }, $($field),* }
+            }
+        }
+
+        impl From<Config> for Flat {
+            fn from(Config { load: Load { rate, time_limit, workers }, $($field),* }: Config) -> Flat {
+                Flat { rate, time_limit, workers, $($field),* }
+            }
+        }
+
+        impl schemars::JsonSchema for Config {
+            fn schema_name() -> std::borrow::Cow<'static, str> {
+                $name.into()
+            }
+
+            fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                Flat::json_schema(generator)
+            }
+        }
+
+        impl AsRef<Load> for Config {
+            fn as_ref(&self) -> &Load {
+                &self.load
+            }
+        }
+    };
+}
+pub(super) use config_with_load;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,9 +5,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
+use super::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
 use crate::base::id::{Members, NodeId, by_name};
 use crate::base::rng::Key;
+use crate::base::sort;
 use crate::node::Interface;
 
 mod agreement;
@@ -114,8 +115,6 @@ impl Workload for Membership {
     const NAME: &'static str = "membership";
     const ABOUT: &'static str = "nodes list who is alive; in the end, every live node must list exactly the live nodes that it can reach";
     const METRICS: &'static [Figure] = FIGURES;
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
-    const GREETINGS: u64 = 2;
     type Config = Config;
     type Witness = Log;
     type Figures = Figures;
@@ -131,16 +130,12 @@ impl Workload for Membership {
         let mut operations =
             config.load.draw(members, clients, key, |_| (Request::Members, ReadOrWrite::Reads));
         operations.extend(config.draw_leaves(members, key));
-        operations.sort_by_key(|operation| operation.at);
+        sort::by_key(&mut operations, |operation| operation.at);
         operations
     }
 
     fn final_request() -> Option<Request> {
         Some(Request::Members)
-    }
-
-    fn is_read(request: &Request) -> bool {
-        *request == Request::Members
     }
 
     fn witness(_: &Members) -> Log {

@@ -52,6 +52,7 @@ mod run_context;
 pub mod set_figures;
 #[doc(hidden)]
 pub mod set_full;
+mod set_judge;
 #[doc(hidden)]
 pub mod time_to_all;
 #[doc(hidden)]
@@ -374,6 +375,15 @@ pub struct Judged<F> {
     pub times: Vec<Times>,
     /// Lines of the text report, each with a label and a text.
     pub rows: Vec<(&'static str, String)>,
+}
+
+/// Formats a figure for the rows of a report. Durations are in milliseconds.
+pub(crate) fn format_metric(metric: Metric) -> String {
+    if let Metric::Span(span) = metric { format_millis(span) } else { metric.to_string() }
+}
+
+fn format_millis(span: Span) -> String {
+    format!("{:.1} ms", span.as_nanos() as f64 / 1e6)
 }
 
 /// Returns the number of random histories for a test of a judge: ten times as many if RUMORMILL_THOROUGH=1 is set.

@@ -14,7 +14,7 @@ use crate::base::value::{Value, ValueList};
 use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
 use crate::workload::set_full::{Add, Quantiles, Read, SetFull, SetHistory, Strict};
 use crate::workload::time_to_all::{self, Basis, ToAll, columns, head};
-use crate::workload::{Figure, Judged, Metric, Problem, RunContext, Verdict};
+use crate::workload::{Figure, Judged, Metric, Problem, RunContext,  format_millis};
 
 mod results;
 
@@ -152,17 +152,6 @@ pub(super) fn judge(
     build_report(&set_full, &strict, (log, &evidence), to_all, run_context)
 }
 
-/// Returns only the strict verdict.
-pub(super) fn verdict(
-    adds: &[Add<'_>],
-    reads: &[Read<'_>],
-    log: &PropagationLog,
-    run_context: &RunContext<'_>,
-) -> Verdict {
-    let strict = SetHistory::for_strict_rules(adds, reads).strict(run_context, |value| log.first_two(value));
-    strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
-}
-
 pub(super) fn build_report(
     set_full: &SetFull,
     strict: &Strict,
@@ -292,15 +281,15 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
     }
     for node in &strict.silent {
         let text = format!("{node} did not answer its final read");
-        problems.push(Problem { kind: "silent".into(), text, value: None });
+        problems.push(Problem::new("silent", text));
     }
     for (value, node) in &strict.duplicated {
         let text = format!("a read of {node} shows value {} twice", value.brief());
-        problems.push(Problem { kind: "twice".into(), text, value: None });
+        problems.push(Problem::new("twice", text));
     }
     for (value, node) in &strict.invented {
         let text = format!("a read of {node} shows value {}, which no client sent", value.brief());
-        problems.push(Problem { kind: "invented".into(), text, value: None });
+        problems.push(Problem::new("invented", text));
     }
     problems
 }
@@ -420,9 +409,4 @@ fn describe_deliveries(log: &PropagationLog) -> String {
         log.repaired,
         log.redundant
     )
-}
-
-/// Formats a duration for reports, rounded to a tenth of a millisecond.
-fn format_millis(span: Span) -> String {
-    format!("{:.1} ms", span.as_nanos() as f64 / 1e6)
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::node::Interface;
-use crate::workload::{EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
+use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
 pub mod append;
 pub mod config;
@@ -90,7 +90,6 @@ impl<S: Store> Workload for Txn<S> {
     const NAME: &'static str = S::NAME;
     const ABOUT: &'static str = S::ABOUT;
     const METRICS: &'static [Figure] = judge::METRICS;
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     type Config = Config;
     type Witness = ();
     type Figures = Figures<S>;
@@ -101,32 +100,10 @@ impl<S: Store> Workload for Txn<S> {
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<S>>> {
         let mut keys = TxnKeyPool::new(config);
+        // No transaction counts as a read: as in Maelstrom, one without a response may or may not have happened.
         let draw_request =
             |stream: &mut _| (Request::Txn { txn: keys.draw_txn(stream) }, ReadOrWrite::Changes);
         config.load.draw(members, clients, key, draw_request)
-    }
-
-    fn final_request() -> Option<Request<S>> {
-        None
-    }
-
-    /// No transaction counts as a read: as in Maelstrom, a transaction without a response may or may not have happened.
-    fn is_read(request: &Request<S>) -> bool {
-        match request {
-            Request::Txn { .. } => false,
-        }
-    }
-
-    fn answers(request: &Request<S>, response: &Response<S>) -> bool {
-        match (request, response) {
-            (Request::Txn { .. }, Response::TxnOk { .. }) => true,
-        }
-    }
-
-    fn function(request: &Request<S>) -> &'static str {
-        match request {
-            Request::Txn { .. } => "txn",
-        }
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {

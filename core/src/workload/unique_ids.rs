@@ -12,13 +12,14 @@ use serde_json::Value as Json;
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
+use crate::base::sort;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::validity::Validity;
 use crate::workload::{
-    EntryOf, FaultClass, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite,
-    RunContext, Verdict, Workload,
+    EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
+    Verdict, Workload,
 };
 
 /// The unique-ids workload.
@@ -76,35 +77,12 @@ impl Workload for UniqueIds {
         Figure::gain("acknowledged", "the ids that clients received").headline(),
         Figure::count("duplicated", "the ids that clients received more than once").headline(),
     ];
-    const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     type Config = Load;
     type Witness = ();
     type Figures = Figures;
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         load.draw(members, clients, key, |_| (Request::Generate, ReadOrWrite::Changes))
-    }
-
-    fn final_request() -> Option<Request> {
-        None
-    }
-
-    fn is_read(request: &Request) -> bool {
-        match request {
-            Request::Generate => false,
-        }
-    }
-
-    fn answers(request: &Request, response: &Response) -> bool {
-        match (request, response) {
-            (Request::Generate, Response::GenerateOk { .. }) => true,
-        }
-    }
-
-    fn function(request: &Request) -> &'static str {
-        match request {
-            Request::Generate => "generate",
-        }
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
@@ -193,7 +171,7 @@ impl<'a> ReceivedIds<'a> {
         let duplicates = self.0.iter().filter(|(_, receipts)| receipts.len() > 1);
         let mut duplicates: Vec<(&Value, &[IdReceipt])> =
             duplicates.map(|(id, receipts)| (*id, &receipts[..])).collect();
-        duplicates.sort_by_key(|(_, receipts)| (Reverse(receipts.len()), receipts[1].received));
+        sort::by_key(&mut duplicates, |(_, receipts)| (Reverse(receipts.len()), receipts[1].received));
         duplicates
     }
 
@@ -257,7 +235,7 @@ fn duplicate_problem(id: &Value, receipts: &[IdReceipt]) -> Problem {
         "id {id} was given {times}, first by {} at {} and again by {} at {}",
         first.node, first.received.at, second.node, second.received.at
     );
-    Problem { kind: "repeated".into(), text, value: None }
+    Problem::new("repeated", text)
 }
 
 #[cfg(test)]

@@ -11,11 +11,12 @@ use crate::base::time::Span;
 use crate::base::time::Time;
 use crate::workload::Entry;
 use crate::workload::EventCollector as _;
+use crate::workload::Outcome;
 use crate::workload::Phase;
 use crate::workload::Verdict;
 use crate::workload::load::Load as Config;
 use crate::workload::set_figures::{HoldingEvidence, build_report};
-use crate::workload::set_full::tests::{SetRequest, SetStory, story};
+use crate::workload::set_full::tests::{SetStory, story};
 use crate::workload::set_full::{SetFull, Strict};
 use crate::workload::time_to_all::ToAll;
 
@@ -24,30 +25,10 @@ mod drawn;
 
 /// Converts a story to the history of a broadcast workload.
 fn history(story: &SetStory) -> Vec<EntryOf<Broadcast>> {
-    let entries = story.entries.iter().map(|entry| {
-        let response = |values: &ValueList| match entry.request {
-            SetRequest::Add(_) => Response::BroadcastOk,
-            SetRequest::Read => Response::ReadOk { messages: values.clone() },
-        };
-        Entry {
-            client: entry.client,
-            node: entry.node,
-            request: match &entry.request {
-                SetRequest::Add(value) => Request::Broadcast { message: value.clone() },
-                SetRequest::Read => Request::Read,
-            },
-            phase: entry.phase,
-            invoked: entry.invoked,
-            completed: entry.completed,
-            outcome: match &entry.outcome {
-                Outcome::Ok(values) => Outcome::Ok(response(values)),
-                Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
-                Outcome::Info(reason) => Outcome::Info(reason.clone()),
-                Outcome::Open => Outcome::Open,
-            },
-        }
-    });
-    entries.collect()
+    story.history(
+        (|message| Request::Broadcast { message }, Response::BroadcastOk),
+        (Request::Read, |messages| Response::ReadOk { messages }),
+    )
 }
 
 /// Returns the propagation log of a story. The k-th node that gets a value gets it over k - 1 hops.

@@ -77,6 +77,7 @@ struct ForgivenAdd {
 }
 
 /// The adds of a history by outcome.
+#[derive(Default)]
 struct Adds {
     attempts: u64,
     acknowledged: u64,
@@ -113,16 +114,7 @@ impl Adds {
         ledger: &Ledger,
         run_context: &RunContext<'_>,
     ) -> Adds {
-        let mut adds = Adds {
-            attempts: 0,
-            acknowledged: 0,
-            sum: 0,
-            indeterminate: Vec::new(),
-            rejected: Vec::new(),
-            forgiven: Vec::new(),
-            to_all: Vec::new(),
-            elapsed: Vec::new(),
-        };
+        let mut adds = Adds::default();
         let wipes = DowntimeIndex::of(run_context.wipes);
         for entry in history {
             let Request::Add { delta } = entry.request else { continue };
@@ -243,8 +235,7 @@ pub(super) fn judge(
 
 fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable: &Sums) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let mut report =
-        |kind: &'static str, text| problems.push(Problem { kind: kind.into(), text, value: None });
+    let mut report = |kind: &'static str, text| problems.push(Problem::new(kind, text));
     for FinalValue { value, nodes } in invalid {
         let text = format!(
             "the final read of {} shows {value}, but the acknowledged adds sum up to {}; acceptable: {}{}",

@@ -13,6 +13,7 @@ use super::results::{Figures, StrictKafkaFigures, verdict};
 use super::rules::{Finding, LogAnomaly, findings, missing_from_final_polls};
 use super::{Kafka, Request, committed};
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::workload::{
     DowntimeIndex, EntryOf, Figure, Judged, Metric, Outcome, Problem, RunContext, Times, Verdict,
 };
@@ -110,7 +111,7 @@ impl<'a> StrictFindings<'a> {
             finding.kind != LogAnomaly::Unseen || !lost.contains(&(finding.key, finding.indexes[0]))
         };
         let mut reported: Vec<&&Finding<'_>> = self.findings.iter().filter(is_distinct).collect();
-        reported.sort_by_key(|finding| finding.kind);
+        sort::by_key(&mut reported, |finding| finding.kind);
         let problem = |finding: &&Finding<'_>| Problem {
             kind: finding.kind.name().into(),
             text: describe(finding, logs.log(finding.key)),
@@ -154,7 +155,7 @@ impl<'a> FinalPolls<'a> {
         });
         let silent =
             self.silent.iter().map(|node| ("silent", format!("{node} did not answer its final poll")));
-        behind.chain(silent).map(|(kind, text)| Problem { kind: kind.into(), text, value: None }).collect()
+        behind.chain(silent).map(|(kind, text)| Problem::new(kind, text)).collect()
     }
 }
 

@@ -38,7 +38,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, last: usize) -> Probl
         };
         let text =
             format!("{claim} ({from} to {to}), but no client had tried to write {observed} there{advice}");
-        return Problem { kind: "invented".into(), text, value: None };
+        return Problem::new("invented", text);
     }
     let conflict = minimal_conflict(&history.ops, last);
     let mut lines: Vec<String> =
@@ -49,7 +49,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, last: usize) -> Probl
     let note =
         if action == RegisterAction::Read(NULL) { " (Maelstrom accepts null at any time)" } else { "" };
     let text = format!("{claim}, but the key cannot have held {observed} then: {}{note}", lines.join("; "));
-    Problem { kind: "no order".into(), text, value: None }
+    Problem::new("no order", text)
 }
 
 /// Describes one operation, with its client, node and time.

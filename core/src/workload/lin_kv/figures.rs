@@ -13,6 +13,7 @@ use super::register::{Certainty, Linearization, search};
 use super::{Request, Response};
 use crate::base::figure::Times;
 use crate::base::hash::BuildWordHasher;
+use crate::base::sort;
 use crate::base::value::Value;
 use crate::workload::validity::Validity;
 use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Problem, Verdict};
@@ -154,7 +155,7 @@ fn undecided_problem(key: &Value) -> Problem {
         "key {key} is undecided: the search for an order of its operations took more than {MAX_SEARCH_STEPS} steps; use fewer \
          clients, a lower rate or a shorter time limit"
     );
-    Problem { kind: "undecided".into(), text, value: None }
+    Problem::new("undecided", text)
 }
 
 /// Judges the history of a key-value store.
@@ -164,7 +165,7 @@ pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
     // Violations come before keys that are undecided.
     let mut problems: Vec<(Verdict, Problem)> =
         verdicts.iter_mut().filter_map(|key| Some((key.strict, key.problem.take()?))).collect();
-    problems.sort_by_key(|(verdict, _)| std::cmp::Reverse(*verdict));
+    sort::by_key(&mut problems, |(verdict, _)| std::cmp::Reverse(*verdict));
     let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let latencies = acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at)));
     let stats = LinKvStats {

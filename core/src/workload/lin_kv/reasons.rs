@@ -5,6 +5,7 @@
 //! the values which were read, to make it easier to understand. This module knows no client and creates no text.
 
 use super::register::{Certainty, Linearization, NULL, Op, RegisterAction, search};
+use crate::base::sort;
 
 /// Maximum number of steps of each search. If a search gives up, the result keeps an operation that might be unnecessary.
 const MAX_MINIMIZE_STEPS: u64 = 50_000;
@@ -71,7 +72,7 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
             conflict.extend(source);
         }
     }
-    conflict.sort_unstable_by_key(|i| ops[*i].invoked);
+    sort::by_key(&mut conflict, |i| ops[*i].invoked);
     conflict
 }
 

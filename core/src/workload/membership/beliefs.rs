@@ -5,6 +5,7 @@ use indexmap::IndexMap;
 use super::{Event, Listed, Membership, Response};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::workload::{EntryOf, EventCollector, Outcome, Phase};
 
@@ -86,7 +87,7 @@ impl Log {
                 }
             }
         }
-        reads.sort_by_key(|(time, node, ..)| (*time, *node));
+        sort::by_key(&mut reads, |(time, node, ..)| (*time, *node));
         let mut first_reads = IndexMap::default();
         let mut events = Vec::new();
         let mut last_lists: IndexMap<NodeId, (&Listed, &Listed), BuildWordHasher> = IndexMap::default();

@@ -7,7 +7,7 @@ use crate::base::figure::{Figure, Metric, Times};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::workload::fault_period::FaultPeriod;
-use crate::workload::{Judged, RunContext, Verdict};
+use crate::workload::{Judged, RunContext, Verdict, format_metric};
 
 /// Explains the words in the descriptions of the figures.
 #[cfg(feature = "cli")]
@@ -300,11 +300,4 @@ fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Ve
         }
     }
     rows
-}
-
-fn format_metric(metric: Metric) -> String {
-    match metric {
-        Metric::Span(span) => format!("{:.1} ms", span.as_nanos() as f64 / 1e6),
-        other => other.to_string(),
-    }
 }

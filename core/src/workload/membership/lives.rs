@@ -5,6 +5,7 @@ use std::iter;
 
 use super::{Log, Membership, Request, Response};
 use crate::base::id::{Members, NodeId};
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::workload::fault_period::FaultPeriod;
 use crate::workload::{EntryOf, Outcome, Phase};
@@ -32,7 +33,7 @@ pub(super) struct NodeLiveness<'a> {
 
 /// Joins absences that overlap or follow each other at once.
 fn merge_absences(mut all: Vec<Absence>) -> BTreeMap<NodeId, Vec<Absence>> {
-    all.sort_by_key(|absence| (absence.node, absence.from));
+    sort::by_key(&mut all, |absence| (absence.node, absence.from));
     let mut absences: BTreeMap<NodeId, Vec<Absence>> = BTreeMap::new();
     for absence in all {
         let merged = absences.entry(absence.node).or_default();

@@ -4,14 +4,16 @@
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::Read;
 use super::strict::{last_final_reads, lost_before_replication};
-use super::{FirstTwo, Read};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
-use crate::workload::{DowntimeIndex, EntryOf, Outcome, Problem, Reason, RunContext, Workload};
+use crate::workload::deliveries::PropagationLog;
+use crate::workload::set_judge::SetWorkload;
+use crate::workload::{DowntimeIndex, EntryOf, Outcome, Problem, Reason, RunContext};
 
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
@@ -26,16 +28,14 @@ struct Unacknowledged<'a> {
 
 type UnackedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>, BuildWordHasher>;
 
-/// Returns the violations of these rules in a history. `added_value` returns the value that a request adds, and `first_two` when the first
-/// two nodes got a value.
-pub(crate) fn problems<'a, W: Workload>(
+/// Returns the violations of these rules in a history.
+pub(crate) fn problems<'a, W: SetWorkload>(
     history: &'a [EntryOf<W>],
-    added_value: impl Fn(&'a W::Request) -> Option<&'a Value>,
     reads: &'a [Read<'a>],
+    log: &PropagationLog,
     run_context: &RunContext<'_>,
-    first_two: impl Fn(&Value) -> Option<FirstTwo>,
 ) -> Vec<Problem> {
-    let mut values = unacknowledged::<W>(history, added_value);
+    let mut values = unacknowledged::<W>(history);
     if values.is_empty() {
         return Vec::new();
     }
@@ -55,7 +55,7 @@ pub(crate) fn problems<'a, W: Workload>(
         // The read may have been answered long before the client received the answer.
         let holders = || state.first_reads.iter().map(|(node, read)| (*node, read.invoked.at));
         let is_forgiven = || {
-            lost_before_replication(holders(), &wipes, first_two(value))
+            lost_before_replication(holders(), &wipes, log.first_two(value))
                 || holders().all(|(node, time)| run_context.is_in_grace(&wipes, node, time))
         };
         let text = match state.rejected {
@@ -71,15 +71,12 @@ pub(crate) fn problems<'a, W: Workload>(
 }
 
 /// Returns the values that clients tried to add, but that no node acknowledged.
-fn unacknowledged<'a, W: Workload>(
-    history: &'a [EntryOf<W>],
-    added_value: impl Fn(&'a W::Request) -> Option<&'a Value>,
-) -> UnackedValues<'a> {
+fn unacknowledged<W: SetWorkload>(history: &[EntryOf<W>]) -> UnackedValues<'_> {
     let is_unacked = |entry: &&EntryOf<W>| !matches!(entry.outcome, Outcome::Ok(_));
-    let mut values: UnackedValues<'a> = IndexMap::default();
+    let mut values = UnackedValues::default();
     let mut undecided = Vec::new();
     for entry in history.iter().filter(is_unacked) {
-        let Some(value) = added_value(&entry.request) else { continue };
+        let Some(value) = W::added_value(&entry.request) else { continue };
         let state = values.entry(value).or_default();
         match &entry.outcome {
             Outcome::Fail(Reason::Rejected(error)) => state.rejected = Some((entry.node, error)),
@@ -88,7 +85,7 @@ fn unacknowledged<'a, W: Workload>(
     }
     if !values.is_empty() {
         let acknowledged = history.iter().filter(|entry| !is_unacked(entry));
-        acknowledged.filter_map(|entry| added_value(&entry.request)).for_each(|value| {
+        acknowledged.filter_map(|entry| W::added_value(&entry.request)).for_each(|value| {
             values.swap_remove(value);
         });
     }

@@ -1,50 +1,23 @@
 //! Settings of the transaction workloads: those of the load, Maelstrom's for keys and transactions, and the consistency models.
 
-use std::borrow::Cow;
-
-use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::IntoDeserializer as _;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer};
 
 use super::model::Model;
-use crate::base::time::Span;
-use crate::workload::load::{ClientAssignment, Load};
+use crate::workload::load::{Load, config_with_load};
 
-/// Settings of a transaction workload.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(from = "Flat", into = "Flat")]
-pub struct Config {
-    /// How many requests clients send, and for how long.
-    pub load: Load,
-    /// Consistency models that the store must satisfy.
-    pub consistency_models: Vec<Model>,
-    /// Number of keys in use at a time.
-    pub key_count: u32,
-    /// Maximum number of steps of a transaction.
-    pub max_txn_length: u32,
-    /// Maximum number of writes of a key.
-    pub max_writes_per_key: u32,
-}
-
-/// The settings as they are in the scenario file, without nesting.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-struct Flat {
-    /// Operations per second, over all clients together.
-    rate: f64,
-    /// How long clients send requests. The storm, which is the phase with faults, ends then.
-    time_limit: Span,
-    /// Which client sends the next request.
-    workers: ClientAssignment,
+config_with_load! {
+    schema_name: "Transactions",
+    rate_doc: "Operations per second, over all clients together.",
     /// Consistency models that the store must satisfy. A run fails if it shows an anomaly that one of them forbids.
     #[serde(deserialize_with = "models")]
-    consistency_models: Vec<Model>,
+    pub consistency_models: Vec<Model>,
     /// Number of keys in use at a time. Each key is used twice as often as the one before it.
-    key_count: u32,
+    pub key_count: u32,
     /// Maximum number of reads and writes in one transaction.
-    max_txn_length: u32,
+    pub max_txn_length: u32,
     /// Maximum number of writes of a key. After that, a new key replaces it.
-    max_writes_per_key: u32,
+    pub max_writes_per_key: u32,
 }
 
 /// Reads models by their names, also by Elle's other names.
@@ -74,51 +47,6 @@ impl Default for Config {
             max_txn_length: 4,
             max_writes_per_key: 16,
         }
-    }
-}
-
-impl Default for Flat {
-    fn default() -> Flat {
-        Config::default().into()
-    }
-}
-
-impl From<Flat> for Config {
-    fn from(flat: Flat) -> Config {
-        let Flat {
-            rate,
-            time_limit,
-            workers,
-            consistency_models,
-            key_count,
-            max_txn_length,
-            max_writes_per_key,
-        } = flat;
-        let load = Load { rate, time_limit, workers };
-        Config { load, consistency_models, key_count, max_txn_length, max_writes_per_key }
-    }
-}
-
-impl From<Config> for Flat {
-    fn from(config: Config) -> Flat {
-        let Config { load, consistency_models, key_count, max_txn_length, max_writes_per_key } = config;
-        let Load { rate, time_limit, workers } = load;
-        Flat { rate, time_limit, workers, consistency_models, key_count, max_txn_length, max_writes_per_key }
-    }
-}
-
-impl JsonSchema for Config {
-    fn schema_name() -> Cow<'static, str> {
-        "Transactions".into()
-    }
-    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        Flat::json_schema(generator)
-    }
-}
-
-impl AsRef<Load> for Config {
-    fn as_ref(&self) -> &Load {
-        &self.load
     }
 }
 

@@ -7,6 +7,7 @@ use super::history::History;
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::Model;
 use super::step::Store;
+use crate::base::sort;
 
 /// All anomalies of a history.
 #[derive(Clone, Debug)]
@@ -33,7 +34,7 @@ impl TxnFindings {
                 in_elle: cycle_in_elle(&graph, &cycle),
             }));
         }
-        anomalies.sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
+        sort::by_key(&mut anomalies, |anomaly| (anomaly.kind, anomaly.txns.len()));
         let has_link = !evidence.links.is_empty() || (S::KEEPS_SELF_LINKS && evidence.has_self_link);
         TxnFindings { anomalies, is_graph_empty: !has_link && !graph.timelines.has_edges() }
     }

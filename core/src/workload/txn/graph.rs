@@ -8,6 +8,7 @@ use super::evidence::{Dependency, TxnLink};
 use super::history::History;
 use super::kind::TxnOrdering;
 use super::step::Store;
+use crate::base::sort;
 
 /// Some transactions of a history, renumbered from 0.
 #[derive(Clone, Debug)]
@@ -148,7 +149,7 @@ impl<'a> Graph<'a> {
             .filter(|members| members.len() > 1)
             .map(|members| self.subgraph(members, history, ordering))
             .collect();
-        cyclic.sort_by_key(|component| component.txn_ids[0]);
+        sort::by_key(&mut cyclic, |component| component.txn_ids[0]);
         cyclic
     }
 

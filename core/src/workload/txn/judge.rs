@@ -130,7 +130,7 @@ fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<
             count => format!(" (and {} more of this kind)", count - 1),
         };
         let (first, steps) = anomalies[0].description.split_first().expect("every anomaly has a description");
-        let problem = |text: String| Problem { kind: kind.clone().into(), text, value: None };
+        let problem = |text: String| Problem::new(kind.clone(), text);
         let steps: &[String] = if problems.is_empty() { steps } else { &[] };
         problems.push(problem(format!("{kind}: {first}{more}")));
         problems.extend(steps.iter().cloned().map(problem));
@@ -139,7 +139,7 @@ fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<
         let text = format!(
             "{value} is written to key {key} twice, so it is unknown which of the writes a read saw; write a different value each time"
         );
-        problems.push(Problem { kind: "written twice".into(), text, value: None });
+        problems.push(Problem::new("written twice", text));
     }
     problems
 }

@@ -10,7 +10,7 @@ use crate::base::value::{Value, ValueList};
 use crate::workload::EventCollector as _;
 use crate::workload::Workload;
 use crate::workload::case_count;
-use crate::workload::set_full::tests::{SetRequest, SetStory, story};
+use crate::workload::set_full::tests::{SetStory, story};
 use expect_test::expect;
 
 fn to_i64(value: &Value) -> i64 {
@@ -19,30 +19,10 @@ fn to_i64(value: &Value) -> i64 {
 
 /// Converts a story to the history of a counter.
 fn history(story: &SetStory) -> Vec<Entry<Request, Response>> {
-    let entries = story.entries.iter().map(|entry| {
-        let response = |values: &ValueList| match entry.request {
-            SetRequest::Add(_) => Response::AddOk,
-            SetRequest::Read => Response::ReadOk { value: to_i64(values.iter().next().unwrap()) },
-        };
-        Entry {
-            client: entry.client,
-            node: entry.node,
-            request: match &entry.request {
-                SetRequest::Add(value) => Request::Add { delta: to_i64(value) },
-                SetRequest::Read => Request::Read,
-            },
-            phase: entry.phase,
-            invoked: entry.invoked,
-            completed: entry.completed,
-            outcome: match &entry.outcome {
-                Outcome::Ok(values) => Outcome::Ok(response(values)),
-                Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
-                Outcome::Info(reason) => Outcome::Info(reason.clone()),
-                Outcome::Open => Outcome::Open,
-            },
-        }
-    });
-    entries.collect()
+    story.history(
+        (|value| Request::Add { delta: to_i64(&value) }, Response::AddOk),
+        (Request::Read, |sum: ValueList| Response::ReadOk { value: to_i64(sum.iter().next().unwrap()) }),
+    )
 }
 
 /// Returns the ledger of a story. The first node that has a number got it from a client and counts it in the slot of its current disk. All other

@@ -43,6 +43,27 @@ pub fn story(text: &str) -> SetStory {
 }
 
 impl SetStory {
+    /// Converts the story to the history of a workload, given its request and response for an add and for a read.
+    pub fn history<Q: Clone, A: Clone>(
+        &self,
+        (add, add_ok): (impl Fn(Value) -> Q, A),
+        (read, read_ok): (Q, impl Fn(ValueList) -> A),
+    ) -> Vec<Entry<Q, A>> {
+        let entries = self.entries.iter().cloned().map(|entry| {
+            let Entry { client, node, request, phase, invoked, completed, outcome } = entry;
+            let outcome = match outcome {
+                Outcome::Ok(values) if request == SetRequest::Read => Outcome::Ok(read_ok(values)),
+                Outcome::Ok(_) => Outcome::Ok(add_ok.clone()),
+                Outcome::Fail(reason) => Outcome::Fail(reason),
+                Outcome::Info(reason) => Outcome::Info(reason),
+                Outcome::Open => Outcome::Open,
+            };
+            let request = if let SetRequest::Add(value) = request { add(value) } else { read.clone() };
+            Entry { client, node, request, phase, invoked, completed, outcome }
+        });
+        entries.collect()
+    }
+
     /// Returns what a judge knows about the run in addition to the history.
     pub fn run_context<'a>(&'a self, members: &'a Members) -> RunContext<'a> {
         RunContext { wipes: &self.wipes, grace: self.grace, ..RunContext::new(members) }
