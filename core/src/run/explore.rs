@@ -30,6 +30,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeSet;
+use crate::base::sort;
 use crate::base::thread_pool::run_scoped;
 use crate::base::time::{Span, Time};
 pub use crate::former_names::explore::*;
@@ -173,7 +174,7 @@ pub fn explore_while(
             claimed.map(|part| (part, explorer.part(deviations, part, keep_going))).collect::<Vec<_>>()
         };
         let mut parts: Vec<(u64, Part)> = run_scoped(0..jobs, work).into_iter().flatten().collect();
-        parts.sort_by_key(|(part, _)| *part);
+        sort::by_key(&mut parts, |(part, _)| *part);
         parts.into_iter().for_each(|(_, part)| results.add(deviations, part));
         if results.is_over() || !results.0[&deviations].is_whole() {
             break;

@@ -13,10 +13,10 @@ use crate::{
 };
 
 /// Computes a figure from the counters and the operation statistics.
-pub(super) type MetricFn = fn(&Counters, &Stats) -> Metric;
+type MetricFn = fn(&Counters, &Stats) -> Metric;
 
-/// The figures of every run, in addition to those of its workload.
-pub(super) const FIGURES: [(Figure, MetricFn); 27] = [
+/// The figures that every run measures.
+const FIGURES: [(Figure, MetricFn); 23] = [
     (
         Figure::number(
             "msgs_per_value",
@@ -101,25 +101,41 @@ pub(super) const FIGURES: [(Figure, MetricFn); 27] = [
     (Figure::count("info", "operations that may or may not have had an effect"), |_, stats| {
         Metric::Count(stats.outcomes()[2])
     }),
+];
+
+/// Selects a figure from the measured traffic.
+type ByteMetricFn = fn(&ByteRates) -> Option<f64>;
+
+/// The figures that have values only if an observer measured the traffic.
+const BYTE_FIGURES: [(Figure, ByteMetricFn); 4] = [
     (
         Figure::number(
             "bytes_per_value",
             "bytes that nodes sent to each other, for each operation that may change state. Measured if `bytes` is set, or if this figure has \
              a bound",
         ),
-        |_, _| Metric::None,
+        |rates| rates.per_value,
     ),
     (
-        Figure::number("bytes_per_node_s", "bytes that a node sent in a second, on average over all nodes and the whole run"),
-        |_, _| Metric::None,
+        Figure::number(
+            "bytes_per_node_s",
+            "bytes that a node sent in a second, on average over all nodes and the whole run",
+        ),
+        |rates| Some(rates.per_node),
     ),
     (
-        Figure::number("bytes_busiest_node_s", "bytes that the busiest node sent and received in a second, on average over the run"),
-        |_, _| Metric::None,
+        Figure::number(
+            "bytes_busiest_node_s",
+            "bytes that the busiest node sent and received in a second, on average over the run",
+        ),
+        |rates| Some(rates.busiest_node),
     ),
     (
-        Figure::number("bytes_between_regions_s", "bytes that were sent from one region to another in a second, on average over the run"),
-        |_, _| Metric::None,
+        Figure::number(
+            "bytes_between_regions_s",
+            "bytes that were sent from one region to another in a second, on average over the run",
+        ),
+        |rates| rates.between_regions,
     ),
 ];
 
@@ -137,14 +153,29 @@ pub(super) const ALL_WARNINGS: Figure = Figure::count(
 
 /// All figures of every run, in addition to those of its workload.
 pub const METRICS: &[Figure] = &{
-    let (mut figures, mut index) = ([WARNINGS; FIGURES.len() + 2], 0);
-    while index < FIGURES.len() {
-        figures[index] = FIGURES[index].0;
+    let (mut figures, mut index) = ([WARNINGS; FIGURES.len() + BYTE_FIGURES.len() + 2], 0);
+    while index < FIGURES.len() + BYTE_FIGURES.len() {
+        figures[index] =
+            if index < FIGURES.len() { FIGURES[index].0 } else { BYTE_FIGURES[index - FIGURES.len()].0 };
         index += 1;
     }
     figures[index + 1] = ALL_WARNINGS;
     figures
 };
+
+/// Returns the figures of a run whose traffic is not measured, except the warnings.
+pub(super) fn common_metrics(counters: &Counters, stats: &Stats) -> Vec<(Figure, Metric)> {
+    let measured = FIGURES.iter().map(|(figure, compute)| (*figure, compute(counters, stats)));
+    measured.chain(BYTE_FIGURES.map(|(figure, _)| (figure, Metric::None))).collect()
+}
+
+/// The traffic of a run in bytes per second, except `per_value`, which is in bytes.
+struct ByteRates {
+    per_value: Option<f64>,
+    per_node: f64,
+    busiest_node: f64,
+    between_regions: Option<f64>,
+}
 
 impl Summary {
     /// Sets the figures of bytes, if the run measured them.
@@ -161,64 +192,43 @@ impl Summary {
     ///
     /// `regions` are the names of the regions, if there are any.
     pub(super) fn with_bytes(mut self, bytes: ByteTotals, regions: &[&str]) -> Summary {
-        let has_regions = !regions.is_empty();
         let seconds = self.ended.since(Time::ZERO).as_secs_f64().max(1e-9);
-        let nodes = self.nodes.max(1);
-        let per_second = |bytes: u64| bytes as f64 / seconds;
-        let per_value = match self.stats.changes {
-            0 => Metric::None,
-            changes => Metric::Number(bytes.sent as f64 / changes as f64),
+        let rates = ByteRates {
+            per_value: (self.stats.changes > 0).then(|| bytes.sent as f64 / self.stats.changes as f64),
+            per_node: bytes.sent as f64 / seconds / f64::from(self.nodes.max(1)),
+            busiest_node: bytes.busiest as f64 / seconds,
+            between_regions: (!regions.is_empty()).then(|| bytes.between_regions as f64 / seconds),
         };
-        let between =
-            if has_regions { Metric::Number(per_second(bytes.between_regions)) } else { Metric::None };
-        for (name, metric) in [
-            ("bytes_per_value", per_value),
-            ("bytes_per_node_s", Metric::Number(per_second(bytes.sent) / f64::from(nodes))),
-            ("bytes_busiest_node_s", Metric::Number(per_second(bytes.busiest))),
-            ("bytes_between_regions_s", between),
-        ] {
-            self.metrics
-                .iter_mut()
-                .filter(|(figure, _)| figure.name == name)
-                .for_each(|(_, value)| *value = metric);
+        for (figure, metric) in &mut self.metrics {
+            if let Some((_, select)) = BYTE_FIGURES.iter().find(|(other, _)| other.name == figure.name) {
+                *metric = select(&rates).map_or(Metric::None, Metric::Number);
+            }
         }
-        let size = |bytes: f64| match bytes {
-            ..1e3 => format!("{bytes:.0} B"),
-            1e3..1e6 => format!("{:.1} kB", bytes / 1e3),
-            _ => format!("{:.1} MB", bytes / 1e6),
-        };
-        let mut row = match per_value {
-            Metric::Number(bytes) => format!("{} per value; ", size(bytes)),
-            _ => String::new(),
-        };
-        row += &format!(
-            "{}/s per node, {}/s in and out at the busiest",
-            size(per_second(bytes.sent) / f64::from(nodes)),
-            size(per_second(bytes.busiest))
-        );
-        if has_regions {
-            row += &format!("; {}/s between regions", size(per_second(bytes.between_regions)));
-        }
-        if let Some(((from, to), max_bytes)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
-            row += &format!(
-                ", most of it from {} to {}: {}/s",
-                regions[from],
-                regions[to],
-                size(per_second(max_bytes))
-            );
-        }
-        let kinds = bytes.kinds.iter().take(4).map(|(kind, count, total)| {
-            format!(
-                "{kind} {:.0} % ({} each)",
-                100.0 * *total as f64 / bytes.sent as f64,
-                size(*total as f64 / *count as f64)
-            )
-        });
-        let kinds: Vec<String> = kinds.collect();
-        if !kinds.is_empty() {
-            row += &format!("; of them {}", kinds.join(", "));
-        }
-        self.rows.push(("bytes", row));
+        self.rows.push(("bytes", describe_traffic(&rates, &bytes, regions, seconds)));
         self
     }
+}
+
+fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], seconds: f64) -> String {
+    let size = |bytes: f64| match bytes {
+        ..1e3 => format!("{bytes:.0} B"),
+        1e3..1e6 => format!("{:.1} kB", bytes / 1e3),
+        _ => format!("{:.1} MB", bytes / 1e6),
+    };
+    let mut row = rates.per_value.map_or(String::new(), |bytes| format!("{} per value; ", size(bytes)));
+    let (per_node, busiest) = (size(rates.per_node), size(rates.busiest_node));
+    row += &format!("{per_node}/s per node, {busiest}/s in and out at the busiest");
+    if let Some(rate) = rates.between_regions {
+        row += &format!("; {}/s between regions", size(rate));
+    }
+    if let Some(((from, to), total)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
+        let rate = size(total as f64 / seconds);
+        row += &format!(", most of it from {} to {}: {rate}/s", regions[from], regions[to]);
+    }
+    for (index, (kind, count, total)) in bytes.kinds.iter().take(4).enumerate() {
+        let percent = 100.0 * *total as f64 / bytes.sent as f64;
+        row += if index == 0 { "; of them " } else { ", " };
+        row += &format!("{kind} {percent:.0} % ({} each)", size(*total as f64 / *count as f64));
+    }
+    row
 }

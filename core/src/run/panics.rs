@@ -54,7 +54,7 @@ impl RunEnd {
 }
 
 fn problem(kind: impl Into<Cow<'static, str>>, text: String) -> Problem {
-    Problem { kind: kind.into(), text, value: None }
+    Problem::new(kind, text)
 }
 
 /// Replaces the numbers in a message, because they differ between runs that fail in the same way.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use super::Stats;
-use super::figures::FIGURES;
+use super::figures::common_metrics;
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
@@ -20,6 +20,7 @@ use crate::watch::descriptions::kind_of;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
     EntryOf, EventCollector as _, Judged, Outcome, Problem, Reason, RunContext, Times, Verdict, Workload,
+    format_metric,
 };
 
 /// The judged result of a run.
@@ -177,7 +178,6 @@ pub fn summarize<W: Workload>(
         messages: sent.saturating_sub(sent_before),
         is_endless: false,
     });
-    let common_metrics = FIGURES.iter().map(|(figure, compute)| (*figure, compute(&counters, &stats)));
     Summary {
         verdict: if mismatches.is_empty() { strict } else { Verdict::Fail },
         maelstrom,
@@ -188,7 +188,7 @@ pub fn summarize<W: Workload>(
         problems: mismatches.into_iter().chain(problems).collect(),
         stories: Vec::new(),
         warnings,
-        metrics: workload_metrics.chain(common_metrics).collect(),
+        metrics: workload_metrics.chain(common_metrics(&counters, &stats)).collect(),
         times,
         reached: Vec::new(),
         rows,
@@ -207,14 +207,6 @@ pub fn summarize<W: Workload>(
         settled: Time::ZERO,
         ended: Time::ZERO,
         digest: Digest::NONE,
-    }
-}
-
-/// Returns a figure for the report. Durations are in milliseconds.
-fn format_metric(metric: Metric) -> String {
-    match metric {
-        Metric::Span(span) => format!("{:.1} ms", span.as_nanos() as f64 / 1e6),
-        other => other.to_string(),
     }
 }
 
@@ -245,7 +237,7 @@ fn wrong_answers<W: Workload>(history: &[EntryOf<W>]) -> Vec<Problem> {
         let text = format!(
             "{node} answered `{request}` with `{answer}`, {times}: that is a response to another kind of request"
         );
-        Problem { kind: "wrong answer".into(), text, value: None }
+        Problem::new("wrong answer", text)
     };
     counts.into_iter().map(problem).collect()
 }

@@ -317,7 +317,7 @@ fn broken_invariant(broken: Option<&str>, unmet: Option<&str>, now: Time) -> Opt
     let (name, when) =
         broken.map(|name| (name, "after the event")).or(unmet.map(|name| (name, "at the end of the run,")))?;
     let text = format!("the invariant \"{name}\" does not hold {when} at {now}");
-    Some(Problem { kind: format!("invariant: {name}").into(), text, value: None })
+    Some(Problem::new(format!("invariant: {name}"), text))
 }
 
 /// Runs a cluster to its end, and checks the invariants of its nodes.

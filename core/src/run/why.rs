@@ -7,6 +7,7 @@
 use std::sync::atomic::AtomicBool;
 
 use crate::base::rng::{Key, Reseed};
+use crate::base::sort;
 use crate::base::time::Time;
 pub use crate::former_names::why::*;
 use crate::sim::{Observer, TraceEvent};
@@ -220,7 +221,7 @@ fn search(
             gradual_range(&points, rise)
         }
     };
-    points.sort_by_key(|(index, _)| *index);
+    sort::by_key(&mut points, |(index, _)| *index);
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
 

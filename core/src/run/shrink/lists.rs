@@ -7,7 +7,7 @@ use std::ops::Range;
 use super::without_range;
 use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
-use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition};
+use crate::sim::fault::{Fault, FaultKind, Group, Partition};
 use crate::sim::network::{LinkOverride, NetworkConfig};
 
 /// A list whose entries can be removed.
@@ -127,37 +127,38 @@ fn link_without_nodes(change: &LinkOverride, removed: &NodeSet) -> Option<LinkOv
 /// Removes nodes from a fault. Returns `None` if it would have no effect.
 fn fault_without_nodes(fault: &Fault, removed: &NodeSet) -> Option<Fault> {
     let prune = |nodes: &NodeSet| subtract(nodes, removed);
-    let kind = match &fault.fault {
+    let mut fault = fault.clone();
+    match &mut fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => {
             let group = |group: &Group| match group {
                 Group::Nodes(nodes) => prune(nodes).map(Group::Nodes),
                 Group::Rest => Some(Group::Rest),
             };
-            let groups: Vec<Group> = groups.iter().filter_map(group).collect();
-            (groups.len() > 1).then_some(FaultKind::Partition(Partition::Groups(groups)))
+            *groups = groups.iter().filter_map(group).collect();
+            if groups.len() < 2 {
+                return None;
+            }
         }
-        FaultKind::Partition(Partition::Ring { ring }) => {
-            prune(ring).map(|ring| FaultKind::Partition(Partition::Ring { ring }))
-        }
+        FaultKind::Partition(Partition::Ring { ring }) => *ring = prune(ring)?,
         FaultKind::Partition(Partition::Drawn(_)) => unreachable!("a scenario to be shrunk draws nothing"),
-        FaultKind::Cut { from, to } => {
-            prune(from).zip(prune(to)).map(|(from, to)| FaultKind::Cut { from, to })
+        FaultKind::Link(change) => *change = link_without_nodes(change, removed)?,
+        kind => {
+            for nodes in targets_mut(kind) {
+                *nodes = prune(nodes)?;
+            }
         }
-        FaultKind::Link(change) => link_without_nodes(change, removed).map(FaultKind::Link),
-        FaultKind::Crash(nodes) => prune(nodes).map(FaultKind::Crash),
-        FaultKind::Wipe(nodes) => prune(nodes).map(FaultKind::Wipe),
-        FaultKind::Pause(nodes) => prune(nodes).map(FaultKind::Pause),
-        FaultKind::Kill(nodes) => prune(nodes).map(FaultKind::Kill),
-        FaultKind::Suspend(nodes) => prune(nodes).map(FaultKind::Suspend),
-        FaultKind::Join(nodes) => prune(nodes).map(FaultKind::Join),
-        FaultKind::Busy(busy) => {
-            prune(&busy.nodes).map(|nodes| FaultKind::Busy(Busy { nodes, ..busy.clone() }))
-        }
-        FaultKind::Skew(skew) => prune(&skew.nodes).map(|nodes| {
-            let mut skew = skew.clone();
-            skew.nodes = nodes;
-            FaultKind::Skew(skew)
-        }),
-    };
-    kind.map(|kind| Fault { fault: kind, ..fault.clone() })
+    }
+    Some(fault)
+}
+
+/// Returns the sets of nodes that a fault names, unless it is a partition or a link override.
+pub(super) fn targets_mut(kind: &mut FaultKind) -> Vec<&mut NodeSet> {
+    use FaultKind::*;
+    match kind {
+        Crash(nodes) | Wipe(nodes) | Pause(nodes) | Kill(nodes) | Suspend(nodes) | Join(nodes) => vec![nodes],
+        Busy(busy) => vec![&mut busy.nodes],
+        Skew(skew) => vec![&mut skew.nodes],
+        Cut { from, to } => vec![from, to],
+        Partition(_) | Link(_) => Vec::new(),
+    }
 }

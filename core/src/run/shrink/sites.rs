@@ -4,13 +4,14 @@
 //! terminates. Limits for the protocol are not simplified: with a shorter settle time or client timeout, every scenario would fail sooner
 //! or later.
 
-use super::lists::without_references;
+use super::lists::{targets_mut, without_references};
+use super::without_range;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
 use crate::scenario::document::{Document, Raw};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
-use crate::sim::fault::{Busy, Fault, FaultKind};
+use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
 
 /// A value, or a group of values, that can be simplified.
@@ -145,8 +146,8 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
 /// Returns the scenario without regions, and without what needs them.
 fn without_regions(scenario: &Scenario) -> Scenario {
     let mut copy = Scenario { regions: None, ..scenario.clone() };
-    if let Some(shrink_time_limit) = &mut copy.network.bandwidth {
-        shrink_time_limit.between_regions = None;
+    if let Some(limits) = &mut copy.network.bandwidth {
+        limits.between_regions = None;
     }
     copy
 }
@@ -218,13 +219,7 @@ fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
             if rounded == Span::ZERO { lasts } else { rounded }
         });
     }
-    let same_times = |a: &Scenario, b: &Scenario| {
-        let times = |scenario: &Scenario| {
-            scenario.operations.iter().flatten().map(|scenario| scenario.at).collect::<Vec<_>>()
-        };
-        times(a) == times(b) && a.faults == b.faults
-    };
-    (!same_times(&copy, scenario)).then_some(copy)
+    (!instants(&copy).eq(instants(scenario)) || copy.faults != scenario.faults).then_some(copy)
 }
 
 /// Returns the times of all operations, faults and deviations.
@@ -251,38 +246,19 @@ fn shift_earlier(scenario: &Scenario) -> Vec<Scenario> {
 
 /// Returns the fault with each of its nodes removed in turn.
 fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
-    let subsets = |nodes: &NodeSet| {
-        let nodes: Vec<_> = nodes.iter().collect();
-        let without =
-            |i: usize| NodeSet::of(nodes.iter().enumerate().filter(|(j, _)| *j != i).map(|(_, node)| *node));
-        if nodes.len() < 2 { Vec::new() } else { (0..nodes.len()).map(without).collect() }
-    };
-    match kind {
-        FaultKind::Crash(nodes) => subsets(nodes).into_iter().map(FaultKind::Crash).collect(),
-        FaultKind::Wipe(nodes) => subsets(nodes).into_iter().map(FaultKind::Wipe).collect(),
-        FaultKind::Pause(nodes) => subsets(nodes).into_iter().map(FaultKind::Pause).collect(),
-        FaultKind::Kill(nodes) => subsets(nodes).into_iter().map(FaultKind::Kill).collect(),
-        FaultKind::Suspend(nodes) => subsets(nodes).into_iter().map(FaultKind::Suspend).collect(),
-        FaultKind::Join(nodes) => subsets(nodes).into_iter().map(FaultKind::Join).collect(),
-        FaultKind::Busy(busy) => {
-            let with_nodes = |nodes| FaultKind::Busy(Busy { nodes, ..busy.clone() });
-            subsets(&busy.nodes).into_iter().map(with_nodes).collect()
+    let mut candidates = Vec::new();
+    for (side, nodes) in targets_mut(&mut kind.clone()).into_iter().enumerate() {
+        let nodes: Vec<NodeId> = nodes.iter().collect();
+        if nodes.len() < 2 {
+            continue;
         }
-        FaultKind::Skew(skew) => {
-            let with_nodes = |nodes| {
-                let mut skew = skew.clone();
-                skew.nodes = nodes;
-                FaultKind::Skew(skew)
-            };
-            subsets(&skew.nodes).into_iter().map(with_nodes).collect()
+        for index in 0..nodes.len() {
+            let mut smaller = kind.clone();
+            *targets_mut(&mut smaller)[side] = NodeSet::of(without_range(&nodes, index..index + 1));
+            candidates.push(smaller);
         }
-        FaultKind::Cut { from, to } => {
-            let senders = subsets(from).into_iter().map(|from| FaultKind::Cut { from, to: to.clone() });
-            let receivers = subsets(to).into_iter().map(|to| FaultKind::Cut { from: from.clone(), to });
-            senders.chain(receivers).collect()
-        }
-        FaultKind::Partition(_) | FaultKind::Link(_) => Vec::new(),
     }
+    candidates
 }
 
 /// Returns scenarios whose storm ends earlier, but not before the last operation, fault or deviation has started.
