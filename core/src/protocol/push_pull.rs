@@ -149,11 +149,9 @@ impl Node for PushPull {
                 }
             }
             Message::Compare { step } => {
-                let mut learned = Vec::new();
-                let reply = step.reply(&mut self.seen, |value, is_new| learned.push((value, is_new)));
-                for (value, is_new) in learned {
+                let reply = step.reply(&mut self.seen, |value, is_new| {
                     ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
-                }
+                });
                 if let Some(step) = reply {
                     ctx.send(from, Message::Compare { step });
                 }

@@ -7,10 +7,7 @@
 use std::borrow::Cow;
 
 use super::document::Document;
-use crate::base::id::{NodeId, NodeSet};
-
-/// Maximum number of nodes. A greater number is reported when the scenario is parsed.
-const MAX_EXPANDED_NODES: u32 = 1_000_000;
+use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 
 /// Returns the document with node names instead of "rest". If "rest" would mean no node, the word stays, and
 /// parsing reports an error.
@@ -36,9 +33,9 @@ pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
 /// Returns all nodes except those that the document names at a path. Returns `None` if no node remains or the document is invalid.
 fn complement(document: &Document, path: &str) -> Option<NodeSet> {
     let named: NodeSet = document.get(path)?.ok()?;
-    let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_EXPANDED_NODES)?;
+    let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_NODES)?;
     let mut is_named = vec![false; count as usize];
-    for node in named.iter().take_while(|node| node.0 < MAX_EXPANDED_NODES) {
+    for node in named.iter().take_while(|node| node.0 < MAX_NODES) {
         if let Some(flag) = is_named.get_mut(node.index()) {
             *flag = true;
         }

@@ -5,7 +5,7 @@
 //! senders and of uninformed nodes are computed together.
 
 use super::course::{SpreadState, Trajectory};
-use super::mass::Mass;
+use super::mass::{MIN_MASS, Mass};
 use super::silence::Batches;
 use super::work::Work;
 use crate::epidemic::{NoAnswer, Setting};
@@ -15,9 +15,6 @@ const MAX_AGE_STATES: usize = 2_000_000;
 
 /// Cost of merging a state, in multiply-adds.
 const MERGE_COST: usize = 100;
-
-/// States with less mass than this are dropped. Their mass is added to the error bound.
-const MIN_MASS: f64 = 1e-22;
 
 /// The encoding of a state as digits of a number. The highest digit is the number of uninformed nodes. The others are the numbers of nodes
 /// that were informed 0, 1, ... rounds ago and still have copies to send.

@@ -1,7 +1,7 @@
 //! Probability mass over the number of uninformed nodes, stored in a window that is as narrow as possible.
 
-/// Entries with less mass than this at the edges of the window are dropped. Their mass is added to the error bound.
-const MIN_MASS: f64 = 1e-22;
+/// States, and entries at the edges of a window, with less mass than this are dropped. Their mass is added to the error bound.
+pub(super) const MIN_MASS: f64 = 1e-22;
 
 /// A binomial distribution is cut off where it falls below this share of its peak. For up to 10^7 nodes the tails that are cut off contain
 /// less than [`MIN_MASS`] of its mass.

@@ -5,16 +5,13 @@
 //! times. States with the same u are computed together. A round costs O(N^3 K).
 
 use super::course::{SpreadState, Trajectory, add_source_round};
-use super::mass::Mass;
+use super::mass::{MIN_MASS, Mass};
 use super::silence::Batches;
 use super::work::Work;
 use crate::epidemic::{NoAnswer, Setting};
 
 /// Maximum number of nodes. The matrix of states then takes 128 MB.
 const MAX_PUSH_ONCE_NODES: u64 = 4_000;
-
-/// States with less mass than this are dropped. Their mass is added to the error bound.
-const MIN_MASS: f64 = 1e-22;
 
 struct PushOnceChain {
     nodes: usize,

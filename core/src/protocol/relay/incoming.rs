@@ -28,11 +28,7 @@ impl Relay {
                     peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
                 ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge(id, batch, ctx));
                 if should_query {
-                    self.send_message(
-                        from,
-                        SendPlan { is_query: true, ..SendPlan::new(Include::Digest) },
-                        ctx,
-                    );
+                    self.send_message(from, SendPlan::QUERY, ctx);
                 }
                 return;
             }

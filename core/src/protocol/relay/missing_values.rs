@@ -1,6 +1,6 @@
 //! Requests values that a relay node lacks and that its hub has not sent, by querying one peer after another.
 
-use super::outgoing::{Include, SendPlan};
+use super::outgoing::SendPlan;
 use super::{Relay, Timer};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -71,7 +71,7 @@ impl Relay {
         }
         self.pull = Some(Pull { peer: next, stage: PullStage::Queried });
         ctx.set_timer(Timer::Pull, PULL_TIMEOUT);
-        self.send_message(next, SendPlan { is_query: true, ..SendPlan::new(Include::Digest) }, ctx);
+        self.send_message(next, SendPlan::QUERY, ctx);
     }
 
     /// Handles the answer to a query for missing values. If this node still lacks values, schedules a query to a peer that has them.
@@ -112,9 +112,7 @@ impl Relay {
         }
         ctx.set_timer(Timer::Heartbeat, self.silence_timeout);
         self.silence_timeout = MAX_SILENCE_TIMEOUT.min(self.silence_timeout + self.silence_timeout);
-        targets.into_iter().for_each(|peer| {
-            self.send_message(peer, SendPlan { is_query: true, ..SendPlan::new(Include::Digest) }, ctx)
-        });
+        targets.into_iter().for_each(|peer| self.send_message(peer, SendPlan::QUERY, ctx));
     }
 
     /// Sets the first timeout for messages from the hub. A node that starts with values on disk may have missed many messages, so it sends

@@ -41,7 +41,10 @@ pub(super) struct SendPlan {
 }
 
 impl SendPlan {
-    pub(super) fn new(include: Include) -> SendPlan {
+    /// A query that contains no values.
+    pub(super) const QUERY: SendPlan = SendPlan { is_query: true, ..SendPlan::new(Include::Digest) };
+
+    pub(super) const fn new(include: Include) -> SendPlan {
         SendPlan { include, is_query: false, answer: None, flush: None }
     }
 }

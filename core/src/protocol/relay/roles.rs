@@ -99,7 +99,7 @@ impl Relay {
         let wait =
             ctx.rng().span(Span::from_nanos(8 * tenth.as_nanos()), Span::from_nanos(12 * tenth.as_nanos()));
         ctx.set_timer(Timer::Probe(node), wait);
-        self.send_message(node, SendPlan { is_query: true, ..SendPlan::new(Include::Digest) }, ctx);
+        self.send_message(node, SendPlan::QUERY, ctx);
     }
 
     /// Queries a suspected peer again, because it has not answered.

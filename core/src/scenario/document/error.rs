@@ -119,7 +119,7 @@ fn describe_unexpected(actual: &de::Unexpected<'_>) -> String {
         de::Unexpected::Unit | de::Unexpected::Option => "null is not valid here".to_owned(),
         de::Unexpected::Seq => "a list is not valid here".to_owned(),
         de::Unexpected::Map => "an object is not valid here".to_owned(),
-        candidate => format!("{candidate} is not valid here"),
+        other => format!("{other} is not valid here"),
     }
 }
 
@@ -131,7 +131,7 @@ fn describe_expected(expected: &str) -> String {
         "f32" | "f64" => "a number".to_owned(),
         "a sequence" => "a list".to_owned(),
         "a map" => "an object".to_owned(),
-        candidate if candidate.starts_with("struct ") => "an object".to_owned(),
-        candidate => candidate.to_owned(),
+        other if other.starts_with("struct ") => "an object".to_owned(),
+        other => other.to_owned(),
     }
 }
