@@ -158,3 +158,22 @@ impl Workload for Membership {
         detection.add_figures(judged, context)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_suspect_that_is_not_live_is_a_ghost() {
+        use crate::base::{id::ClientId, time::Time};
+        use crate::workload::{Entry, HistoryIndex, Outcome, Phase};
+        let [alive, suspect] = [0, 1].map(|node| Listed::from_iter([NodeId(node)]));
+        let [invoked, completed] = [0, 1].map(|index| HistoryIndex { index, at: Time::ZERO });
+        let outcome = Outcome::Ok(Response::MembersOk { alive, suspect });
+        let (client, node, request) = (ClientId(0), NodeId(0), Request::Members);
+        let history = [Entry { client, node, request, phase: Phase::Final, invoked, completed, outcome }];
+        let members = Members::all(1);
+        let liveness = NodeLiveness::new(&[], &history, &Log::default(), &members);
+        assert_eq!(agreement::check(&history, &liveness, &[]).ghosts, 1);
+    }
+}

@@ -40,7 +40,7 @@ pub(super) fn check(
             continue;
         };
         agreement.answers += 1;
-        if cuts.is_empty() && *alive == live {
+        if cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
             continue;
         }
         let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
