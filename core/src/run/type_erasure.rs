@@ -533,4 +533,15 @@ mod tests {
         });
         cluster.run_for(ms(50));
     }
+
+    #[test]
+    fn adds_that_only_a_node_had_that_never_returns_are_forgiven() {
+        let text = r#"{ "name": "x", "nodes": 3, "protocol": { "counter": {} }, "workload": { "g-counter": { "rate": 50.0, "time_limit": "4s" } },
+            "faults": [{ "at": "0s", "for": "3s", "fault": { "partition": [["n0"], ["rest"]] } },
+                       { "at": "2s", "for": "ever", "fault": { "crash": ["n0"] } }] }"#;
+        let protocol = of::<crate::protocol::counter::Counter<crate::workload::counter::Growing>>();
+        let summary = protocol.run(&read(protocol, "x", text).unwrap(), None, None);
+        assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
+        assert!(matches!(summary.metric("forgiven"), Some(crate::workload::Metric::Count(1..))));
+    }
 }

@@ -52,6 +52,11 @@ impl<'a> RunContext<'a> {
         self.fault_log.gone()
     }
 
+    /// Returns when nodes lost their disks. The disk of a node that never returns is as good as lost.
+    pub(super) fn lost_disks(&self) -> DowntimeIndex {
+        DowntimeIndex::of(&[self.wipes, &self.gone()].concat())
+    }
+
     /// Returns the members without the nodes that never returned. Only these must answer in the end.
     pub fn survivors(&self) -> Members {
         let gone = self.gone();

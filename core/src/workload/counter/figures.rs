@@ -17,9 +17,7 @@ use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::time::Span;
 use crate::workload::time_to_all::{self, ToAll, head};
 use crate::workload::validity::Validity;
-use crate::workload::{
-    DowntimeIndex, Entry, Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Verdict,
-};
+use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Verdict};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
@@ -115,7 +113,7 @@ impl Adds {
         run_context: &RunContext<'_>,
     ) -> Adds {
         let mut adds = Adds::default();
-        let wipes = DowntimeIndex::of(run_context.wipes);
+        let wipes = run_context.lost_disks();
         for entry in history {
             let Request::Add { delta } = entry.request else { continue };
             adds.attempts += 1;

@@ -14,9 +14,7 @@ use super::rules::{Finding, LogAnomaly, findings, missing_from_final_polls};
 use super::{Kafka, Request, committed};
 use crate::base::id::NodeId;
 use crate::base::sort;
-use crate::workload::{
-    DowntimeIndex, EntryOf, Figure, Judged, Metric, Outcome, Problem, RunContext, Times, Verdict,
-};
+use crate::workload::{EntryOf, Figure, Judged, Metric, Outcome, Problem, RunContext, Times, Verdict};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] = &[
@@ -87,7 +85,7 @@ impl<'a> StrictFindings<'a> {
         logs: &KeyLogs<'_>,
         run_context: &RunContext<'_>,
     ) -> StrictFindings<'a> {
-        let wipes = DowntimeIndex::of(run_context.wipes);
+        let wipes = run_context.lost_disks();
         let is_forgiven = |finding: &&Finding<'_>| {
             let send = logs.log(finding.key).message(finding.indexes[0]).1.send;
             matches!(finding.kind, LogAnomaly::LostWrite | LogAnomaly::Unseen)

@@ -51,7 +51,7 @@ impl SetHistory<'_> {
         run_context: &RunContext<'_>,
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Strict {
-        let (members, gone) = (&run_context.survivors(), run_context.gone());
+        let members = run_context.survivors();
         let mut strict = Strict {
             duplicated: self.duplicated.keys().cloned().collect(),
             invented: self.invented.keys().cloned().collect(),
@@ -83,9 +83,7 @@ impl SetHistory<'_> {
                 .filter(|(_, present)| !present)
                 .for_each(|(lacking, _)| lacking.push(node));
         }
-        // The disk of a node that never returns is as good as lost.
-        let lost_disks: Vec<(NodeId, Time)> = run_context.wipes.iter().copied().chain(gone).collect();
-        let wipes = DowntimeIndex::of(&lost_disks);
+        let wipes = run_context.lost_disks();
         for (element, lacking) in
             self.elements.values().zip(lacking).filter(|(_, lacking)| !lacking.is_empty())
         {

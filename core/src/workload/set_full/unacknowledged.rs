@@ -8,12 +8,11 @@ use super::Read;
 use super::strict::{last_final_reads, lost_before_replication};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::set_judge::SetWorkload;
-use crate::workload::{DowntimeIndex, EntryOf, Outcome, Problem, Reason, RunContext};
+use crate::workload::{EntryOf, Outcome, Problem, Reason, RunContext};
 
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
@@ -48,9 +47,7 @@ pub(crate) fn problems<'a, W: SetWorkload>(
     }
     values.retain(|_, state| state.rejected.is_some() || !state.lacking.is_empty());
     record_first_reads(reads, &mut values);
-    let lost_disks: Vec<(NodeId, Time)> =
-        run_context.wipes.iter().copied().chain(run_context.gone()).collect();
-    let wipes = DowntimeIndex::of(&lost_disks);
+    let wipes = run_context.lost_disks();
     let problem = |(value, state): (&'a Value, Unacknowledged<'a>)| {
         // The read may have been answered long before the client received the answer.
         let holders = || state.first_reads.iter().map(|(node, read)| (*node, read.invoked.at));
