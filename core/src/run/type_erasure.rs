@@ -245,13 +245,19 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
 impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
     fn sim(&self, deviations: &[Deviation]) -> JudgedSim<'static, N> {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        let collector = N::Workload::witness(&setup.members);
+        let collector = new_collector::<N>(self.scenario, &setup.members);
         Sim::new(setup, collector).with_serialization_check(self.serialization_check.clone()).without_digest()
     }
 }
 
 impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
+        // Bounds on bytes need an observer of the traffic.
+        if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
+            let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
+            let summary = run_and_judge(self.scenario, setup, Detail::NoDigest, None);
+            return Judgement::of(&summary, self.scenario);
+        }
         let FinishedRun { sim, problem, .. } =
             run_to_end(self.sim(deviations), self.scenario.max_events, None);
         self.serialization_check = sim.serialization_check();
@@ -543,5 +549,19 @@ mod tests {
         let summary = protocol.run(&read(protocol, "x", text).unwrap(), None, None);
         assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
         assert!(matches!(summary.metric("forgiven"), Some(crate::workload::Metric::Count(1..))));
+    }
+
+    #[test]
+    fn repeated_runs_judge_bounds_as_a_single_run_does() {
+        for bound in [r#""bytes_per_node_s": "< 1000000""#, r#""time_to_all_max": "< 20s""#] {
+            let text = format!(
+                r#"{{ "name": "x", "nodes": 3, "protocol": {{ "gossip": {{}} }}, "workload": {{ "broadcast": {{ "time_limit": "4s" }} }},
+                     "faults": [{{ "at": "1s", "for": "ever", "fault": {{ "crash": ["n0"] }} }}], "expect": {{ {bound} }} }}"#
+            );
+            let protocol = of::<crate::protocol::gossip::Gossip>();
+            let scenario = read(protocol, "x", &text).unwrap();
+            assert_eq!(protocol.run(&scenario, None, None).fingerprint(&scenario), None);
+            assert_eq!(protocol.trials(&scenario).judge(&[]).fails, None);
+        }
     }
 }
