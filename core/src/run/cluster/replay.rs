@@ -54,7 +54,8 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
             let (scenario, run_failed) = (self.scenario(), self.run_failed.get());
             // The replay may panic again. That would abort on this thread, which is already unwinding.
             let report = std::thread::scope(|scope| {
-                scope.spawn(|| failure_report(of::<N>(), &scenario, run_failed)).join().unwrap_or_default()
+                let report = || failure_report(of::<N>(), &scenario, run_failed, MAX_SHRINK_CANDIDATES);
+                scope.spawn(report).join().unwrap_or_default()
             });
             eprintln!("{report}");
         }
@@ -62,7 +63,12 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
 }
 
 /// Returns a report with a scenario that repeats the run. If the run itself failed, and not only the test, the scenario is shrunk first.
-fn failure_report(protocol: &'static dyn Protocol, scenario: &Scenario, run_failed: bool) -> String {
+fn failure_report(
+    protocol: &'static dyn Protocol,
+    scenario: &Scenario,
+    run_failed: bool,
+    max_candidates: u64,
+) -> String {
     let _quiet = QuietPanics::begin();
     let mut report = String::new();
     let original = explicit(protocol, scenario);
@@ -70,9 +76,9 @@ fn failure_report(protocol: &'static dyn Protocol, scenario: &Scenario, run_fail
         Some((reason, _)) => {
             let mut shrinker = Shrinker::new(original);
             let still_fails = |candidate: &Scenario| reason.holds(protocol, candidate);
-            while shrinker.decided() < MAX_SHRINK_CANDIDATES && shrinker.candidate().is_some() {
-                shrink(&mut shrinker, 1, still_fails, |_| true);
-            }
+            // With one thread, each batch is one candidate.
+            let mut budget = 0..max_candidates;
+            shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
             _ = writeln!(
                 report,
                 "The smallest scenario that fails for the same reason ({}):",
@@ -152,9 +158,11 @@ mod tests {
         for value in 0..20 {
             cluster.call(value % 4, Request::Broadcast { message: Value::from(i64::from(value)) }).unwrap();
         }
-        let report = failure_report(of::<Forgetful>(), &cluster.scenario(), true);
+        let report = failure_report(of::<Forgetful>(), &cluster.scenario(), true, MAX_SHRINK_CANDIDATES);
         assert!(report.contains("no value is forgotten"), "{report}");
         let steps = report.matches("\"at\": ").count();
         assert!((1..=3).contains(&steps), "{report}");
+        let stopped_early = failure_report(of::<Forgetful>(), &cluster.scenario(), true, 1);
+        assert!(stopped_early.matches("\"at\": ").count() > 3, "{stopped_early}");
     }
 }
