@@ -96,8 +96,11 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Adds the load of the workload: requests per second over all clients, for a duration.
     pub fn load(mut self, rate: f64, duration: Span) -> Self {
-        let load = format!(r#"{{ "rate": {rate:?}, "time_limit": "{}ns" }}"#, duration.as_nanos());
-        self.scenario.workload.config = Raw(load);
+        let config = &mut self.scenario.workload.config;
+        let mut settings: serde_json::Value = serde_json::from_str(&config.0).unwrap_or_default();
+        settings["rate"] = rate.into();
+        settings["time_limit"] = format!("{}ns", duration.as_nanos()).into();
+        *config = Raw(settings.to_string());
         self.scenario.operations = None;
         self
     }
@@ -151,4 +154,17 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 fn chance(probability: f64) -> Chance {
     Chance::new(probability)
         .unwrap_or_else(|| panic!("{probability} is not a probability; write a number from 0 to 1"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn load_keeps_the_other_settings_of_the_workload() {
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": { "workers": "random" } } }"#;
+        let builder = Cluster::<crate::protocol::gossip::Gossip>::from_scenario(text);
+        let Raw(settings) = builder.load(7.5, Span::from_secs(1)).scenario.workload.config;
+        assert!(settings.contains("random") && settings.contains("7.5"), "{settings}");
+    }
 }
