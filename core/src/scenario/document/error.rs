@@ -126,12 +126,24 @@ fn describe_unexpected(actual: &de::Unexpected<'_>) -> String {
 /// Describes the expected value in terms of JSON.
 fn describe_expected(expected: &str) -> String {
     match expected {
-        "u8" | "u16" | "u32" => "a whole number from 0 to 4294967295".to_owned(),
+        "u8" => "a whole number from 0 to 255".to_owned(),
+        "u16" => "a whole number from 0 to 65535".to_owned(),
+        "u32" => "a whole number from 0 to 4294967295".to_owned(),
         "u64" | "usize" => "a whole number from 0 to 18446744073709551615".to_owned(),
         "f32" | "f64" => "a number".to_owned(),
         "a sequence" => "a list".to_owned(),
         "a map" => "an object".to_owned(),
         other if other.starts_with("struct ") => "an object".to_owned(),
         other => other.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn small_integers_have_their_own_ranges() {
+        assert!(describe_expected("u8").ends_with(" 255") && describe_expected("u16").ends_with(" 65535"));
     }
 }
