@@ -130,7 +130,7 @@ impl Regions {
             if cloud::location(place).is_none() {
                 let names: Vec<&str> = cloud::names().collect();
                 let hint =
-                    nearest(place, &names).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+                    nearest(place, &names).map_or(".".to_owned(), |near| format!("; did you mean `{near}`?"));
                 let text =
                     format!("the distance to `{place}` is not known{hint} Known are {}", names.join(", "));
                 return Some((format!("places.{name}"), text));
@@ -271,5 +271,18 @@ fn collect_replacements(
             });
         }
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_place_without_a_hint_ends_its_sentence() {
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": {} },
+            "regions": { "nodes": { "a": ["n0"], "b": ["n1"] }, "places": { "a": "moon", "b": "moon" } } }"#;
+        let error = crate::scenario::Scenario::read(&Document::parse("x", text).unwrap()).unwrap_err();
+        assert!(error.text.contains("is not known. Known are"), "{error}");
     }
 }
