@@ -429,4 +429,11 @@ mod tests {
         let rounds = result.rounds_to_all.unwrap();
         assert_eq!((rounds.p50, rounds.max), (10, 10));
     }
+
+    #[test]
+    fn a_node_with_fewer_neighbours_than_the_fanout_sends_all_its_copies() {
+        let setting = setting(Mode::Limited { copies: 6 }, 5, 3, None, 0.0);
+        let trials = watched_on(Topology::Ring, &setting, 1, 0, 1, &AtomicBool::new(false), |_| {}).unwrap();
+        assert_eq!(trials.messages.mean, 30.0);
+    }
 }

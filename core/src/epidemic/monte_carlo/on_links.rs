@@ -47,8 +47,9 @@ impl TrialRunner {
                     }
                     (Mode::PushOnce(_), Some((informed_in, _))) if informed_in + 1 == round => fanout,
                     (Mode::Limited { copies }, Some((informed_in, _))) => {
-                        let already_sent = u64::from(round - informed_in - 1) * fanout as u64;
-                        u64::from(copies).saturating_sub(already_sent).min(fanout as u64) as usize
+                        let per_round = fanout.min(links[node].len()) as u64;
+                        let already_sent = u64::from(round - informed_in - 1) * per_round;
+                        u64::from(copies).saturating_sub(already_sent).min(per_round) as usize
                     }
                     (Mode::Push | Mode::PushOnce(_) | Mode::Limited { .. }, _) => 0,
                 };
