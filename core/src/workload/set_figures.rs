@@ -14,7 +14,7 @@ use crate::base::value::{Value, ValueList};
 use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
 use crate::workload::set_full::{Add, Quantiles, Read, SetFull, SetHistory, Strict};
 use crate::workload::time_to_all::{self, Basis, ToAll, columns, head};
-use crate::workload::{Figure, Judged, Metric, Problem, RunContext,  format_millis};
+use crate::workload::{Figure, Judged, Metric, Problem, RunContext, format_millis};
 
 mod results;
 
