@@ -34,7 +34,8 @@ pub fn kind_of(payload: &dyn Payload) -> String {
     }
 }
 
-type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
+/// The fields of a JSON object in their order, with unparsed values.
+pub(super) type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
 fn tag_and_fields(body: &str) -> (String, Vec<(String, String)>) {
     let fields: Fields<'_> = serde_json::from_str(body).unwrap_or_default();

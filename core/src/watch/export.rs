@@ -4,10 +4,10 @@
 
 use std::io::{self, Write};
 
-use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::sim::{Observer, TraceEvent};
+use crate::watch::event_fields::EventFields;
 use crate::watch::transcript::Window;
 
 mod csv;
@@ -108,35 +108,15 @@ pub enum Unwritten {
 impl Part {
     fn matches(&self, now: Time, event: &TraceEvent<'_>) -> bool {
         let Window { from, until, node } = self.window;
-        let concerns = |nodes: &[NodeId]| node.is_none_or(|node| nodes.contains(&node));
-        let mentions = |payload: &dyn crate::node::wire::Payload| {
-            self.value.as_ref().is_none_or(|value| payload.mentions(value))
+        let fields = EventFields::of(event);
+        let matches_value = |value| match (event, fields.body) {
+            (TraceEvent::Response(..) | TraceEvent::Timer(..), _) => false,
+            (_, Some(body)) => body.mentions(value),
+            (_, None) => fields.operation.is_none(),
         };
         (from..=until).contains(&now)
-            && match event {
-                TraceEvent::Deviates(..) | TraceEvent::FaultBegins(..) | TraceEvent::FaultEnds(..) => true,
-                TraceEvent::Start(node, _)
-                | TraceEvent::Crash(node)
-                | TraceEvent::Wipe(node)
-                | TraceEvent::Pause(node)
-                | TraceEvent::Resume(node)
-                | TraceEvent::PauseEnds(node) => concerns(&[*node]),
-                TraceEvent::Invoke(_, _, node, payload, _) => concerns(&[*node]) && mentions(*payload),
-                TraceEvent::Request(_, _, node)
-                | TraceEvent::RequestDropped(_, _, node)
-                | TraceEvent::RequestUnread(_, _, node)
-                | TraceEvent::Response(_, _, node, _)
-                | TraceEvent::Late(_, _, node)
-                | TraceEvent::TimedOut(_, _, node) => concerns(&[*node]) && self.value.is_none(),
-                TraceEvent::Deliver(envelope, payload) | TraceEvent::Drop(envelope, _, payload) => {
-                    concerns(&[envelope.src, envelope.dst]) && mentions(*payload)
-                }
-                TraceEvent::Timer(node, _) => concerns(&[*node]) && self.value.is_none(),
-                TraceEvent::Asks(node, _, payload)
-                | TraceEvent::Told(node, _, payload)
-                | TraceEvent::AnswerDropped(node, _, payload) => concerns(&[*node]) && mentions(*payload),
-                TraceEvent::Event(node, payload) => concerns(&[*node]) && mentions(*payload),
-            }
+            && node.is_none_or(|node| fields.involves(node))
+            && self.value.as_ref().is_none_or(matches_value)
     }
 }
 

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
+use crate::base::sort;
 use crate::base::text::counted;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -87,7 +88,7 @@ impl<'a> LostValueTraces<'a> {
     ///
     /// Values that were lost most widely come first. Explanations that repeat an earlier reason come last.
     pub fn explain_losses(mut self, faults: &[Fault]) -> Vec<String> {
-        self.histories.sort_by_key(|history| std::cmp::Reverse(history.lacking_nodes().count()));
+        sort::by_key(&mut self.histories, |history| std::cmp::Reverse(history.lacking_nodes().count()));
         let reason =
             |history: &ValueHistory<'_>| history.last_drops().last().map(|dropped| dropped.explain(faults));
         let mut seen_reasons: Vec<Option<String>> = Vec::new();
@@ -142,7 +143,7 @@ impl ValueHistory<'_> {
     fn last_drops(&self) -> Vec<DroppedMessage> {
         let mut drops: Vec<_> =
             self.unreached_nodes().filter_map(|node| self.state(node).last_drop).collect();
-        drops.sort_by_key(|dropped| (dropped.time, dropped.envelope.dst));
+        sort::by_key(&mut drops, |dropped| (dropped.time, dropped.envelope.dst));
         drops
     }
 

@@ -6,6 +6,7 @@
 pub use crate::former_names::watch::*;
 pub mod descriptions;
 pub mod durable_copies;
+mod event_fields;
 pub mod export;
 pub mod lost_values;
 pub mod recording;

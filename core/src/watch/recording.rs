@@ -18,6 +18,7 @@ use crate::workload::{ReadOrWrite, membership};
 mod bits;
 #[cfg(all(unix, feature = "cli"))]
 pub mod chain;
+mod claims;
 #[cfg(all(unix, feature = "cli"))]
 mod observations;
 mod recorder;

@@ -7,13 +7,12 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
+use super::event_fields::{Endpoint, EventFields};
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 pub use crate::former_names::trace::*;
-use crate::node::service::Service;
 use crate::node::wire::Payload;
-use crate::sim::fault::Fault;
 use crate::sim::{Cause, ENGINE, Envelope, Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -138,27 +137,18 @@ impl<W: Write> Tracer<W> {
         self.add("\"");
     }
 
-    fn endpoint(&mut self, endpoint: TraceEndpoint) {
+    fn endpoint(&mut self, endpoint: Endpoint) {
         match endpoint {
-            TraceEndpoint::Node(NodeId(id)) => {
+            Endpoint::Node(NodeId(id)) => {
                 self.add("n");
                 self.digits(u64::from(id));
             }
-            TraceEndpoint::Client(ClientId(id)) => {
+            Endpoint::Client(ClientId(id)) => {
                 self.add("c");
                 self.digits(u64::from(id));
             }
-            TraceEndpoint::Service(service) => self.add(service.name()),
+            Endpoint::Service(service) => self.add(service.name()),
         }
-    }
-
-    #[inline]
-    fn write_endpoints(&mut self, src: impl Into<TraceEndpoint>, dst: impl Into<TraceEndpoint>) {
-        self.add(", \"src\": \"");
-        self.endpoint(src.into());
-        self.add("\", \"dst\": \"");
-        self.endpoint(dst.into());
-        self.add("\"");
     }
 
     fn key(&mut self, key: &str) {
@@ -172,14 +162,9 @@ impl<W: Write> Tracer<W> {
         self.digits(number);
     }
 
-    fn text(&mut self, key: &str, text: &str) {
+    fn json(&mut self, key: &str, value: &(impl Serialize + ?Sized)) {
         self.key(key);
-        serde_json::to_writer(&mut self.line, text).expect("a string can be written as JSON");
-    }
-
-    fn body(&mut self, payload: &dyn Payload) {
-        self.add(", \"body\": ");
-        payload.write(&mut self.line);
+        serde_json::to_writer(&mut self.line, value).expect("the fields of events can be written as JSON");
     }
 
     /// Writes a body through the cache, because the same payload is usually written several times.
@@ -205,18 +190,47 @@ impl<W: Write> Tracer<W> {
         self.digits(envelope.sent.as_nanos());
     }
 
-    /// Writes a fault in the format of scenario files, with all random choices resolved.
-    fn fault(&mut self, now: Time, kind: &str, index: usize, fault: &Fault) {
+    /// Writes an event other than a message, a timer or a node's own event.
+    fn rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
+        let EventFields { kind, src, dst, operation, dropped, body } = EventFields::of(event);
         self.begin(now, kind);
-        self.number("fault", index as u64);
-        self.line.extend_from_slice(b", \"what\": ");
-        serde_json::to_writer(&mut self.line, fault).expect("a fault can be written as JSON");
-    }
-
-    fn begin_op(&mut self, now: Time, kind: &str, operation: usize, src: ClientId, dst: NodeId) {
-        self.begin(now, kind);
-        self.write_endpoints(src, dst);
-        self.number("operation", operation as u64);
+        for (key, endpoint) in [(if dst.is_some() { "src" } else { "node" }, src), ("dst", dst)] {
+            if let Some(endpoint) = endpoint {
+                self.key(key);
+                self.add("\"");
+                self.endpoint(endpoint);
+                self.add("\"");
+            }
+        }
+        if let Some(operation) = operation {
+            self.number("operation", operation as u64);
+        }
+        match *event {
+            TraceEvent::Deviates(index, deviation) => {
+                self.number("deviation", index as u64);
+                self.json("otherwise", deviation);
+            }
+            TraceEvent::FaultBegins(index, fault) | TraceEvent::FaultEnds(index, fault) => {
+                self.number("fault", index as u64);
+                self.json("what", fault);
+            }
+            TraceEvent::Start(_, incarnation) => self.number("incarnation", incarnation.into()),
+            TraceEvent::PauseEnds(_) => self.json("down", &true),
+            TraceEvent::Invoke(.., effects) => self.json("changes", &(effects == ReadOrWrite::Changes)),
+            TraceEvent::Response(.., Err(rejection)) => {
+                let (code, text) = rejection.code_and_text();
+                self.number("code", code);
+                self.json("text", text);
+            }
+            _ => {}
+        }
+        if let Some(cause) = dropped {
+            self.json("why", cause_name(cause));
+        }
+        if let Some(body) = body {
+            self.key("body");
+            body.write(&mut self.line);
+        }
     }
 }
 
@@ -255,131 +269,31 @@ impl PayloadCache {
     }
 }
 
-/// The source or destination of a message, request or response.
-#[derive(Clone, Copy, Debug)]
-enum TraceEndpoint {
-    Node(NodeId),
-    Client(ClientId),
-    Service(Service),
-}
-
-impl From<NodeId> for TraceEndpoint {
-    fn from(node: NodeId) -> TraceEndpoint {
-        TraceEndpoint::Node(node)
-    }
-}
-
-impl From<ClientId> for TraceEndpoint {
-    fn from(client: ClientId) -> TraceEndpoint {
-        TraceEndpoint::Client(client)
-    }
-}
-
-impl From<Service> for TraceEndpoint {
-    fn from(service: Service) -> TraceEndpoint {
-        TraceEndpoint::Service(service)
-    }
-}
-
 impl<W: Write> Observer for Tracer<W> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        // Nearly all events are of these kinds. They skip the branches of `rare_event`, and their bodies are cached.
         match event {
-            TraceEvent::Deviates(index, deviation) => {
-                self.begin(now, "deviation");
-                self.number("deviation", *index as u64);
-                self.line.extend_from_slice(b", \"otherwise\": ");
-                serde_json::to_writer(&mut self.line, deviation).expect("a deviation can be written as JSON");
-            }
-            TraceEvent::FaultBegins(index, fault) => self.fault(now, "fault_begins", *index, fault),
-            TraceEvent::FaultEnds(index, fault) => self.fault(now, "fault_ends", *index, fault),
-            TraceEvent::Start(node, incarnation) => {
-                self.node(now, "start", *node);
-                self.number("incarnation", u64::from(*incarnation));
-            }
-            TraceEvent::Crash(node) => self.node(now, "crash", *node),
-            TraceEvent::Wipe(node) => self.node(now, "wipe", *node),
-            TraceEvent::Pause(node) => self.node(now, "pause", *node),
-            TraceEvent::Resume(node) => self.node(now, "resume", *node),
-            TraceEvent::PauseEnds(node) => {
-                self.node(now, "resume", *node);
-                self.add(", \"down\": true");
-            }
-            TraceEvent::Invoke(operation, client, node, request, effects) => {
-                self.begin_op(now, "invoke", *operation, *client, *node);
-                self.line.extend_from_slice(match effects {
-                    ReadOrWrite::Reads => b", \"changes\": false",
-                    ReadOrWrite::Changes => b", \"changes\": true",
-                });
-                self.body(*request);
-            }
-            TraceEvent::Request(operation, client, node) => {
-                self.begin_op(now, "request", *operation, *client, *node)
-            }
-            TraceEvent::RequestDropped(operation, client, node) => {
-                self.begin_op(now, "drop_request", *operation, *client, *node);
-                self.text("why", cause_name(Cause::Down));
-            }
-            TraceEvent::RequestUnread(operation, client, node) => {
-                self.begin_op(now, "drop_request", *operation, *client, *node);
-                self.text("why", cause_name(Cause::Unread));
-            }
-            TraceEvent::Response(operation, client, node, answer) => {
-                self.begin(now, if answer.is_ok() { "ok" } else { "error" });
-                self.write_endpoints(*node, *client);
-                self.number("operation", *operation as u64);
-                match answer {
-                    Ok(response) => self.body(*response),
-                    Err(rejection) => {
-                        let (code, text) = rejection.code_and_text();
-                        self.number("code", code);
-                        self.text("text", text);
-                    }
-                }
-            }
-            TraceEvent::Late(operation, client, node) => {
-                self.begin(now, "late");
-                self.write_endpoints(*node, *client);
-                self.number("operation", *operation as u64);
-            }
-            TraceEvent::TimedOut(operation, client, node) => {
-                self.begin_op(now, "timeout", *operation, *client, *node)
-            }
             TraceEvent::Deliver(envelope, message) => {
                 self.envelope(now, "deliver", envelope);
                 self.cached_body(CacheKind::Message, *message);
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 self.envelope(now, "drop", envelope);
-                self.text("why", drop_cause_name(*message, *cause));
+                self.json("why", drop_cause_name(*message, *cause));
                 if let Cause::Cut(fault) = cause {
                     self.number("fault", *fault as u64);
                 }
                 self.cached_body(CacheKind::Message, *message);
             }
-            TraceEvent::Asks(node, service, request) => {
-                self.begin(now, "ask");
-                self.write_endpoints(*node, *service);
-                self.body(*request);
-            }
-            TraceEvent::Told(node, service, answer) => {
-                self.begin(now, "answer");
-                self.write_endpoints(*service, *node);
-                self.body(*answer);
-            }
-            TraceEvent::AnswerDropped(node, service, answer) => {
-                self.begin(now, DROP_ANSWER);
-                self.write_endpoints(*service, *node);
-                self.text("why", cause_name(Cause::Down));
-                self.body(*answer);
-            }
             TraceEvent::Timer(node, timer) => {
                 self.node(now, "timer", *node);
-                self.text("timer", &format!("{timer:?}"));
+                self.json("timer", &format!("{timer:?}"));
             }
             TraceEvent::Event(node, event) => {
                 self.node(now, "event", *node);
                 self.cached_body(CacheKind::Event, *event);
             }
+            _ => self.rare_event(now, event),
         }
         self.line.push(b'}');
         self.end_line();

@@ -9,6 +9,7 @@ use indexmap::IndexMap;
 
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::node::wire::{Payload, line_length};
 use crate::sim::regions::RegionLinks;
@@ -80,7 +81,7 @@ impl<'a> Traffic<'a> {
     pub fn finish(self) -> ByteTotals {
         let mut kinds: Vec<_> =
             self.kinds.into_iter().map(|(kind, (count, bytes))| (kind, count, bytes)).collect();
-        kinds.sort_by(|a, b| (b.2, &a.0).cmp(&(a.2, &b.0)));
+        sort::by(&mut kinds, |a, b| (b.2, &a.0).cmp(&(a.2, &b.0)));
         ByteTotals {
             sent: self.nodes.iter().map(|(sent, _)| sent).sum(),
             busiest: self.nodes.iter().map(|(sent, received)| sent + received).max().unwrap_or(0),

@@ -23,10 +23,10 @@ pub(super) struct Diagram {
 }
 
 impl Diagram {
-    fn push(&mut self, push: String) {
+    fn push(&mut self, line: String) {
         self.count += 1;
         if self.count <= MAX_DIAGRAM_EVENTS {
-            self.lines.push(push);
+            self.lines.push(line);
         }
     }
 
@@ -40,30 +40,24 @@ impl Diagram {
         self.push(format!("{}{arrow}{}: {}", envelope.src, envelope.dst, escape(text)));
     }
 
-    fn add_participants(&mut self, add_participants: ClientId, node: NodeId) {
+    fn note_over_all(&mut self, now: Time, label: &str, text: &str) {
+        self.push(format!("Note over ALL: {} {label}: {}", seconds(now), escape(text)));
+    }
+
+    fn client_line(&mut self, client: ClientId, node: NodeId, line: String) {
         self.nodes.insert(node);
-        self.clients.insert(add_participants);
+        self.clients.insert(client);
+        self.push(line);
     }
 
     pub(super) fn add(&mut self, now: Time, event: &TraceEvent<'_>) {
+        let label = |payload| escape(&brief(payload, MAX_CHARS));
         match event {
             TraceEvent::Deviates(index, deviation) => {
-                self.push(format!(
-                    "Note over ALL: {} deviation {index}: {}",
-                    seconds(now),
-                    escape(&deviation.to_string())
-                ));
+                self.note_over_all(now, &format!("deviation {index}"), &deviation.to_string())
             }
-            TraceEvent::FaultBegins(index, spec) => {
-                self.push(format!(
-                    "Note over ALL: {} begins: {}",
-                    seconds(now),
-                    escape(&fault(*index, spec))
-                ));
-            }
-            TraceEvent::FaultEnds(index, spec) => {
-                self.push(format!("Note over ALL: {} ends: {}", seconds(now), escape(&fault(*index, spec))));
-            }
+            TraceEvent::FaultBegins(index, spec) => self.note_over_all(now, "begins", &fault(*index, spec)),
+            TraceEvent::FaultEnds(index, spec) => self.note_over_all(now, "ends", &fault(*index, spec)),
             TraceEvent::Start(_, 0) if now == Time::ZERO => {}
             TraceEvent::Start(node, _) => self.note(now, *node, "starts"),
             TraceEvent::Crash(node) => self.note(now, *node, "crashes"),
@@ -72,32 +66,37 @@ impl Diagram {
             TraceEvent::Resume(node) => self.note(now, *node, "resumes"),
             TraceEvent::PauseEnds(node) => self.note(now, *node, "is not paused any more, but is down"),
             TraceEvent::Invoke(_, client, node, request, _) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{client}->>{node}: {}", escape(&brief(*request, MAX_CHARS))));
+                self.client_line(*client, *node, format!("{client}->>{node}: {}", label(*request)));
             }
             TraceEvent::Response(_, client, node, Ok(answer)) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{node}-->>{client}: {}", escape(&brief(*answer, MAX_CHARS))));
+                self.client_line(*client, *node, format!("{node}-->>{client}: {}", label(*answer)));
             }
             TraceEvent::Response(_, client, node, Err(rejection)) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{node}-->>{client}: error {}", rejection.code_and_text().0));
+                self.client_line(
+                    *client,
+                    *node,
+                    format!("{node}-->>{client}: error {}", rejection.code_and_text().0),
+                );
             }
             TraceEvent::TimedOut(_, client, node) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{node}--x{client}: no answer in time"));
+                self.client_line(*client, *node, format!("{node}--x{client}: no answer in time"));
             }
             TraceEvent::RequestDropped(_, client, node) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{client}-x{node}: request dropped, {node} is down"));
+                self.client_line(
+                    *client,
+                    *node,
+                    format!("{client}-x{node}: request dropped, {node} is down"),
+                );
             }
             TraceEvent::RequestUnread(_, client, node) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{client}-x{node}: request dropped, {node} did not read it"));
+                self.client_line(
+                    *client,
+                    *node,
+                    format!("{client}-x{node}: request dropped, {node} did not read it"),
+                );
             }
             TraceEvent::Late(_, client, node) => {
-                self.add_participants(*client, *node);
-                self.push(format!("{node}--x{client}: answer after the timeout"));
+                self.client_line(*client, *node, format!("{node}--x{client}: answer after the timeout"));
             }
             TraceEvent::Deliver(envelope, message) => {
                 self.add_message(envelope, "->>", &brief(*message, MAX_CHARS))
@@ -110,21 +109,13 @@ impl Diagram {
                 );
             }
             TraceEvent::Asks(node, service, request) => {
-                self.note(now, *node, &format!("asks {service}: {}", escape(&brief(*request, MAX_CHARS))));
+                self.note(now, *node, &format!("asks {service}: {}", label(*request)));
             }
             TraceEvent::Told(node, service, answer) => {
-                self.note(
-                    now,
-                    *node,
-                    &format!("gets an answer from {service}: {}", escape(&brief(*answer, MAX_CHARS))),
-                );
+                self.note(now, *node, &format!("gets an answer from {service}: {}", label(*answer)));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                self.note(
-                    now,
-                    *node,
-                    &format!("is down, answer of {service} dropped: {}", escape(&brief(*answer, MAX_CHARS))),
-                );
+                self.note(now, *node, &format!("is down, answer of {service} dropped: {}", label(*answer)));
             }
             // Timers and node events would be most of the diagram.
             TraceEvent::Request(..) | TraceEvent::Timer(..) | TraceEvent::Event(..) => {}

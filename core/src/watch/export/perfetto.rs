@@ -52,6 +52,11 @@ impl PerfettoEncoder {
         }))
     }
 
+    /// Returns a slice without a duration on the track of a node.
+    fn instant(&mut self, now: Time, node: NodeId, name: &str, args: Json) -> String {
+        self.slice(NODES, node.0.into(), name, [now, now], args)
+    }
+
     /// Returns a message: a slice at the sender, a slice at the receiver, and an arrow between them.
     fn message(&mut self, now: Time, envelope: &Envelope, name: &str, body: &str) -> String {
         self.arrows += 1;
@@ -146,42 +151,30 @@ impl PerfettoEncoder {
             }
             TraceEvent::Asks(node, service, request) => {
                 let body = request.body();
-                self.slice(
-                    NODES,
-                    node.0.into(),
-                    &format!("{} {service}", tag(&body)),
-                    [now, now],
-                    json!({ "body": body }),
-                )
+                self.instant(now, *node, &format!("{} {service}", tag(&body)), json!({ "body": body }))
             }
             TraceEvent::Told(node, service, answer) => {
                 let body = answer.body();
-                self.slice(
-                    NODES,
-                    node.0.into(),
-                    &format!("{service}: {}", tag(&body)),
-                    [now, now],
-                    json!({ "body": body }),
-                )
+                self.instant(now, *node, &format!("{service}: {}", tag(&body)), json!({ "body": body }))
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
                 let body = answer.body();
                 let name = format!("{service}: {}, {}", tag(&body), describe_drop(Cause::Down));
-                self.slice(NODES, node.0.into(), &name, [now, now], json!({ "body": body }))
+                self.instant(now, *node, &name, json!({ "body": body }))
             }
             TraceEvent::RequestDropped(_, client, node) => {
                 let name = format!("request of {client}: {}", describe_drop(Cause::Down));
-                self.slice(NODES, node.0.into(), &name, [now, now], json!({}))
+                self.instant(now, *node, &name, json!({}))
             }
             TraceEvent::RequestUnread(_, client, node) => {
                 let name = format!("request of {client}: {}", describe_drop(Cause::Unread));
-                self.slice(NODES, node.0.into(), &name, [now, now], json!({}))
+                self.instant(now, *node, &name, json!({}))
             }
             TraceEvent::Late(_, client, node) => {
                 self.slice(CLIENTS, client.0.into(), &format!("late answer of {node}"), [now, now], json!({}))
             }
             TraceEvent::Timer(node, timer) => {
-                self.slice(NODES, node.0.into(), &format!("timer {timer:?}"), [now, now], json!({}))
+                self.instant(now, *node, &format!("timer {timer:?}"), json!({}))
             }
             TraceEvent::Request(..) | TraceEvent::Event(..) => String::new(),
         }

@@ -22,7 +22,7 @@ pub struct Observations {
 impl Observations {
     /// Creates the observations of a run. They are empty if its nodes emit events about their values.
     pub fn of(run: &Recording) -> Observations {
-        let arrivals = run.news.iter().filter(|arrivals| arrivals.how.is_new() && !run.given.is_empty());
+        let arrivals = run.news.iter().filter(|update| update.how.is_new() && !run.given.is_empty());
         let recoveries =
             run.lives.iter().filter(|(.., change)| matches!(change, Lifecycle::Starts | Lifecycle::Resumes));
         // A paused process reads a message only after its pause.
@@ -33,7 +33,7 @@ impl Observations {
             pause.map_or(time, |(.., until)| *until)
         };
         let arrivals =
-            arrivals.map(|arrivals| (received_at(arrivals.at, arrivals.node), arrivals.node, arrivals.value));
+            arrivals.map(|update| (received_at(update.at, update.node), update.node, update.value));
         let mut arrivals: Vec<_> = arrivals.collect();
         arrivals.sort_by_key(|(time, ..)| *time);
         let last = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);

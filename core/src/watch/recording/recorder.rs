@@ -1,15 +1,17 @@
 //! Records a run while it goes on, and derives which node learned which value and when.
 
 use std::collections::BTreeMap;
+use std::fmt::Write as _;
 
+use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::sightings::{Evidence, Sightings};
 use super::value_paths::{PathHash, ValueMatches, ValuePaths};
-use super::values::{self, ValueTable};
+use super::values::{Announced, ValueTable, read_event};
 use super::{
     LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind, ValueUpdate,
     texts,
 };
-use crate::base::id::NodeId;
+use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::fault::Fault;
@@ -33,35 +35,6 @@ const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
 
-/// Maximum number of claims that are kept even if they add nothing new about a node. A protocol that sends its whole state repeatedly
-/// produces millions of such claims.
-const MAX_CLAIMS: usize = 1 << 20;
-
-/// An observation that suggests that a node received, missed, has or lacks a value.
-#[derive(Clone, Copy, Debug)]
-struct Claim {
-    at: Time,
-    node: NodeId,
-    value: u32,
-    message: Option<u32>,
-    /// The position of the value in the body.
-    path: PathHash,
-    kind: ClaimKind,
-}
-
-/// The kind of a claim.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ClaimKind {
-    /// A message or request with the value is delivered to the node.
-    Delivered,
-    /// A message with the value to the node is dropped.
-    Dropped,
-    /// A read of the node returns the value.
-    InRead,
-    /// A read of the node lacks the value, although it was delivered to the node.
-    NotInRead,
-}
-
 /// An observer that records a run.
 #[derive(Debug)]
 pub struct Recorder {
@@ -82,6 +55,10 @@ pub struct Recorder {
     acknowledged: Vec<Time>,
     /// The time window in which message bodies are kept.
     window: Window,
+    /// Indices in [`Recording::kinds`]. Comparing the addresses of a few names is faster than hashing one for each message.
+    kind_cache: Vec<(&'static str, u16)>,
+    /// Buffer for the name of a timer, which saves an allocation for each.
+    timer_name: String,
 }
 
 impl Recorder {
@@ -99,97 +76,40 @@ impl Recorder {
             handling: (NodeId(0), Handling::Other),
             acknowledged: Vec::new(),
             window,
+            kind_cache: Vec::new(),
+            timer_name: String::new(),
         }
     }
 
     /// Returns the recording.
     pub fn finish(mut self) -> Recording {
-        self.evaluate_claims();
-        // If clients mostly send the same few values again, these are not unique values but, for example, increments of a counter.
-        if self.basis == Basis::Observed && self.values.repeated_requests > self.values.count() / 2 {
-            self.forget_values();
-        }
-        if self.basis == Basis::Observed {
-            self.recording.given = self.values.client_values();
-            let paths = &self.paths;
-            let last_read = |(node, (invoked_at, values)): (NodeId, (Time, ValueMatches))| {
-                let values = values.into_iter().filter(|(_, path)| paths.has_only_values(*path));
-                let mut values: Vec<u32> = values.map(|(value, _)| value).collect();
-                values.sort_unstable();
-                (node, LastRead { asked: invoked_at, shown: values })
-            };
-            self.recording.last_reads =
-                std::mem::take(&mut self.last_reads).into_iter().map(last_read).collect();
+        self.claims
+            .retain(|claim| claim.kind == ClaimKind::NotInRead || self.paths.has_only_values(claim.path));
+        match self.basis {
+            Basis::Observed => self.infer_values(),
+            // The only claims are dropped messages with values that the receiver lacked.
+            Basis::Announced => {
+                let missed = self.claims.iter().filter_map(|claim| Some((claim.message?, claim.value)));
+                self.recording.missed.extend(missed);
+            }
         }
         self.recording.values = self.values.into_labels();
         self.recording
     }
 
-    /// Evaluates all claims. A claim counts only if the value was at a position in the message body that contains only values. Claims
-    /// that a read lacks a value always count.
-    fn evaluate_claims(&mut self) {
-        let is_observed = self.basis == Basis::Observed;
-        if is_observed {
-            self.values.clear_holders();
+    /// Derives the values of nodes that emit no events about them.
+    fn infer_values(&mut self) {
+        claims::evaluate(&self.claims, &mut self.values, &mut self.recording);
+        // If clients mostly send the same few values again, these are not unique values but, for example, increments of a counter.
+        if self.values.repeated_requests > self.values.count() / 2 {
+            self.forget_values();
         }
-        // Values that were delivered to a node but not yet returned by a read, with the indices of their entries in `news`.
-        let mut unconfirmed: BTreeMap<(NodeId, u32), Vec<usize>> = BTreeMap::new();
-        let mut changes = self.recording.lives.iter().peekable();
-        for claim in std::mem::take(&mut self.claims) {
-            let Claim { at, node, value, message, path, kind } = claim;
-            if kind != ClaimKind::NotInRead && !self.paths.has_only_values(path) {
-                continue;
-            }
-            while let Some((_, node, change)) = changes.next_if(|(time, ..)| *time <= at && is_observed) {
-                match change {
-                    Lifecycle::IsWiped => self.values.forget(*node),
-                    Lifecycle::Crashes => {}
-                    Lifecycle::Starts | Lifecycle::Pauses | Lifecycle::Resumes | Lifecycle::MissesAnswer => {
-                        continue;
-                    }
-                }
-                unconfirmed.retain(|(other, _), _| other != node);
-            }
-            let update = ValueUpdate { at, node, value, how: UpdateKind::Known, message };
-            match (kind, message) {
-                (ClaimKind::Dropped, Some(message)) => {
-                    // If nodes emit events, only messages with values that the receiver lacked became claims.
-                    if !is_observed || !self.values.has(node, value) {
-                        self.recording.missed.push((message, value));
-                    }
-                }
-                (ClaimKind::Dropped, None) => {}
-                (ClaimKind::Delivered, _) => {
-                    let is_new = self.values.add_holder(node, value);
-                    if is_new || unconfirmed.contains_key(&(node, value)) {
-                        unconfirmed.entry((node, value)).or_default().push(self.recording.news.len());
-                    }
-                    self.recording.news.push(ValueUpdate {
-                        how: if is_new { UpdateKind::New } else { UpdateKind::Known },
-                        ..update
-                    });
-                }
-                (ClaimKind::InRead, _) => {
-                    _ = unconfirmed.remove(&(node, value));
-                    self.recording.shown.push((at, node, value));
-                    if self.values.add_holder(node, value) {
-                        self.recording.news.push(ValueUpdate { how: UpdateKind::New, ..update });
-                    }
-                }
-                (ClaimKind::NotInRead, _) => match unconfirmed.remove(&(node, value)) {
-                    Some(indices) => {
-                        indices
-                            .into_iter()
-                            .for_each(|index| self.recording.news[index].how = UpdateKind::Ignored);
-                        self.values.lose(node, value);
-                    }
-                    None if self.values.has(node, value) => {
-                        self.values.lose(node, value);
-                        self.recording.news.push(ValueUpdate { how: UpdateKind::Gone, ..update });
-                    }
-                    None => {}
-                },
-            }
+        self.recording.given = self.values.client_values();
+        for (node, (invoked_at, matches)) in &self.last_reads {
+            let matches = matches.iter().filter(|(_, path)| self.paths.has_only_values(**path));
+            let mut shown: Vec<u32> = matches.map(|(value, _)| *value).collect();
+            shown.sort_unstable();
+            self.recording.last_reads.insert(*node, LastRead { asked: *invoked_at, shown });
         }
     }
 
@@ -203,53 +123,64 @@ impl Recorder {
         self.acknowledged.clear();
     }
 
-    fn message(
+    /// Returns the index of a message type.
+    fn intern_kind(&mut self, name: &'static str) -> u16 {
+        if let Some((_, kind)) = self.kind_cache.iter().find(|(cached, _)| std::ptr::eq(*cached, name)) {
+            return *kind;
+        }
+        let kind = self.recording.kinds.place(name);
+        self.kind_cache.push((name, kind));
+        kind
+    }
+
+    fn record_message(
         &mut self,
         at: Time,
         envelope: Envelope,
         dropped: Option<Cause>,
         message: &dyn Payload,
-    ) -> u32 {
+    ) {
         let index = self.recording.messages.len();
         // A run may have millions of messages. Few of their bodies are needed, so the others are not serialized.
         let body = std::cell::LazyCell::new(|| message.body());
-        let name = message.type_name().map_or_else(|| texts::tag(&body), Into::into);
-        let kind = self.recording.kinds.place(&name);
+        let kind = match message.type_name() {
+            Some(name) => self.intern_kind(name),
+            None => self.recording.kinds.place(&texts::tag(&body)),
+        };
         if (self.window.from..=self.window.until).contains(&at) && self.recording.bodies.has_room(index) {
             self.recording.bodies.push(index, &body);
         }
         self.recording.messages.push(Message { passage: envelope, at, kind, dropped });
         let index = index as u32;
-        self.recording.unsent.extend((!message.was_sent()).then_some(index));
+        if dropped.is_none() {
+            self.handling = (envelope.dst, Handling::Message(index));
+        } else if !message.was_sent() {
+            self.recording.unsent.insert(index);
+        }
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
             let kind = if dropped.is_some() { ClaimKind::Dropped } else { ClaimKind::Delivered };
             for (value, path) in self.paths.values(&body, &self.values) {
                 let claim = Claim { at, node: envelope.dst, value, message: Some(index), path, kind };
-                match self.basis {
-                    Basis::Observed => self.add_claim(claim),
-                    Basis::Announced
-                        if kind == ClaimKind::Dropped && !self.values.has(envelope.dst, value) =>
-                    {
-                        self.claims.push(claim);
-                    }
-                    Basis::Announced => {}
+                if self.basis == Basis::Observed {
+                    self.add_claim(claim);
+                } else if dropped.is_some() && !self.values.has(envelope.dst, value) {
+                    self.claims.push(claim);
                 }
             }
         }
-        index
     }
 
     /// Keeps a claim about a node that emits no events about its values. Drops it if it adds nothing new and the limit is reached.
-    fn add_claim(&mut self, add_claim: Claim) {
-        let Claim { at, node, value, path, kind, .. } = add_claim;
+    fn add_claim(&mut self, claim: Claim) {
+        let Claim { at, node, value, path, kind, .. } = claim;
         let is_new = match kind {
             ClaimKind::Delivered => self.sightings.deliver(at, node, value, path),
             ClaimKind::Dropped => self.sightings.evidence(node, value) != Some(Evidence::Shown),
             ClaimKind::InRead | ClaimKind::NotInRead => true,
         };
         if is_new || self.claims.len() < MAX_CLAIMS {
-            self.claims.push(add_claim);
+            self.claims.push(claim);
         }
     }
 
@@ -261,12 +192,12 @@ impl Recorder {
 
     /// Handles an event of a node, if it has the format of a known workload.
     fn record_event(&mut self, at: Time, node: NodeId, event: &dyn Payload) {
-        let Some(announced) = values::read_event(event) else {
+        let Some(announced) = read_event(event) else {
             let text =
                 self.recording.event_texts.place_among(MAX_EVENT_TEXTS, &brief(event, 60), &kind_of(event));
             return self.recording.events.push((at, node, text));
         };
-        if let values::Announced::Membership(event) = announced {
+        if let Announced::Membership(event) = announced {
             return self.recording.beliefs.push((at, node, event));
         }
         if self.basis == Basis::Observed {
@@ -280,14 +211,14 @@ impl Recorder {
             Handling::Operation(_) | Handling::Other => None,
         };
         match announced {
-            values::Announced::Membership(_) => unreachable!("it was handled above"),
-            values::Announced::Value(value, how) => {
+            Announced::Membership(_) => unreachable!("it was handled above"),
+            Announced::Value(value, how) => {
                 let value = self.values.intern(&value);
                 self.record_arrival(at, node, value, how, message);
             }
             // An increment of 0 changes nothing.
-            values::Announced::Added { delta: 0, .. } => {}
-            values::Announced::Added { slot, delta, extent } => {
+            Announced::Added { delta: 0, .. } => {}
+            Announced::Added { slot, delta, extent } => {
                 if !self.values.has_increments() {
                     self.forget_values();
                 }
@@ -297,7 +228,7 @@ impl Recorder {
                 }
                 self.record_arrival(at, node, value, UpdateKind::New, None);
             }
-            values::Announced::Learned { slot, extent } => {
+            Announced::Learned { slot, extent } => {
                 for value in self.values.learn_increments(node, slot, extent) {
                     self.record_arrival(at, node, value, UpdateKind::New, message);
                 }
@@ -320,9 +251,32 @@ impl Recorder {
         }
     }
 
-    fn record_invoke(&mut self, at: Time, index: usize, operation: Operation) {
-        self.operations.insert(index, self.recording.operations.len());
-        self.recording.operations.push(Operation { asked: at, ..operation });
+    fn record_invoke(&mut self, at: Time, client: ClientId, node: NodeId, body: &str, effects: ReadOrWrite) {
+        let may_add_value = effects == ReadOrWrite::Changes && !self.values.has_increments();
+        self.recording.operations.push(Operation {
+            asked: at,
+            client,
+            node,
+            function: self.recording.functions.place(&texts::tag(body)),
+            effects,
+            value: if may_add_value { self.values.intern_request(body) } else { None },
+            ended: None,
+            outcome: Outcome::Open,
+            lacks: 0,
+            request: texts::truncate(body),
+            answer: "".into(),
+        });
+    }
+
+    /// Records that a request reaches its node.
+    fn record_request(&mut self, at: Time, index: usize, node: NodeId) {
+        let operation = self.operations.get(&index).copied();
+        self.handling = (node, operation.map_or(Handling::Other, Handling::Operation));
+        let value = operation.and_then(|index| self.recording.operations[index].value);
+        if let (Basis::Observed, Some(value)) = (self.basis, value) {
+            let (path, kind) = (PathHash::IN_REQUEST, ClaimKind::Delivered);
+            self.add_claim(Claim { at, node, value, message: None, path, kind });
+        }
     }
 
     /// Stores a note in place of the response, for an operation that has none.
@@ -333,10 +287,8 @@ impl Recorder {
     }
 
     fn record_outcome(&mut self, at: Time, index: usize, outcome: Outcome, answer: Option<&str>) {
-        let Some(operation) = self.operations.get(&index).map(|index| &mut self.recording.operations[*index])
-        else {
-            return;
-        };
+        let Some(&index) = self.operations.get(&index) else { return };
+        let operation = &mut self.recording.operations[index];
         operation.ended = Some(at);
         operation.outcome = match (outcome, operation.effects) {
             (Outcome::Info, ReadOrWrite::Reads) => Outcome::Fail,
@@ -352,18 +304,16 @@ impl Recorder {
             (ReadOrWrite::Changes, Some(value)) if self.values.acknowledge(value, at) => {
                 self.acknowledged.push(at)
             }
-            (ReadOrWrite::Changes, _) => {}
             (ReadOrWrite::Reads, _) if !self.values.has_increments() && self.values.count() > 0 => {
                 let expected = self.acknowledged.partition_point(|at| *at <= invoked_at);
                 let values = self.paths.values(answer, &self.values);
                 let present = values.keys().filter(|value| self.values.was_acknowledged(**value, invoked_at));
-                let lacks = expected.saturating_sub(present.count()) as u32;
-                self.recording.operations[self.operations[&index]].lacks = lacks;
+                operation.lacks = expected.saturating_sub(present.count()) as u32;
                 if self.basis == Basis::Observed {
                     self.record_read(invoked_at, at, node, values);
                 }
             }
-            (ReadOrWrite::Reads, _) => {}
+            (ReadOrWrite::Changes | ReadOrWrite::Reads, _) => {}
         }
     }
 }
@@ -402,44 +352,10 @@ impl Observer for Recorder {
             TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => push_change(*node, Lifecycle::Resumes),
             TraceEvent::AnswerDropped(node, ..) => push_change(*node, Lifecycle::MissesAnswer),
             TraceEvent::Invoke(index, client, node, request, effects) => {
-                let body = request.body();
-                let value = match effects {
-                    ReadOrWrite::Changes if !self.values.has_increments() => {
-                        self.values.intern_request(&body)
-                    }
-                    ReadOrWrite::Changes | ReadOrWrite::Reads => None,
-                };
-                let operation = Operation {
-                    asked: at,
-                    client: *client,
-                    node: *node,
-                    function: self.recording.functions.place(&texts::tag(&body)),
-                    effects: *effects,
-                    value,
-                    ended: None,
-                    outcome: Outcome::Open,
-                    lacks: 0,
-                    request: texts::truncate(&body),
-                    answer: "".into(),
-                };
-                self.record_invoke(at, *index, operation);
+                self.operations.insert(*index, self.recording.operations.len());
+                self.record_invoke(at, *client, *node, &request.body(), *effects);
             }
-            TraceEvent::Request(index, _, node) => {
-                let operation = self.operations.get(index).copied();
-                self.handling = (*node, operation.map_or(Handling::Other, Handling::Operation));
-                let value = operation.and_then(|index| self.recording.operations[index].value);
-                if let (Basis::Observed, Some(value)) = (self.basis, value) {
-                    let (node, path) = (*node, PathHash::IN_REQUEST);
-                    self.add_claim(Claim {
-                        at,
-                        node,
-                        value,
-                        message: None,
-                        path,
-                        kind: ClaimKind::Delivered,
-                    });
-                }
-            }
+            TraceEvent::Request(index, _, node) => self.record_request(at, *index, *node),
             TraceEvent::Told(node, ..) => self.handling = (*node, Handling::Other),
             TraceEvent::RequestDropped(index, ..) | TraceEvent::RequestUnread(index, ..) => {
                 self.set_note(*index, "the request was dropped because the node was down or stopped")
@@ -456,15 +372,14 @@ impl Observer for Recorder {
                 self.record_outcome(at, *index, outcome, Some(&rejection.describe()));
             }
             TraceEvent::TimedOut(index, ..) => self.record_outcome(at, *index, Outcome::Info, None),
-            TraceEvent::Deliver(envelope, message) => {
-                let index = self.message(at, *envelope, None, *message);
-                self.handling = (envelope.dst, Handling::Message(index));
-            }
+            TraceEvent::Deliver(envelope, message) => self.record_message(at, *envelope, None, *message),
             TraceEvent::Drop(envelope, cause, message) => {
-                self.message(at, *envelope, Some(*cause), *message);
+                self.record_message(at, *envelope, Some(*cause), *message);
             }
             TraceEvent::Timer(node, timer) => {
-                let name = self.recording.timers.place(&format!("{timer:?}"));
+                self.timer_name.clear();
+                _ = write!(self.timer_name, "{timer:?}");
+                let name = self.recording.timers.place(&self.timer_name);
                 self.recording.firings.push((at, *node, name));
                 self.handling = (*node, Handling::Other);
             }

@@ -25,7 +25,7 @@ impl Names {
             None if self.0.len() < MAX_INTERNED_NAMES => {
                 self.0.insert_full(cut_short(&printable(name), MAX_NAME_CHARS).into_owned()).0
             }
-            None => self.0.insert_full("other".to_owned()).0,
+            None => self.0.get_index_of("other").unwrap_or_else(|| self.0.insert_full("other".into()).0),
         };
         index as u16
     }

@@ -10,6 +10,7 @@ use serde_json::value::RawValue;
 use super::values::ValueTable;
 use crate::base::hash::{BuildWordHasher, fold, hash_of};
 use crate::base::value::Value;
+use crate::watch::descriptions::Fields;
 
 /// The hash of a path of JSON keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -47,8 +48,6 @@ const MIN_MEAN_RECENCY: u64 = 25;
 pub(super) const RESERVED_KEYS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 /// Maximum depth at which values are searched in a body.
 const MAX_DEPTH: usize = 32;
-
-type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
 impl ValuePaths {
     /// Returns whether a position contains only values.

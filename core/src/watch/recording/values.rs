@@ -1,7 +1,6 @@
 //! The values that spread in a run: their labels, and which nodes have them.
 
 use indexmap::IndexMap;
-use serde_json::value::RawValue;
 
 use super::UpdateKind;
 use super::bits::NodeBitSet;
@@ -13,6 +12,7 @@ use crate::base::text::{cut_short, printable};
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::{Payload, decode};
+use crate::watch::descriptions::Fields;
 use crate::workload::counter::{self, Slot};
 use crate::workload::{deliveries, membership};
 
@@ -140,7 +140,6 @@ impl ValueTable {
 
     /// Returns the index of the value in a request, if the request has exactly one field of its own.
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
-        type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
         let (Some((_, item)), None) = (data_fields.next(), data_fields.next()) else { return None };

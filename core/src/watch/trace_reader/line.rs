@@ -16,6 +16,7 @@ use crate::node::wire::{Payload, Unsent};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
+use crate::watch::descriptions::Fields;
 use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, cause_name};
 use crate::workload::ReadOrWrite;
 
@@ -79,7 +80,7 @@ impl TraceLine<'_> {
     /// Checks that the cluster has all nodes that the line names, and that its fault or deviation is valid.
     pub(super) fn validate(&self, members: &Members) -> Result<(), String> {
         for name in [&self.node, &self.src, &self.dst].into_iter().flatten() {
-            if node(name).is_some_and(|node| node.0 >= members.count()) {
+            if parse_node(name).is_some_and(|node| node.0 >= members.count()) {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
@@ -98,18 +99,15 @@ impl TraceLine<'_> {
     /// Passes the event of this line to the observer. Returns `None` if the kind is unknown, or a field is missing or invalid.
     pub(super) fn replay(&self, observer: &mut dyn Observer) -> Option<()> {
         let time = Time::from_nanos(self.at_ns);
-        let node = || node(self.node.as_deref()?);
-        let request_ids = || {
-            Some((self.operation?, parse_client(self.src.as_deref()?)?, self::node(self.dst.as_deref()?)?))
-        };
-        let response_ids = || {
-            Some((self.operation?, parse_client(self.dst.as_deref()?)?, self::node(self.src.as_deref()?)?))
-        };
+        let (src, dst) = (self.src.as_deref(), self.dst.as_deref());
+        let node = || parse_node(self.node.as_deref()?);
+        let request_ids = || Some((self.operation?, parse_client(src?)?, parse_node(dst?)?));
+        let response_ids = || Some((self.operation?, parse_client(dst?)?, parse_node(src?)?));
         let body = self.body.map(|body| TracePayload(body.get()));
         let body = || body.as_ref().map(|body| body as &dyn Payload);
         let envelope = || {
-            let [src, dst] = [&self.src, &self.dst].map(|end| self::node(end.as_deref()?));
-            Some(Envelope { src: src?, dst: dst?, sent: Time::from_nanos(self.sent_ns?) })
+            let sent = Time::from_nanos(self.sent_ns?);
+            Some(Envelope { src: parse_node(src?)?, dst: parse_node(dst?)?, sent })
         };
         let (rejection, unsent);
         let event = match &*self.kind {
@@ -160,21 +158,9 @@ impl TraceLine<'_> {
                 TraceEvent::Drop(envelope()?, Cause::Loss, &unsent)
             }
             "drop" => TraceEvent::Drop(envelope()?, parse_cause(self.why.as_deref()?, self.fault)?, body()?),
-            "ask" => TraceEvent::Asks(
-                self::node(self.src.as_deref()?)?,
-                Service::named(self.dst.as_deref()?)?,
-                body()?,
-            ),
-            "answer" => TraceEvent::Told(
-                self::node(self.dst.as_deref()?)?,
-                Service::named(self.src.as_deref()?)?,
-                body()?,
-            ),
-            DROP_ANSWER => TraceEvent::AnswerDropped(
-                self::node(self.dst.as_deref()?)?,
-                Service::named(self.src.as_deref()?)?,
-                body()?,
-            ),
+            "ask" => TraceEvent::Asks(parse_node(src?)?, Service::named(dst?)?, body()?),
+            "answer" => TraceEvent::Told(parse_node(dst?)?, Service::named(src?)?, body()?),
+            DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::named(src?)?, body()?),
             "timer" => {
                 let name = TimerName(self.timer.as_deref()?);
                 observer.see(time, &TraceEvent::Timer(node()?, &name));
@@ -188,7 +174,7 @@ impl TraceLine<'_> {
     }
 }
 
-fn node(name: &str) -> Option<NodeId> {
+fn parse_node(name: &str) -> Option<NodeId> {
     name.parse().ok()
 }
 
@@ -232,7 +218,6 @@ impl Payload for TracePayload<'_> {
 
 /// Returns whether a JSON text contains the value at any depth.
 fn mentions(json: &str, value: &Value) -> bool {
-    type Fields<'a> = indexmap::IndexMap<String, &'a RawValue, crate::base::hash::BuildWordHasher>;
     Value::parse(json).is_ok_and(|parsed| parsed == *value)
         || serde_json::from_str::<Vec<&RawValue>>(json)
             .is_ok_and(|items| items.iter().any(|item| mentions(item.get(), value)))

@@ -1,0 +1,102 @@
+//! The fields of each kind of event, as traces, transcripts and exports name them (docs/formats.md).
+//!
+//! This module knows no output format.
+
+use std::fmt;
+
+use super::trace::DROP_ANSWER;
+use crate::base::id::{ClientId, NodeId};
+use crate::node::service::Service;
+use crate::node::wire::Payload;
+use crate::sim::{Cause, Envelope, TraceEvent};
+
+/// The fields that several kinds of events have.
+#[derive(Default)]
+pub(super) struct EventFields<'a> {
+    pub(super) kind: &'static str,
+    /// The sender, or the only node of the event.
+    pub(super) src: Option<Endpoint>,
+    pub(super) dst: Option<Endpoint>,
+    /// Index of the client operation in the schedule.
+    pub(super) operation: Option<usize>,
+    pub(super) dropped: Option<Cause>,
+    pub(super) body: Option<&'a dyn Payload>,
+}
+
+impl<'a> EventFields<'a> {
+    #[inline]
+    pub(super) fn of(event: &TraceEvent<'a>) -> Self {
+        use Endpoint::{Client, Node, Service};
+        let global = |kind| Self { kind, ..Self::default() };
+        let local = |kind, node| Self { src: Some(Node(node)), ..global(kind) };
+        let between = |kind, src, dst| Self { src: Some(src), dst: Some(dst), ..global(kind) };
+        let message = |kind, Envelope { src, dst, .. }| between(kind, Node(src), Node(dst));
+        let call = |kind, op, src, dst| Self { operation: Some(op), ..between(kind, src, dst) };
+        let request = |kind, op, client, node| call(kind, op, Client(client), Node(node));
+        let response = |kind, op, client, node| call(kind, op, Node(node), Client(client));
+        match *event {
+            TraceEvent::Deviates(..) => global("deviation"),
+            TraceEvent::FaultBegins(..) => global("fault_begins"),
+            TraceEvent::FaultEnds(..) => global("fault_ends"),
+            TraceEvent::Start(node, _) => local("start", node),
+            TraceEvent::Crash(node) => local("crash", node),
+            TraceEvent::Wipe(node) => local("wipe", node),
+            TraceEvent::Pause(node) => local("pause", node),
+            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => local("resume", node),
+            TraceEvent::Invoke(op, client, node, body, _) => request("invoke", op, client, node).body(body),
+            TraceEvent::Request(op, client, node) => request("request", op, client, node),
+            TraceEvent::RequestDropped(op, client, node) => {
+                request("drop_request", op, client, node).dropped(Cause::Down)
+            }
+            TraceEvent::RequestUnread(op, client, node) => {
+                request("drop_request", op, client, node).dropped(Cause::Unread)
+            }
+            TraceEvent::Response(op, client, node, Ok(body)) => response("ok", op, client, node).body(body),
+            TraceEvent::Response(op, client, node, Err(_)) => response("error", op, client, node),
+            TraceEvent::Late(op, client, node) => response("late", op, client, node),
+            TraceEvent::TimedOut(op, client, node) => request("timeout", op, client, node),
+            TraceEvent::Deliver(envelope, body) => message("deliver", envelope).body(body),
+            TraceEvent::Drop(envelope, cause, body) => message("drop", envelope).body(body).dropped(cause),
+            TraceEvent::Asks(node, service, body) => between("ask", Node(node), Service(service)).body(body),
+            TraceEvent::Told(node, service, body) => {
+                between("answer", Service(service), Node(node)).body(body)
+            }
+            TraceEvent::AnswerDropped(node, service, body) => {
+                between(DROP_ANSWER, Service(service), Node(node)).body(body).dropped(Cause::Down)
+            }
+            TraceEvent::Timer(node, _) => local("timer", node),
+            TraceEvent::Event(node, body) => local("event", node).body(body),
+        }
+    }
+
+    fn body(self, body: &'a dyn Payload) -> Self {
+        Self { body: Some(body), ..self }
+    }
+
+    fn dropped(self, cause: Cause) -> Self {
+        Self { dropped: Some(cause), ..self }
+    }
+
+    /// Returns whether the node takes part in the event. Faults and deviations involve all nodes.
+    pub(super) fn involves(&self, node: NodeId) -> bool {
+        self.src.is_none() || [self.src, self.dst].contains(&Some(Endpoint::Node(node)))
+    }
+}
+
+/// The source or destination of a message, request or response.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Endpoint {
+    Node(NodeId),
+    Client(ClientId),
+    Service(Service),
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Endpoint::Node(node) => node.fmt(f),
+            Endpoint::Client(client) => client.fmt(f),
+            Endpoint::Service(service) => service.fmt(f),
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! Derives which node had which value and when, from the bodies of messages, requests and reads.
+//!
+//! This happens after the run, because only then is it known which positions in bodies contain values.
+
+use std::collections::BTreeMap;
+
+use super::value_paths::PathHash;
+use super::values::ValueTable;
+use super::{Lifecycle, Recording, UpdateKind, ValueUpdate};
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+
+/// Maximum number of claims that are kept even if they add nothing new about a node. A protocol that sends its whole state repeatedly
+/// produces millions of such claims.
+pub(super) const MAX_CLAIMS: usize = 1 << 20;
+
+/// An observation that suggests that a node received, missed, has or lacks a value.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Claim {
+    pub(super) at: Time,
+    pub(super) node: NodeId,
+    pub(super) value: u32,
+    pub(super) message: Option<u32>,
+    /// The position of the value in the body.
+    pub(super) path: PathHash,
+    pub(super) kind: ClaimKind,
+}
+
+/// The kind of a claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ClaimKind {
+    /// A message or request with the value is delivered to the node.
+    Delivered,
+    /// A message with the value to the node is dropped.
+    Dropped,
+    /// A read of the node returns the value.
+    InRead,
+    /// A read of the node lacks the value, although it was delivered to the node.
+    NotInRead,
+}
+
+/// Replays the claims in order of time, and adds the resulting updates to the recording.
+pub(super) fn evaluate(claims: &[Claim], values: &mut ValueTable, recording: &mut Recording) {
+    let Recording { lives, news: updates, missed, shown, .. } = recording;
+    values.clear_holders();
+    // Values that were delivered to a node but not yet returned by a read, with the indices of their updates.
+    let mut unconfirmed: BTreeMap<(NodeId, u32), Vec<usize>> = BTreeMap::new();
+    let mut crashes = lives
+        .iter()
+        .filter(|(.., change)| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped))
+        .peekable();
+    for &Claim { at, node, value, message, kind, .. } in claims {
+        while let Some((_, crashed, change)) = crashes.next_if(|(time, ..)| *time <= at) {
+            unconfirmed.retain(|(node, _), _| node != crashed);
+            if *change == Lifecycle::IsWiped {
+                values.forget(*crashed);
+            }
+        }
+        let update = |how| ValueUpdate { at, node, value, how, message };
+        match kind {
+            ClaimKind::Dropped if values.has(node, value) => {}
+            ClaimKind::Dropped => missed.extend(message.map(|message| (message, value))),
+            ClaimKind::Delivered => {
+                let is_new = values.add_holder(node, value);
+                if is_new || unconfirmed.contains_key(&(node, value)) {
+                    unconfirmed.entry((node, value)).or_default().push(updates.len());
+                }
+                updates.push(update(if is_new { UpdateKind::New } else { UpdateKind::Known }));
+            }
+            ClaimKind::InRead => {
+                unconfirmed.remove(&(node, value));
+                shown.push((at, node, value));
+                if values.add_holder(node, value) {
+                    updates.push(update(UpdateKind::New));
+                }
+            }
+            ClaimKind::NotInRead => {
+                if let Some(deliveries) = unconfirmed.remove(&(node, value)) {
+                    deliveries.into_iter().for_each(|index| updates[index].how = UpdateKind::Ignored);
+                } else if values.has(node, value) {
+                    updates.push(update(UpdateKind::Gone));
+                }
+                values.lose(node, value);
+            }
+        }
+    }
+}
