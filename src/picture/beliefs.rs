@@ -9,6 +9,7 @@ use std::fmt::Write as _;
 use super::RunView;
 use super::overview::{draw_faults, time_axis};
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing};
 use crate::watch::recording::{Lifecycle, Outcome};
@@ -99,7 +100,7 @@ pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCo
 }
 
 /// Returns when each node left the cluster: when a client asked it to, and it agreed.
-fn leaves<'a>(view: &'a RunView<'_>) -> impl Iterator<Item = (Time, NodeId)> + 'a {
+pub(super) fn leaves<'a>(view: &'a RunView<'_>) -> impl Iterator<Item = (Time, NodeId)> + 'a {
     let leave = view.run.functions.iter().position(|function| function == "leave");
     let operations = view.run.operations.iter().filter(move |operation| {
         Some(usize::from(operation.function)) == leave && operation.outcome == Outcome::Ok
@@ -107,8 +108,11 @@ fn leaves<'a>(view: &'a RunView<'_>) -> impl Iterator<Item = (Time, NodeId)> + '
     operations.map(|operation| (operation.asked, operation.node))
 }
 
-/// Returns when each node was down.
-pub(super) fn downtimes(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, Time)>> {
+/// Returns when each node was down. The nodes in `leaves` count as down from the given time on.
+pub(super) fn downtimes(
+    view: &RunView<'_>,
+    leaves: impl IntoIterator<Item = (Time, NodeId)>,
+) -> BTreeMap<NodeId, Vec<(Time, Time)>> {
     let mut down_since: BTreeMap<NodeId, Time> = BTreeMap::new();
     let mut down: BTreeMap<NodeId, Vec<(Time, Time)>> = BTreeMap::new();
     for (time, node, event) in &view.run.lives {
@@ -121,7 +125,7 @@ pub(super) fn downtimes(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, Time)
             Lifecycle::Pauses | Lifecycle::Resumes | Lifecycle::MissesAnswer => {}
         }
     }
-    for (time, node) in leaves(view) {
+    for (time, node) in leaves {
         down_since.entry(node).or_insert(time);
     }
     for (node, from) in down_since {
@@ -135,7 +139,7 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     if view.run.beliefs.is_empty() {
         return None;
     }
-    let (counts, down) = (counts(view), downtimes(view));
+    let (counts, down) = (counts(view), downtimes(view, leaves(view)));
     let max_removed = |node: &NodeId| {
         let removed = counts.get(node).into_iter().flatten().map(|(_, count)| count.removed);
         removed.max().unwrap_or(0)
@@ -148,7 +152,7 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     let mut rows: Vec<NodeId> = view.members.iter().filter(has_changed).collect();
     let omitted = rows.len().saturating_sub(MAX_BELIEF_ROWS);
     if omitted > 0 {
-        rows.sort_by_key(|node| (std::cmp::Reverse(max_removed(node)), *node));
+        sort::by_key(&mut rows, |node| (std::cmp::Reverse(max_removed(node)), *node));
         rows.truncate(MAX_BELIEF_ROWS);
         rows.sort_unstable();
     }

@@ -6,10 +6,10 @@
 use std::fmt::Write as _;
 
 use super::RunView;
-use super::node_order::groups;
+use super::node_order::{groups, groups_of_longest};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Time;
-use crate::picture::svg::{Anchor, Drawing, WIDTH};
+use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::watch::recording::spread::at_instant;
 use crate::watch::recording::{Lifecycle, UpdateKind};
 
@@ -34,11 +34,7 @@ fn group_nodes(view: &RunView<'_>) -> (Vec<GroupCurve>, Vec<Option<usize>>) {
     let mut group_of = vec![None; view.members.count() as usize];
     let mut names: Vec<String> = Vec::new();
     if view.spread.regions.is_empty() {
-        let duration = |fault: &&crate::watch::recording::RecordedFault| {
-            fault.until.unwrap_or(view.run.ended).since(fault.from)
-        };
-        let cuts = view.run.faults.values().filter(|fault| groups(fault, view.members).is_some());
-        let sides = cuts.rev().max_by_key(duration).and_then(|fault| groups(fault, view.members));
+        let sides = groups_of_longest(view.run, view.members);
         // A ring or a drawn partition can have as many sides as nodes.
         let sides = sides.filter(|sides| sides.iter().flatten().max().is_none_or(|max| *max < 6));
         if let Some(sides) = sides {
@@ -150,10 +146,7 @@ pub(super) fn completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) 
     marks.iter().for_each(|mark| _ = write!(grid, "M0 {}H{WIDTH}", y(*mark)));
     let mut paths = vec![("grid", grid)];
     for (i, curve) in curves.iter().enumerate() {
-        let mut path = String::new();
-        for (i, (x, share)) in curve.iter().enumerate() {
-            _ = write!(path, "{}{x} {}", if i == 0 { 'M' } else { 'L' }, y(*share));
-        }
+        let path = polyline(curve.iter().map(|(x, share)| (*x, y(*share))));
         paths.push((CLASSES[i.min(CLASSES.len() - 1)], path));
     }
     drawing.paths(

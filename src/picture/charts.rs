@@ -7,8 +7,9 @@ use std::fmt::Write as _;
 use super::scale::Scale;
 use super::words::{figure_label, format_duration};
 use crate::base::figure::{NEVER, Unit};
+use crate::base::sort;
 use crate::base::time::Span;
-use crate::picture::svg::{Anchor, Drawing, WIDTH};
+use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::run::sweep::Rate;
 use crate::run::sweep::columns::{Column, Quantiles};
 
@@ -169,12 +170,8 @@ pub(super) fn line_chart(
         .zip(quantiles)
         .filter_map(|((number, _), stats)| Some((x(*number), stats.as_ref()?)))
         .collect();
-    let path = |quantile: fn(&Quantiles) -> f64| {
-        let points = points.iter().enumerate();
-        points
-            .map(|(i, (x, stats))| format!("{}{x} {}", if i == 0 { 'M' } else { 'L' }, y(quantile(stats))))
-            .collect::<String>()
-    };
+    let path =
+        |quantile: fn(&Quantiles) -> f64| polyline(points.iter().map(|(x, stats)| (*x, y(quantile(stats)))));
     let return_path = |quantile: fn(&Quantiles) -> f64| {
         points.iter().rev().map(|(x, stats)| format!("L{x} {}", y(quantile(stats)))).collect::<String>()
     };
@@ -200,7 +197,7 @@ pub(super) fn line_chart(
         let mut names =
             [(y(stats.worst), "name bad", "worst run"), (y(stats.p50), "name first", "median run")];
         // For a share, the worst run is the lower one.
-        names.sort_by_key(|(y, ..)| *y);
+        sort::by_key(&mut names, |(y, ..)| *y);
         let has_room = names[1].0 + 18 < HEIGHT;
         let top = names[0].0.saturating_sub(7);
         let baselines = if has_room { [top, names[1].0 + 15] } else { [top.saturating_sub(13), top] };
@@ -284,11 +281,7 @@ pub(super) fn distribution(column: &Column, values: &[f64]) -> Drawing {
     x_grid(&mut drawing, HEIGHT, shares.into_iter());
     let count = values.len();
     let steps = (0..=200.min(count)).map(|step| (step * count / 200.min(count)).min(count - 1));
-    let mut path = String::new();
-    for i in steps {
-        let pen = if path.is_empty() { 'M' } else { 'L' };
-        _ = write!(path, "{pen}{} {}", x(i as f64 / (count - 1).max(1) as f64), y(values[i]));
-    }
+    let path = polyline(steps.map(|i| (x(i as f64 / (count - 1).max(1) as f64), y(values[i]))));
     drawing.paths(0, HEIGHT, &[("median", &path)]);
     with_axes(&drawing, &figure_label(&column.name), "share of the runs")
 }
@@ -309,7 +302,7 @@ pub(super) struct CostPoint {
 /// Returns the indices of the choices on the Pareto front: no other choice is at least as fast in its worst run and costs less.
 pub(super) fn pareto_front(choices: &[CostPoint]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..choices.len()).filter(|i| choices[*i].worst.is_finite()).collect();
-    order.sort_by(|a, b| {
+    sort::by(&mut order, |a, b| {
         let (a, b) = (&choices[*a], &choices[*b]);
         a.cost.total_cmp(&b.cost).then(a.worst.total_cmp(&b.worst))
     });
@@ -358,11 +351,7 @@ pub(super) fn cost_chart(
         drawing.text(WIDTH, y - 3, Anchor::End, "bad", &format!("limit {limit}"));
     }
     let front = pareto_front(choices);
-    let mut path = String::new();
-    for i in &front {
-        let pen = if path.is_empty() { 'M' } else { 'L' };
-        _ = write!(path, "{pen}{} {}", x(choices[*i].cost), y(choices[*i].worst));
-    }
+    let path = polyline(front.iter().map(|i| (x(choices[*i].cost), y(choices[*i].worst))));
     let whiskers: String = choices
         .iter()
         .map(|choice| format!("M{} {}V{}", x(choice.cost), y(choice.median), y(choice.worst)))
@@ -383,7 +372,7 @@ pub(super) fn cost_chart(
     }
     // Label the cheapest choice first, then the rest of the front, then all others. Labels without room are left out.
     let mut order: Vec<usize> = (0..choices.len()).collect();
-    order.sort_by_key(|i| (!choices[*i].is_cheapest, !front.contains(i)));
+    sort::by_key(&mut order, |i| (!choices[*i].is_cheapest, !front.contains(i)));
     for i in order {
         let CostPoint { name, cost, worst, is_cheapest, .. } = &choices[i];
         let (class, name) = match is_cheapest {

@@ -7,6 +7,7 @@ use super::page::Page;
 use super::run::text_lines;
 use super::sweep::{Chart, section, stacked};
 use super::words::figure_label;
+use crate::base::sort;
 use crate::base::text::counted;
 use crate::picture::svg::{Drawing, escaped};
 use crate::run::sweep::columns::Column;
@@ -96,7 +97,7 @@ fn sentence(input: &Compared<'_>) -> String {
             percent.is_finite().then(|| (percent.abs(), format!("{label}{point} {percent:+.0} %")))
         })
         .collect();
-    significant.sort_by(|a, b| b.0.total_cmp(&a.0));
+    sort::by(&mut significant, |a, b| b.0.total_cmp(&a.0));
     let largest: Vec<&str> = significant.iter().take(3).map(|(_, text)| text.as_str()).collect();
     match (comparison.fails_more(), largest.as_slice()) {
         (true, _) => {

@@ -6,6 +6,7 @@ use super::RunView;
 use super::data::Subject;
 use super::periods::{Period, PeriodKind};
 use super::words::format_duration;
+use crate::base::sort;
 use crate::base::text::cut_short;
 use crate::base::time::{Span, Time};
 use crate::watch::descriptions;
@@ -33,14 +34,14 @@ pub(super) fn moments(view: &RunView<'_>, subject: Subject, periods: &[Period]) 
     };
     let ended = |(index, fault): (&usize, &RecordedFault)| Some((*index, fault.from, fault.until?));
     let mut faults: Vec<_> = view.run.faults.iter().filter_map(ended).collect();
-    faults.sort_by_key(|(_, from, until)| Reverse(until.since(*from)));
+    sort::by_key(&mut faults, |(_, from, until)| Reverse(until.since(*from)));
     for (index, from, until) in faults.into_iter().take(MAX_FAULT_MOMENTS) {
         let fault = descriptions::fault(index, &view.run.faults[&index].fault);
         let text = format!("At the end of {}", cut_short(without_index(&fault), 44));
         moments.push(Moment { time: just_before(until, from), text, is_worst: false });
     }
     moments.truncate(MAX_MOMENTS);
-    moments.sort_by_key(|moment| moment.time);
+    sort::by_key(&mut moments, |moment| moment.time);
     moments
 }
 
@@ -86,10 +87,12 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
 /// Returns when the most nodes had removed a live member, and when half of the nodes had removed one that was down.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let removed = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
-    let is_down = |removal: &&Period| {
-        let outages =
-            periods.iter().filter(|period| period.kind == PeriodKind::Down && period.node == removal.node);
-        outages.into_iter().any(|down| down.from <= removal.from && removal.from < down.until)
+    let mut outages = vec![Vec::new(); view.members.count() as usize];
+    for down in periods.iter().filter(|period| period.kind == PeriodKind::Down) {
+        outages[down.node.index()].push(down.from..down.until);
+    }
+    let is_down = |removal: &Period| {
+        outages.get(removal.node.index()).into_iter().flatten().any(|down| down.contains(&removal.from))
     };
     let mistake =
         removed().filter(|period| !is_down(period)).max_by_key(|period| (period.count, Reverse(period.from)));

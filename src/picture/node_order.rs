@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::RunView;
 use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::sort;
 use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
 
@@ -21,7 +22,7 @@ pub(super) fn groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Opt
 }
 
 /// Returns the groups of the longest partition. If several last equally long, the first counts.
-fn groups_of_longest(run: &Recording, members: &Members) -> Option<Vec<Option<u32>>> {
+pub(super) fn groups_of_longest(run: &Recording, members: &Members) -> Option<Vec<Option<u32>>> {
     let duration = |fault: &&RecordedFault| fault.until.unwrap_or(run.ended).since(fault.from);
     let cuts = run.faults.values().filter(|fault| groups(fault, members).is_some());
     cuts.rev().max_by_key(duration).and_then(|fault| groups(fault, members))
@@ -31,7 +32,7 @@ fn groups_of_longest(run: &Recording, members: &Members) -> Option<Vec<Option<u3
 pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = members.iter().collect();
     if let Some(cut) = groups_of_longest(run, members) {
-        nodes.sort_by_key(|node| cut[node.index()].unwrap_or(u32::MAX));
+        sort::by_key(&mut nodes, |node| cut[node.index()].unwrap_or(u32::MAX));
     }
     nodes
 }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::by_group::{COMPLETENESS_HEIGHT, completeness};
 use super::{RunView, Stretch};
-use crate::picture::svg::{Anchor, Drawing, WIDTH};
+use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::watch::descriptions;
 use crate::watch::recording::{Outcome, RecordedFault};
@@ -163,12 +163,8 @@ impl Marks {
 
 /// Draws the probability of failure if everything random is redrawn from each time on.
 fn draw_failure_curve(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
-    let mut path = String::new();
-    for (time, share) in view.why {
-        let pen = if path.is_empty() { 'M' } else { 'L' };
-        let y = (f64::from(FAILURE_PROBABILITY_HEIGHT - 4) * (1.0 - share)) as u32 + 2;
-        _ = write!(path, "{pen}{} {y}", view.stretch.x(*time));
-    }
+    let y = |share: f64| (f64::from(FAILURE_PROBABILITY_HEIGHT - 4) * (1.0 - share)) as u32 + 2;
+    let path = polyline(view.why.iter().map(|(time, share)| (view.stretch.x(*time), y(*share))));
     let axis = format!("M0 {FAILURE_PROBABILITY_HEIGHT}H{WIDTH}");
     let title =
         "probability of the same failure if everything random is redrawn from this time on: 0 to 100 %";

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::RunView;
-use super::beliefs::{counts, downtimes};
+use super::beliefs::{counts, downtimes, leaves};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::watch::recording::Lifecycle;
@@ -45,7 +45,7 @@ pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
         count: 1,
     });
     let mut periods: Vec<Period> = stale.chain(pauses(view)).collect();
-    for (node, times) in downtimes(view) {
+    for (node, times) in downtimes(view, leaves(view)) {
         let down = |(from, until)| Period { from, until, node, kind: PeriodKind::Down, count: 1 };
         periods.extend(times.into_iter().map(down));
     }
@@ -66,7 +66,7 @@ pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
 }
 
 /// Returns when nodes were paused. A crash ends a pause.
-fn pauses(view: &RunView<'_>) -> Vec<Period> {
+pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
     let (mut paused_at, mut pauses) = (BTreeMap::new(), Vec::new());
     let pause = |from, until, node| Period { from, until, node, kind: PeriodKind::Paused, count: 1 };
     for (time, node, event) in &view.run.lives {

@@ -7,7 +7,7 @@ use super::scale::Scale;
 use crate::epidemic::Round;
 use crate::epidemic::monte_carlo::Trials;
 pub use crate::former_names::rumour::*;
-use crate::picture::svg::{Anchor, Drawing, WIDTH};
+use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 
 const HEIGHT: u32 = 260;
 const LEFT: u32 = 600;
@@ -39,11 +39,7 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let names = (0..=last).step_by(step).map(|round| (x(round), round.to_string()));
     grid(&mut drawing, top, &shares, &names.collect::<Vec<_>>());
     let path = |share_of: fn(&Round) -> f64| {
-        let points = rounds.iter().enumerate();
-        let point = |(round, state): (usize, &Round)| {
-            format!("{}{} {}", if round == 0 { 'M' } else { 'L' }, x(round as u32), y(share_of(state)))
-        };
-        points.map(point).collect::<String>()
+        polyline((0..).zip(rounds).map(|(round, state)| (x(round), y(share_of(state)))))
     };
     let (informed, all) = (path(|state| state.share_informed), path(|state| 1.0 - state.p_not_all));
     drawing.paths(top, HEIGHT, &[("worst", &all), ("median", &informed)]);
@@ -121,10 +117,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
                 Some((x(*nodes), y(fanout.filter(|fanout| *fanout as f64 <= max)?)))
             })
             .collect();
-        let mut path = String::new();
-        for (i, (x, y)) in points.iter().enumerate() {
-            _ = write!(path, "{}{x} {y}", if i == 0 { 'M' } else { 'L' });
-        }
+        let path = polyline(points.iter().copied());
         drawing.paths(top, HEIGHT, &[(class, &path)]);
         // The label says if the curve leaves the drawing.
         let is_clipped = points.len() < curve.fanouts.iter().filter(|(_, fanout)| fanout.is_some()).count();

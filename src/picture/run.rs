@@ -1,5 +1,6 @@
 //! The HTML page of a run: the report, and all events on one time axis.
 
+use std::borrow::Cow;
 use std::fmt::Write as _;
 
 use super::beliefs::beliefs;
@@ -126,8 +127,13 @@ fn subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
 
 /// Draws a run as if it had no values, because its values do not spread.
 fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -> T {
-    let mut run = Recording { news: Vec::new(), missed: Vec::new(), values: Vec::new(), ..view.run.clone() };
-    run.operations.iter_mut().for_each(|operation| (operation.value, operation.lacks) = (None, 0));
+    let mut run = Cow::Borrowed(view.run);
+    // The copy can have millions of messages, so it is made only if something changes.
+    if !run.values.is_empty() || run.operations.iter().any(|operation| operation.lacks > 0) {
+        let run = run.to_mut();
+        (run.news, run.missed, run.values) = Default::default();
+        run.operations.iter_mut().for_each(|operation| (operation.value, operation.lacks) = (None, 0));
+    }
     let spread = Spread { regions: view.spread.regions.clone(), ..Spread::default() };
     draw(&RunView { run: &run, spread: &spread, ..*view })
 }
@@ -225,15 +231,8 @@ fn lanes_caption(view: &RunView<'_>) -> String {
     if view.run.lives.iter().any(|(time, ..)| *time > Time::ZERO) {
         legend.push(format!("grey: {pronoun} is down or paused"));
     }
-    if view
-        .run
-        .messages
-        .iter()
-        .filter(|message| view.stretch.shows(message.at))
-        .take(MAX_DRAWN_MESSAGES + 1)
-        .count()
-        <= MAX_DRAWN_MESSAGES
-    {
+    let mut visible = view.run.messages.iter().filter(|message| view.stretch.shows(message.at));
+    if visible.nth(MAX_DRAWN_MESSAGES).is_none() {
         legend.push("blue: messages".to_owned());
     }
     legend.join("; ")

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use super::RunView;
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::text::cut_short;
 use crate::base::time::{Span, Time};
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
@@ -53,7 +54,7 @@ enum RowKind {
 pub(super) fn sequence(view: &RunView<'_>, value: Option<u32>) -> Option<Drawing> {
     let mut events = events(view, value)?;
     // At one instant, what clients and faults do comes before the messages that it causes.
-    events.sort_by_key(|event| (event.time, matches!(event.kind, RowKind::Message { .. })));
+    sort::by_key(&mut events, |event| (event.time, matches!(event.kind, RowKind::Message { .. })));
     let mut folded: Vec<Event> = Vec::new();
     for event in events {
         let same = |other: &&mut Event| other.text == event.text && other.kind == event.kind;

@@ -2,6 +2,7 @@
 
 use super::RunView;
 use super::words::format_duration;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::spread::ValueSpread;
 
@@ -29,6 +30,6 @@ pub(super) fn slowest_first<'a>(view: &RunView<'a>) -> Vec<(usize, &'a ValueSpre
     let values = view.spread.values.iter().enumerate();
     let mut all: Vec<_> =
         values.filter(|(_, value)| value.acknowledged.is_some() && !value.is_forgiven).collect();
-    all.sort_by_key(|(_, value)| std::cmp::Reverse(value.to_all.map_or(u64::MAX, Span::as_nanos)));
+    sort::by_key(&mut all, |(_, value)| std::cmp::Reverse(value.to_all.map_or(u64::MAX, Span::as_nanos)));
     all
 }

@@ -3,17 +3,19 @@
 //! Messages are drawn only if they are few enough to tell them apart. Nodes are sorted by the groups of the longest partition, so the partition
 //! appears as a gap without messages.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::RunView;
+use super::beliefs::downtimes;
 use super::node_order::{groups, sorted_by_partition};
 use super::overview::{draw_faults, time_axis};
+use super::periods::pauses;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
-use crate::watch::recording::{Lifecycle, Message, UpdateKind};
+use crate::watch::recording::{Message, UpdateKind};
 
 /// Maximum number of messages that are drawn.
 pub(super) const MAX_DRAWN_MESSAGES: usize = 600;
@@ -68,7 +70,8 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     draw_node_states(&mut drawing, view, &lanes);
     let in_view = |message: &&Message| view.stretch.touches(message.passage.sent, message.at);
-    let messages: Vec<&Message> = view.run.messages.iter().filter(in_view).collect();
+    let messages: Vec<&Message> =
+        view.run.messages.iter().filter(in_view).take(MAX_DRAWN_MESSAGES + 1).collect();
     if messages.len() <= MAX_DRAWN_MESSAGES {
         draw_messages(&mut drawing, view, &lanes, &messages);
     }
@@ -83,26 +86,26 @@ struct Bars<'a> {
     lanes: &'a Lanes,
     rows: u32,
     /// Start and end of the bars in each row.
-    bars: BTreeMap<u32, Vec<(u32, u32)>>,
+    bars: Vec<Vec<(u32, u32)>>,
 }
 
 impl<'a> Bars<'a> {
     fn new(view: &'a RunView<'a>, lanes: &'a Lanes) -> Bars<'a> {
         let rows = if lanes.count() > MAX_VISIBLE_LANES { SHARED_ROWS } else { lanes.count() };
-        Bars { view, lanes, rows, bars: BTreeMap::new() }
+        Bars { view, lanes, rows, bars: vec![Vec::new(); rows as usize] }
     }
 
     fn add(&mut self, node: NodeId, from: Time, until: Time) {
         if self.view.stretch.touches(from, until) {
             let row = self.lanes.lane_of[node.index()] * self.rows / self.lanes.count();
             let end = self.view.stretch.x(until).max(self.view.stretch.x(from) + 10);
-            self.bars.entry(row).or_default().push((self.view.stretch.x(from), end));
+            self.bars[row as usize].push((self.view.stretch.x(from), end));
         }
     }
 
     fn path(mut self) -> String {
         let (mut path, height) = (String::new(), self.lanes.height());
-        for (row, bars) in &mut self.bars {
+        for (row, bars) in (0..self.rows).zip(&mut self.bars) {
             bars.sort_unstable();
             let (top, bottom) = (height * row / self.rows, height * (row + 1) / self.rows);
             let mut bars = bars.iter().copied().peekable();
@@ -122,29 +125,9 @@ impl<'a> Bars<'a> {
 fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
     let [mut stale, mut down, mut paused] = [(); 3].map(|()| Bars::new(view, lanes));
     view.spread.stale.iter().for_each(|lag| stale.add(lag.node, lag.from, lag.until));
-    // Start of each open period, by node and by whether the node is down (true) or paused (false).
-    let mut since: BTreeMap<(NodeId, bool), Time> = BTreeMap::new();
-    for (time, node, event) in &view.run.lives {
-        match event {
-            // A crash ends a pause.
-            Lifecycle::Crashes | Lifecycle::IsWiped => {
-                _ = since.entry((*node, true)).or_insert(*time);
-                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *time));
-            }
-            Lifecycle::MissesAnswer => {}
-            Lifecycle::Pauses => _ = since.entry((*node, false)).or_insert(*time),
-            // Traces written by earlier versions do not record the end of a pause while the node is down.
-            Lifecycle::Starts => {
-                since.remove(&(*node, true)).into_iter().for_each(|from| down.add(*node, from, *time));
-                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *time));
-            }
-            Lifecycle::Resumes => {
-                since.remove(&(*node, false)).into_iter().for_each(|from| paused.add(*node, from, *time))
-            }
-        }
-    }
-    for ((node, is_down), from) in since {
-        if is_down { &mut down } else { &mut paused }.add(node, from, view.run.ended);
+    pauses(view).iter().for_each(|pause| paused.add(pause.node, pause.from, pause.until));
+    for (node, outages) in downtimes(view, []) {
+        outages.into_iter().for_each(|(from, until)| down.add(node, from, until));
     }
     let mut lane_lines = String::new();
     if lanes.count() <= MAX_VISIBLE_LANES {

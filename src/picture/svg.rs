@@ -80,6 +80,16 @@ pub fn escaped(text: &str) -> String {
     escaped
 }
 
+/// Returns the path that connects points with straight lines.
+pub(super) fn polyline(points: impl Iterator<Item = (u32, u32)>) -> String {
+    let mut path = String::new();
+    for (x, y) in points {
+        let command = if path.is_empty() { 'M' } else { 'L' };
+        _ = write!(path, "{command}{x} {y}");
+    }
+    path
+}
+
 fn sign(x: u32, y: u32, class: &str, sign: &str, title: &str) -> String {
     let left = PercentOfWidth(x);
     format!(

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use super::RunView;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Recording, Texts};
 
@@ -19,12 +20,12 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
     if run.messages.len() + run.firings.len() <= limit {
         return Cow::Borrowed(run);
     }
-    let windows = detail_windows(view, cursor, limit);
-    let is_near = |time: Time| {
-        let next = windows.partition_point(|window| window.end <= time);
-        windows.get(next).is_some_and(|window| window.contains(&time))
-    };
-    let mut is_kept: Vec<bool> = run.messages.iter().map(|message| is_near(message.at)).collect();
+    let (mut is_kept, mut firings) = (vec![false; run.messages.len()], Vec::new());
+    for window in detail_windows(view, cursor, limit) {
+        let (messages, timers) = indices_in(run, &window);
+        is_kept[messages].fill(true);
+        firings.extend_from_slice(&run.firings[timers]);
+    }
     let with_values = run.news.iter().filter_map(|update| update.message);
     with_values.chain(run.missed.iter().map(|(message, _)| *message)).for_each(|message| {
         is_kept[message as usize] = true;
@@ -32,20 +33,34 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
     // Bodies are stored for a contiguous range of messages, so all of these are kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
-    // For each message, the number of those before it that are kept, which is its new index.
-    let mut kept = 0;
-    let index: Vec<u32> = is_kept
-        .iter()
-        .map(|is_kept| {
-            kept += u32::from(*is_kept);
-            kept - u32::from(*is_kept)
-        })
-        .collect();
-    let messages = run.messages.iter().zip(&is_kept).filter(|(_, is_kept)| **is_kept);
+    let (mut messages, mut index) = (Vec::new(), vec![0; is_kept.len()]);
+    for (old_index, _) in is_kept.iter().enumerate().filter(|(_, is_kept)| **is_kept) {
+        index[old_index] = messages.len() as u32;
+        messages.push(run.messages[old_index]);
+    }
+    // `..run.clone()` would copy all messages and timers.
     let mut thinned = Recording {
-        messages: messages.map(|(message, _)| *message).collect(),
-        firings: run.firings.iter().filter(|(time, ..)| is_near(*time)).copied().collect(),
-        ..run.clone()
+        messages,
+        firings,
+        ended: run.ended,
+        unsent: run.unsent.clone(),
+        news: run.news.clone(),
+        missed: run.missed.clone(),
+        lives: run.lives.clone(),
+        beliefs: run.beliefs.clone(),
+        events: run.events.clone(),
+        operations: run.operations.clone(),
+        deviations: run.deviations.clone(),
+        faults: run.faults.clone(),
+        kinds: run.kinds.clone(),
+        timers: run.timers.clone(),
+        event_texts: run.event_texts.clone(),
+        functions: run.functions.clone(),
+        values: run.values.clone(),
+        bodies: run.bodies.clone(),
+        given: run.given.clone(),
+        shown: run.shown.clone(),
+        last_reads: run.last_reads.clone(),
     };
     thinned.news.iter_mut().filter_map(|update| update.message.as_mut()).for_each(|message| {
         *message = index[*message as usize];
@@ -53,6 +68,13 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
     thinned.missed.iter_mut().for_each(|(message, _)| *message = index[*message as usize]);
     thinned.bodies.first = index.get(first).map_or(0, |index| *index as usize);
     Cow::Owned(thinned)
+}
+
+/// Returns the indices of the messages and of the timers in a time window.
+fn indices_in(run: &Recording, window: &Range<Time>) -> (Range<usize>, Range<usize>) {
+    let message = |time| run.messages.partition_point(|message| message.at < time);
+    let timer = |time| run.firings.partition_point(|(fired, ..)| *fired < time);
+    (message(window.start)..message(window.end), timer(window.start)..timer(window.end))
 }
 
 /// Returns the parts of the run that are shown in full, in order. They are as long as possible, and do not overlap.
@@ -71,7 +93,7 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec
             |time: &Time| Time::from_nanos(time.as_nanos().saturating_sub(lead.as_nanos()))..*time + length;
         let mut windows: Vec<Range<Time>> = changes.iter().map(window).collect();
         windows.extend(is_selected.then(|| selected.clone()));
-        windows.sort_unstable_by_key(|window| window.start);
+        sort::by_key(&mut windows, |window| window.start);
         let mut merged: Vec<Range<Time>> = Vec::new();
         for window in windows {
             match merged.last_mut().filter(|last| window.start <= last.end) {
@@ -82,9 +104,8 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec
         merged
     };
     let count_events = |window: &Range<Time>| {
-        let messages = |time: Time| run.messages.partition_point(|message| message.at < time);
-        let timers = |time: Time| run.firings.partition_point(|(fired, ..)| *fired < time);
-        messages(window.end) - messages(window.start) + timers(window.end) - timers(window.start)
+        let (messages, timers) = indices_in(run, window);
+        messages.len() + timers.len()
     };
     let mut length = run.ended - Time::ZERO;
     loop {

@@ -6,6 +6,7 @@
 use std::fmt::Write as _;
 
 use super::{Anchor, Label, PercentOfWidth, SvgElement, WIDTH, class_attribute, escaped};
+use crate::base::sort;
 
 /// Vertical moves that a name can make to avoid others, in pixels.
 const NAME_SHIFTS: [i32; 5] = [0, 26, -13, 39, 52];
@@ -103,7 +104,7 @@ fn rank(class: &str) -> usize {
 
 fn place_labels(labels: &[(&Label, Rect)], dots: &[Rect], [width, height]: [u32; 2]) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
-    order.sort_by_key(|i| rank(&labels[*i].0.class));
+    sort::by_key(&mut order, |i| rank(&labels[*i].0.class));
     let (mut offsets, mut taken): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
     for i in order {
         let (label, rect) = labels[i];
