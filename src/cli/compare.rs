@@ -11,7 +11,7 @@ use super::{CliResult, Failure, load, print};
 use crate::base::text::counted;
 use crate::picture::compare::{Compared, drawing, page};
 use crate::protocol::Protocols;
-use crate::run::sweep::columns::Column;
+use crate::run::sweep::columns::{Column, in_json};
 use crate::run::sweep::compare::{Change, ComparedRuns, Comparison};
 use crate::run::sweep::table::{Cell, Table};
 
@@ -74,9 +74,14 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
         let text = "write the folders of two sweeps, or the names of protocols; `list` shows them";
         return Err(Failure::usage(text));
     };
-    let [before, after] = [first, second].map(|folder| StoredSweep::open(protocols, folder));
+    compare_sweeps(protocols, args, [first, second], out)
+}
+
+fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: &mut dyn Write) -> CliResult {
+    let [first, second] = folders;
+    let [before, after] = folders.map(|folder| StoredSweep::open(protocols, folder));
     let (before, after) = (before?, after?);
-    let columns = load::stored_columns(&args.figures, &after.base, &[first, second])?;
+    let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
     // Two sweeps without varied settings are always comparable, even if their scenarios differ, for example in the protocol.
     let is_single_point = before.points.len() == 1 && after.points.len() == 1;
     let read_side = |sweep: &StoredSweep<'_>, folder: &Path| {
@@ -89,32 +94,19 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
         Ok::<_, Failure>(side)
     };
     let comparison = Comparison::of(&read_side(&before, first)?, &read_side(&after, second)?, &columns);
+    let names = [&*first.to_string_lossy(), &*second.to_string_lossy()];
     if comparison.pairs == 0 {
-        let text = format!(
-            "{} and {} have no runs with the same seed and settings, so nothing can be compared",
-            first.display(),
-            second.display()
-        );
+        let names = names.join(" and ");
+        let text =
+            format!("{names} have no runs with the same seed and settings, so nothing can be compared");
         return Err(Failure::usage(text));
     }
-    let names = [first, second].map(|folder| folder.display().to_string());
-    let report = ComparisonReport {
-        names: names.each_ref().map(String::as_str),
-        columns: &columns,
-        comparison: &comparison,
-        tolerance: args.worse_than,
-    };
+    let (columns, comparison) = (&columns, &comparison);
+    let report = ComparisonReport { names, columns, comparison, tolerance: args.worse_than };
     let text = report.text();
     print(out, &if args.json { report.json() } else { text.clone() })?;
     let (is_worse, word) = (report.is_worse(), report.headline());
-    let compared = Compared {
-        names: report.names,
-        columns: &columns,
-        comparison: &comparison,
-        text: &text,
-        word,
-        is_worse,
-    };
+    let compared = Compared { names, columns, comparison, text: &text, word, is_worse };
     if let Some(path) = &args.html.html {
         write(path, "--html", &page(&compared))?;
     }
@@ -133,44 +125,67 @@ struct ComparisonReport<'a> {
     tolerance: f64,
 }
 
+/// How a figure changed.
+#[derive(Clone, Copy, PartialEq)]
+enum Trend {
+    Same,
+    /// The difference may be chance.
+    Unclear,
+    Better,
+    /// Worse, but within the tolerance.
+    Allowed,
+    Worse,
+}
+
 impl ComparisonReport<'_> {
-    fn is_regression(&self, change: &Change) -> bool {
-        let percent = 100.0 * change.worse_by(&self.columns[change.column]);
-        self.comparison.is_beyond_chance(change) && change.worse > change.better && percent > self.tolerance
+    fn trend(&self, change: &Change) -> Trend {
+        match self.comparison.is_beyond_chance(change) {
+            false if change.better + change.worse == 0 => Trend::Same,
+            false => Trend::Unclear,
+            true if change.worse <= change.better => Trend::Better,
+            true if 100.0 * change.worse_by(&self.columns[change.column]) > self.tolerance => Trend::Worse,
+            true => Trend::Allowed,
+        }
+    }
+
+    fn has(&self, trend: Trend) -> bool {
+        self.comparison.changes.iter().any(|change| self.trend(change) == trend)
     }
 
     fn is_worse(&self) -> bool {
-        self.comparison.fails_more()
-            || self.comparison.changes.iter().any(|change| self.is_regression(change))
-    }
-
-    fn verdict(&self, change: &Change) -> &'static str {
-        match (self.comparison.is_beyond_chance(change), change.worse > change.better) {
-            (false, _) if change.better + change.worse == 0 => "same",
-            (false, _) => "unclear",
-            (true, false) => "better",
-            (true, true) if self.is_regression(change) => "WORSE",
-            (true, true) => "allowed",
-        }
+        self.comparison.fails_more() || self.has(Trend::Worse)
     }
 
     /// Returns the overall result. Better figures never outweigh additional failures.
     fn headline(&self) -> &'static str {
-        let verdicts = || self.comparison.changes.iter().map(|change| self.verdict(change));
-        let (is_better, is_allowed) =
-            (verdicts().any(|word| word == "better"), verdicts().any(|word| word == "allowed"));
-        match (self.is_worse(), is_better) {
+        match (self.is_worse(), self.has(Trend::Better)) {
             (true, true) if !self.comparison.fails_more() => "MIXED",
             (true, _) => "WORSE",
-            (false, true) if !is_allowed => "BETTER",
+            (false, true) if !self.has(Trend::Allowed) => "BETTER",
             (false, _) => "NOT WORSE",
         }
     }
 
     fn text(&self) -> String {
-        let ComparisonReport { names: [before, after], columns, comparison, .. } = self;
+        let ComparisonReport { names: [before, after], comparison, .. } = self;
         let (headline, pairs) = (self.headline(), counted(comparison.pairs, "pair"));
         let mut text = format!("{headline}  {before} and {after}: {pairs} of runs with the same seed\n\n");
+
+        self.write_failures(&mut text);
+        self.write_table(&mut text);
+        let min_pairs = comparison.least_pairs();
+        text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
+        let is_allowed = self.has(Trend::Allowed);
+        text += if is_allowed { " allowed: worse, but by no more than --worse-than.\n" } else { "\n" };
+        if comparison.pairs < u64::from(min_pairs) {
+            _ = writeln!(text, "There are too few pairs for a clear result: run {min_pairs} seeds or more.");
+        }
+        text
+    }
+
+    /// Lists the runs that fail in only one of the sweeps.
+    fn write_failures(&self, text: &mut String) {
+        let comparison = self.comparison;
         for (point, count, seed) in &comparison.broken {
             let settings = if point.is_empty() { String::new() } else { format!(" with {point}") };
             let runs = if *count == 1 { "1 run fails" } else { &format!("{count} runs fail") };
@@ -190,25 +205,12 @@ impl ComparisonReport<'_> {
         if !comparison.broken.is_empty() || comparison.mended > 0 {
             text.push('\n');
         }
+    }
+
+    fn write_table(&self, text: &mut String) {
+        let comparison = self.comparison;
         let has_points = comparison.changes.iter().any(|change| !change.point.is_empty());
-        let row = |change: &Change| {
-            let column = &columns[change.column];
-            let percent = match 100.0 * (change.after.p50 - change.before.p50) / change.before.p50 {
-                percent if percent.is_finite() => format!("{percent:+.1} %"),
-                _ => "-".to_owned(),
-            };
-            let point = has_points.then(|| Cell::word(change.point.clone()));
-            let medians = [change.before.p50, change.after.p50].map(|value| column.told(value));
-            let numbers =
-                medians.into_iter().chain([percent, change.better.to_string(), change.worse.to_string()]);
-            let name = Cell::word(column.head());
-            point
-                .into_iter()
-                .chain([name])
-                .chain(numbers.map(Cell::number))
-                .chain([Cell::word(self.verdict(change).to_owned())])
-                .collect()
-        };
+        let row = |change| self.row(change, has_points);
         let mut head = vec!["median of", "before", "after", "change", "better", "worse", ""];
         if has_points {
             head.insert(0, "at");
@@ -220,18 +222,30 @@ impl ComparisonReport<'_> {
         };
         let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(is_listed).map(row).collect();
         let hidden = comparison.changes.len() - rows.len();
-        text += &Table { head, rows, ..Table::default() }.aligned();
+        *text += &Table { head, rows, ..Table::default() }.aligned();
         if hidden > 0 {
             _ = writeln!(text, "and {hidden} more figures without a clear change");
         }
-        let min_pairs = comparison.least_pairs();
-        text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
-        let is_allowed = comparison.changes.iter().any(|change| self.verdict(change) == "allowed");
-        text += if is_allowed { " allowed: worse, but by no more than --worse-than.\n" } else { "\n" };
-        if comparison.pairs < u64::from(min_pairs) {
-            _ = writeln!(text, "There are too few pairs for a clear result: run {min_pairs} seeds or more.");
-        }
-        text
+    }
+
+    fn row(&self, change: &Change, has_points: bool) -> Vec<Cell> {
+        let column = &self.columns[change.column];
+        let (before, after) = (change.before.p50, change.after.p50);
+        let percent = 100.0 * (after - before) / before;
+        let percent = if percent.is_finite() { format!("{percent:+.1} %") } else { "-".to_owned() };
+        let trend = match self.trend(change) {
+            Trend::Same => "same",
+            Trend::Unclear => "unclear",
+            Trend::Better => "better",
+            Trend::Allowed => "allowed",
+            Trend::Worse => "WORSE",
+        };
+        let mut row = Vec::from_iter(has_points.then(|| Cell::word(change.point.clone())));
+        row.push(Cell::word(column.head()));
+        row.extend([column.told(before), column.told(after), percent].map(Cell::number));
+        row.extend([change.better, change.worse].map(|pairs| Cell::number(pairs.to_string())));
+        row.push(Cell::word(trend.to_owned()));
+        row
     }
 
     fn json(&self) -> String {
@@ -240,8 +254,8 @@ impl ComparisonReport<'_> {
             let worse_by = change.worse_by(&columns[change.column]);
             serde_json::json!({
                 "at": change.point, "figure": columns[change.column].key(),
-                "before": crate::run::sweep::columns::in_json(Some(change.before)),
-                "after": crate::run::sweep::columns::in_json(Some(change.after)),
+                "before": in_json(Some(change.before)),
+                "after": in_json(Some(change.after)),
                 "better": change.better, "worse": change.worse, "chance": change.chance,
                 "beyond_chance": comparison.is_beyond_chance(change),
                 "worse_by": worse_by.is_finite().then_some(worse_by),

@@ -5,8 +5,9 @@ use serde_json::Value;
 use super::Failure;
 use super::difference::{Difference, TempFolder, first_difference};
 use super::interrupt::Interrupt;
-use super::progress::Spinner;
+use super::progress::StatusLine;
 use super::tracing::{self, RecordOptions};
+use crate::base::sort;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
@@ -20,7 +21,8 @@ pub(super) fn determinism_report(
     if scenario.program.is_none() {
         return Ok(String::new());
     }
-    let _spinner = Spinner::show("repeating the run twice, to check whether it is deterministic");
+    let status = StatusLine::new();
+    status.show("repeating the run twice, to check whether it is deterministic");
     let folder = TempFolder::new()?;
     let paths = ["one", "other"].map(|name| folder.file(name));
     let mut warnings = Vec::new();
@@ -120,7 +122,7 @@ fn sorted(value: &Value) -> Value {
         Value::Object(fields) => {
             // An object may be a serialized map, whose keys have the map's order.
             let mut fields: Vec<_> = fields.iter().map(|(key, value)| (key.clone(), sorted(value))).collect();
-            fields.sort_by(|(a, _), (b, _)| a.cmp(b));
+            sort::by(&mut fields, |(a, _), (b, _)| a.cmp(b));
             Value::Object(fields.into_iter().collect())
         }
         _ => value.clone(),

@@ -10,15 +10,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
-use super::load::{self, Loaded, Overrides};
+use super::load::{self, Loaded};
 use super::output_paths::check_conflicts;
 use super::page::Html;
-use super::program::ExternalProgramArgs;
 use super::progress::{Bar, now};
 use super::stored_sweep::resume_manifest;
 use super::summary::folder_failure;
 use super::sweep::restart_sweep;
-use super::tested_program::load_to_run;
+use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
 use crate::base::time::{Span, Time};
@@ -43,13 +42,8 @@ use storage::StoredPart;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// A scenario file, or the name of a built-in scenario.
-    #[arg(value_name = "SCENARIO")]
-    scenario: String,
     #[command(flatten)]
-    overrides: Overrides,
-    #[command(flatten)]
-    external: ExternalProgramArgs,
+    run: RunArgs,
     /// Maximum number of deviations, which are single faults, in one run.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(..=100))]
     deviations: u32,
@@ -170,8 +164,8 @@ impl Args {
 }
 
 pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
-    let protocols = &*args.external.apply_to(protocols)?;
-    let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
+    let protocols = &*args.run.external.apply_to(protocols)?;
+    let loaded = args.run.load(protocols)?;
     let files =
         args.out.iter().flat_map(|folder| FILES.map(|name| ("a file of the exploration", folder.join(name))));
     check_conflicts(

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 
 use super::output_paths::ReservedFile;
-use super::{Exit, Failure, builtin, shell_word};
+use super::{Exit, Failure, builtin, shell_word, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::time::Span;
@@ -123,13 +123,14 @@ impl Loaded<'_> {
     /// Returns the shell command that repeats the run.
     pub(super) fn replay_command(&self) -> String {
         let args: Vec<String> = self.arguments.iter().map(|word| shell_word(word)).collect();
-        run_command(self.named.protocol, &args.join(" "))
+        run_command(self.named.protocol, &self.scenario, &args.join(" "))
     }
 }
 
 /// Returns the shell command that runs a scenario with the same nodes. `args` are the scenario and its options, quoted.
-pub(super) fn run_command(protocol: &dyn Protocol, args: &str) -> String {
-    format!("{} run {args}{}", program_path(), protocol.arguments())
+pub(super) fn run_command(protocol: &dyn Protocol, scenario: &Scenario, args: &str) -> String {
+    let nodes = tested_program::arguments(protocol, scenario);
+    format!("{} run {args} {nodes}", program_path()).trim_end().to_owned()
 }
 
 /// Returns the figures for a table over many runs: those in `requested`, or the default figures if `requested` is empty.

@@ -39,7 +39,7 @@ pub(super) struct RunPage<'a> {
     pub(super) until: Option<Time>,
     /// The value that is selected when the page opens, as JSON.
     pub(super) value: Option<&'a str>,
-    /// The curve of `failure_curve`: for several times, the probability that the run still fails if all later random draws are replaced.
+    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
     pub(super) failure_curve: &'a [(Time, f64)],
     /// Text of the command, such as its result.
     pub(super) note: &'a str,
@@ -77,39 +77,14 @@ impl<'a> RunPage<'a> {
     }
 
     fn render<T>(&self, draw: impl FnOnce(&RunView<'_>, &About<'_>) -> T) -> T {
-        let RunPage {
-            recording,
-            members,
-            topology,
-            name,
-            subject,
-            report,
-            from,
-            until,
-            value,
-            failure_curve,
-            note,
-            extra_html,
-            cursor,
-            regions,
-        } = self;
-        let spread = Spread { regions: regions.clone(), ..Spread::of(recording, members) };
+        let (run, members) = (self.recording, &self.members);
+        let spread = Spread { regions: self.regions.clone(), ..Spread::of(run, members) };
         let stretch =
-            Stretch::new(from.unwrap_or_default(), until.unwrap_or(recording.ended).min(recording.ended));
-        let view = RunView { run: recording, members, spread: &spread, stretch, why: failure_curve };
-        draw(
-            &view,
-            &About {
-                name,
-                subject,
-                told: *report,
-                topology: *topology,
-                value: *value,
-                note,
-                above: extra_html,
-                at: *cursor,
-            },
-        )
+            Stretch::new(self.from.unwrap_or_default(), self.until.unwrap_or(run.ended).min(run.ended));
+        let RunPage { name, subject, topology, value, note, report, extra_html, cursor, .. } = *self;
+        let about =
+            About { name, subject, topology, value, note, told: report, above: extra_html, at: cursor };
+        draw(&RunView { run, members, spread: &spread, stretch, why: self.failure_curve }, &about)
     }
 
     /// Returns the page.
@@ -139,13 +114,28 @@ pub(super) struct RerunPage<'a> {
     pub(super) note: &'a str,
     /// HTML of the command, which the page shows below the drawings.
     pub(super) extra_html: &'a str,
-    /// The curve of `failure_curve`: for several times, the probability that the run still fails if all later random draws are replaced.
+    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
     pub(super) failure_curve: &'a [(Time, f64)],
     /// The time that is selected when the page opens.
     pub(super) cursor: Option<Time>,
 }
 
-impl RerunPage<'_> {
+impl<'a> RerunPage<'a> {
+    /// Creates a page that shows only the run.
+    pub(super) fn new(protocol: &'a dyn Protocol, scenario: &'a Scenario, replay: &'a str) -> Self {
+        let overridden = Overridden::Yes;
+        Self {
+            protocol,
+            scenario,
+            overridden,
+            replay,
+            note: "",
+            extra_html: "",
+            failure_curve: &[],
+            cursor: None,
+        }
+    }
+
     /// Writes the page if `--html` is given.
     pub(super) fn write(&self, html: &Html) -> Result<(), Failure> {
         if html.html.is_none() {
@@ -157,14 +147,8 @@ impl RerunPage<'_> {
         let report = Report::new(self.scenario, &summary, self.overridden, self.replay).told();
         let recording = recorder.finish();
         let RerunPage { note, extra_html, failure_curve, cursor, .. } = *self;
-        RunPage {
-            note,
-            extra_html,
-            failure_curve,
-            cursor,
-            ..RunPage::new(self.scenario, &recording, &report)
-        }
-        .write(html)
+        let page = RunPage::new(self.scenario, &recording, &report);
+        RunPage { note, extra_html, failure_curve, cursor, ..page }.write(html)
     }
 }
 

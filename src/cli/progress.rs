@@ -17,67 +17,51 @@ pub(super) struct Bar {
     total: u64,
     /// Number of runs that an earlier process made. The speed is computed without them.
     initial: u64,
-    /// When the line was created and last updated. `None` if stderr is not a terminal.
-    clock: Option<RedrawClock>,
-}
-
-#[derive(Debug)]
-struct RedrawClock {
     started_at: Instant,
     last_redraw: Duration,
+    line: StatusLine,
 }
 
 impl Bar {
     /// Creates a line for `total` runs, of which an earlier process made `initial`.
     pub(super) fn new(unit: &'static str, total: u64, initial: u64) -> Bar {
-        let clock = || RedrawClock { started_at: now(), last_redraw: Duration::ZERO };
-        Bar { unit, total, initial, clock: supports_ansi(&std::io::stderr()).then(clock) }
+        Bar { unit, total, initial, started_at: now(), last_redraw: Duration::ZERO, line: StatusLine::new() }
     }
 
     pub(super) fn show(&mut self, done: u64, failures: Option<u64>) {
-        let Some(clock) = &mut self.clock else { return };
-        let elapsed = now() - clock.started_at;
-        if elapsed - clock.last_redraw >= REDRAW_INTERVAL {
-            clock.last_redraw = elapsed;
-            // A failed write to stderr cannot be reported anywhere.
-            _ = write!(
-                std::io::stderr(),
-                "\r\x1b[K{}",
-                format_line(self.unit, [done, self.initial, self.total], failures, elapsed)
-            );
+        if !self.line.is_visible {
+            return;
+        }
+        let elapsed = now() - self.started_at;
+        if elapsed - self.last_redraw >= REDRAW_INTERVAL {
+            self.last_redraw = elapsed;
+            self.line.show(&format_line(self.unit, [done, self.initial, self.total], failures, elapsed));
         }
     }
 }
 
-impl Drop for Bar {
-    fn drop(&mut self) {
-        if self.clock.is_some() {
-            _ = write!(std::io::stderr(), "\r\x1b[K");
-        }
-    }
-}
-
-/// A line on stderr that names a step that takes long. Dropping it clears the line.
+/// A line on stderr that is updated in place. Dropping it clears the line.
 #[derive(Debug)]
-pub(super) struct Spinner {
-    is_shown: bool,
+pub(super) struct StatusLine {
+    is_visible: bool,
 }
 
-impl Spinner {
-    pub(super) fn show(text: &str) -> Spinner {
-        let is_shown = supports_ansi(&std::io::stderr());
-        if is_shown {
+impl StatusLine {
+    pub(super) fn new() -> StatusLine {
+        StatusLine { is_visible: supports_ansi(&std::io::stderr()) }
+    }
+
+    pub(super) fn show(&self, text: &str) {
+        if self.is_visible {
+            // A failed write to stderr cannot be reported anywhere.
             _ = write!(std::io::stderr(), "\r\x1b[K{text}");
         }
-        Spinner { is_shown }
     }
 }
 
-impl Drop for Spinner {
+impl Drop for StatusLine {
     fn drop(&mut self) {
-        if self.is_shown {
-            _ = write!(std::io::stderr(), "\r\x1b[K");
-        }
+        self.show("");
     }
 }
 

@@ -6,10 +6,9 @@ use std::path::{Path, PathBuf};
 
 use super::difference::{TempFolder, first_difference, first_line};
 use super::interrupt::{Interrupt, WorkerOutput};
-use super::load::{Loaded, Overrides};
-use super::program::ExternalProgramArgs;
+use super::load::Loaded;
 use super::run::write_temporary_trace;
-use super::tested_program::{load_to_run, note_unused};
+use super::tested_program::{RunArgs, note_unused};
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
 use crate::base::text::decode::utf8_reader;
@@ -22,21 +21,18 @@ use crate::sim::ENGINE;
 use crate::watch::trace_reader::{Header, TraceReader, header, is_trace, replay_trace};
 use crate::watch::transcript::{Transcript, Window};
 
+const FILE_HELP: &str = "A scenario file, the name of a built-in scenario, or a trace that `--trace` wrote";
+
 const EXAMPLES: &str = "\
 Examples:
   rumormill replay quickstart --from 5s --until 6s --node n3
   rumormill replay my.json --against before.jsonl";
 
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args(RunArgs::help("FILE", FILE_HELP)))]
 pub(super) struct Args {
-    /// A scenario file, the name of a built-in scenario, or a trace that `--trace` wrote.
-    #[arg(value_name = "FILE")]
-    scenario: String,
     #[command(flatten)]
-    overrides: Overrides,
-    #[command(flatten)]
-    external: ExternalProgramArgs,
+    run: RunArgs,
     /// Only events from this time on, such as 5.01s.
     #[arg(long, value_name = "T", help_heading = super::WINDOW)]
     from: Option<Time>,
@@ -53,13 +49,13 @@ pub(super) struct Args {
 }
 
 pub(super) fn replay(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
-    let file = &*to_path(&args.scenario);
+    let file = &*to_path(&args.run.scenario);
     if file.is_file() && is_trace(&first_line(file)?) {
-        note_unused(&args.external, "a trace is printed as it is");
+        note_unused(&args.run.external, "a trace is printed as it is");
         return print_stored_trace(args, file, out);
     }
-    let protocols = &*args.external.apply_to(protocols)?;
-    let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
+    let protocols = &*args.run.external.apply_to(protocols)?;
+    let loaded = args.run.load(protocols)?;
     let interrupt = Interrupt::install()?;
     let (summary, differs) = match &args.against {
         Some(trace) => {
@@ -120,7 +116,7 @@ impl Args {
 /// Prints a stored trace without running anything. The verdict comes from the trace.
 fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
-    if args.against.is_some() || args.overrides.seed.is_some() || !args.overrides.set.is_empty() {
+    if args.against.is_some() || args.run.overrides.seed.is_some() || !args.run.overrides.set.is_empty() {
         let text =
             format!("{path}: a trace is printed as it is; --seed, --set and --against need a scenario");
         return Err(Failure::usage(text));

@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use super::difference::{TempFolder, first_difference};
 use super::interrupt::Interrupt;
-use super::load::{Loaded, Overrides};
+use super::load::Loaded;
 use super::output_paths::check_conflicts;
 use super::page::{Html, RunPage};
-use super::program::ExternalProgramArgs;
-use super::tested_program::load_to_run;
+use super::tested_program::RunArgs;
 use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, determinism, print};
 use crate::base::text::file_names::to_os;
@@ -31,18 +30,13 @@ Exit codes: 0 as the scenario expects; 1 not as expected; 2 verdict unknown;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// A scenario file, or the name of a built-in scenario.
-    #[arg(value_name = "SCENARIO")]
-    scenario: String,
     #[command(flatten)]
-    overrides: Overrides,
+    run: RunArgs,
     /// Write all events to FILE, one JSON object per line. With - the trace goes to stdout, and the report to stderr.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     trace: Option<PathBuf>,
     #[command(flatten)]
     html: Html,
-    #[command(flatten)]
-    external: ExternalProgramArgs,
     /// Repeat the run, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
     #[arg(long)]
     check_determinism: bool,
@@ -55,8 +49,8 @@ pub(super) struct Args {
 const NOT_DETERMINISTIC: u8 = 3;
 
 pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
-    let protocols = &*args.external.apply_to(protocols)?;
-    let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
+    let protocols = &*args.run.external.apply_to(protocols)?;
+    let loaded = args.run.load(protocols)?;
     let html = args.html.html.as_deref();
     check_conflicts(&[loaded.file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
     let interrupt = Interrupt::install()?;
@@ -157,10 +151,10 @@ fn find_nondeterminism(
 fn trace_in_subprocess(args: &Args, trace: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
     let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
     let mut command = Command::new(&program);
-    command.arg("run").arg(to_os(&args.scenario)).arg("--trace").arg(trace);
-    args.overrides.seed.iter().for_each(|seed| _ = command.arg("--seed").arg(seed.to_string()));
-    args.overrides.set.iter().for_each(|assignment| _ = command.arg("--set").arg(assignment));
-    command.args(args.external.words());
+    command.arg("run").arg(to_os(&args.run.scenario)).arg("--trace").arg(trace);
+    args.run.overrides.seed.iter().for_each(|seed| _ = command.arg("--seed").arg(seed.to_string()));
+    args.run.overrides.set.iter().for_each(|assignment| _ = command.arg("--set").arg(assignment));
+    command.args(args.run.external.words());
     let io = |error| Failure::io(&program.display().to_string(), &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(io)?;
     while !interrupt.is_set() && child.try_wait().map_err(io)?.is_none() {

@@ -2,16 +2,15 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::interrupt::Interrupt;
-use super::load::{Overrides, program_path, run_command};
+use super::load::{program_path, run_command};
 use super::output_paths::check_conflicts;
 use super::page::{Html, RerunPage};
-use super::program::ExternalProgramArgs;
-use super::progress::now;
-use super::tested_program::load_to_run;
-use super::{CliResult, Exit, Failure, print, shell_word, supports_ansi, tested_program};
+use super::progress::{StatusLine, now};
+use super::tested_program::RunArgs;
+use super::{CliResult, Exit, Failure, print, shell_word, tested_program};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{printable, wrapped};
 use crate::base::time::Span;
@@ -32,15 +31,10 @@ Examples:
   rumormill run small.json";
 
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args(RunArgs::help("SCENARIO", RunArgs::MUST_FAIL)))]
 pub(super) struct Args {
-    /// A scenario file, or the name of a built-in scenario. Its run must fail.
-    #[arg(value_name = "SCENARIO")]
-    scenario: String,
     #[command(flatten)]
-    overrides: Overrides,
-    #[command(flatten)]
-    external: ExternalProgramArgs,
+    run: RunArgs,
     /// Stop after this time, and write the smallest scenario found so far.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = super::EFFORT)]
     budget: Span,
@@ -58,10 +52,10 @@ pub(super) struct Args {
 pub(super) const DEFAULT_BUDGET: &str = "60s";
 
 pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
-    let protocols = &*args.external.apply_to(built_in)?;
-    let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
+    let protocols = &*args.run.external.apply_to(built_in)?;
+    let loaded = args.run.load(protocols)?;
     let _quiet = QuietPanics::begin();
-    let path = args.out.clone().unwrap_or_else(|| default_output_path(&args.scenario));
+    let path = args.out.clone().unwrap_or_else(|| default_output_path(&args.run.scenario));
     // An unusable path is reported before the search, which can take long.
     check_conflicts(&[loaded.file()], &[("--out", Some(&path)), ("--html", args.html.html.as_deref())])?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -77,17 +71,9 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let write_result = shrunk.write(&path);
     let text = shrunk.describe(&path, &write_result);
     print(out, &text)?;
-    let replay = run_command(protocol, &shell_word(&from_os(path.as_os_str())));
-    let page = RerunPage {
-        protocol,
-        scenario: &shrunk.after.0,
-        overridden: Overridden::No,
-        replay: &replay,
-        note: &text,
-        extra_html: "",
-        failure_curve: &[],
-        cursor: None,
-    };
+    let replay = run_command(protocol, &shrunk.after.0, &shell_word(&from_os(path.as_os_str())));
+    let page = RerunPage::new(protocol, &shrunk.after.0, &replay);
+    let page = RerunPage { overridden: Overridden::No, note: &text, ..page };
     write_result.and(shrunk.check_finished(&interrupt)).and(page.write(&args.html)).map(|()| 0)
 }
 
@@ -142,13 +128,25 @@ impl Shrunk {
         let fails = |candidate: &Scenario| {
             (0..repeats).all(|_| reason.holds(protocol, candidate)) && is_solvable(candidate)
         };
-        let mut timer = ShrinkTimer::start(budget);
+        let (started_at, budget, status) =
+            (now(), Duration::from_nanos(budget.as_nanos()), StatusLine::new());
         let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
         let mut shrinker = Shrinker::new(full_mesh.filter(fails).unwrap_or_else(|| failing.clone()));
-        let keep_going = |smallest: &Scenario| timer.has_time_left(smallest) && !interrupt.is_set();
+        let keep_going = |smallest: &Scenario| {
+            let elapsed = now() - started_at;
+            status.show(&format!(
+                "{} faults, {} operations, {} nodes; {} of {} s",
+                smallest.faults.len(),
+                smallest.operations.as_ref().map_or(0, Vec::len),
+                smallest.members().present(),
+                elapsed.as_secs(),
+                budget.as_secs()
+            ));
+            elapsed < budget && !interrupt.is_set()
+        };
         let end =
             search(&mut shrinker, jobs.unwrap_or_else(crate::base::thread_pool::cores), fails, keep_going);
-        drop(timer);
+        drop(status);
         let stop_reason = if interrupt.is_set() {
             "then the search was interrupted; a smaller scenario may exist"
         } else {
@@ -240,7 +238,8 @@ impl Shrunk {
             );
         }
         text.push_str(&format!("{:<15} {}\n", "written", printable(&path)));
-        text.push_str(&format!("{:<15} {}\n", "replay", run_command(self.protocol, &shell_word(&path))));
+        let replay = run_command(self.protocol, &self.after.0, &shell_word(&path));
+        text.push_str(&format!("{:<15} {replay}\n", "replay"));
         text
     }
 }
@@ -302,45 +301,6 @@ fn run_twice(
         expect.pin(summary.digest.to_string());
     }
     Ok((Scenario { expect, ..smallest }, summary))
-}
-
-/// The time limit of a search, and its progress line on a terminal.
-struct ShrinkTimer {
-    started_at: Instant,
-    budget: Duration,
-    is_visible: bool,
-}
-
-impl ShrinkTimer {
-    fn start(budget: Span) -> ShrinkTimer {
-        let budget = Duration::from_nanos(budget.as_nanos());
-        ShrinkTimer { started_at: now(), budget, is_visible: supports_ansi(&std::io::stderr()) }
-    }
-
-    fn has_time_left(&mut self, smallest: &Scenario) -> bool {
-        let elapsed = now() - self.started_at;
-        if self.is_visible {
-            let operations = smallest.operations.as_ref().map_or(0, Vec::len);
-            // A failed write to stderr cannot be reported anywhere.
-            _ = write!(
-                std::io::stderr(),
-                "\r\x1b[K{} faults, {operations} operations, {} nodes; {} of {} s",
-                smallest.faults.len(),
-                smallest.members().present(),
-                elapsed.as_secs(),
-                self.budget.as_secs()
-            );
-        }
-        elapsed < self.budget
-    }
-}
-
-impl Drop for ShrinkTimer {
-    fn drop(&mut self) {
-        if self.is_visible {
-            _ = write!(std::io::stderr(), "\r\x1b[K");
-        }
-    }
 }
 
 #[cfg(test)]

@@ -147,7 +147,9 @@ impl FinishedSweep<'_> {
     /// Returns the findings of the sweep. `kept` is the saved scenario of the first failure.
     pub(super) fn findings(&self, saved: Option<Kept>, within: Option<Span>) -> Findings<'_> {
         let FinishedSweep { base, manifest, points, summary, file } = self;
-        let command = file.map_or(String::new(), |file| run_command(base.named.protocol, &shell_word(file)));
+        let command = file.map_or(String::new(), |file| {
+            run_command(base.named.protocol, &base.scenario, &shell_word(file))
+        });
         Findings { scenario: &base.scenario, manifest, points, survey: summary, kept: saved, within, command }
     }
 }
@@ -195,7 +197,7 @@ pub(super) fn print_summary(
     let saved = summary.first.as_ref().map(|first| match save_first_failure(protocols, sweep, first) {
         Ok(path) => {
             let path = path.display().to_string();
-            let replay = tested_program::run_command(sweep.base, &shell_word(&path));
+            let replay = run_command(sweep.base.named.protocol, &sweep.base.scenario, &shell_word(&path));
             Kept::Saved { path, replay }
         }
         Err(failure) => Kept::Unsaved { why: failure.text },

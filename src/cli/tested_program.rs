@@ -1,6 +1,6 @@
 //! Scenarios that were saved from a run of an external program: the commands that run a scenario ask for this program.
 
-use super::load::{Loaded, Overrides, load, program_path};
+use super::load::{Loaded, Overrides, load};
 use super::program::ExternalProgramArgs;
 use super::sweep::note;
 use super::{Failure, shell_word};
@@ -10,6 +10,33 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::scenario::tested_program::TestedProgram;
 use crate::sim::WhenBusy;
+
+/// The arguments that select a run: the scenario, changes to it, and the program of its nodes.
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct RunArgs {
+    /// A scenario file, or the name of a built-in scenario.
+    #[arg(value_name = "SCENARIO")]
+    pub(super) scenario: String,
+    #[command(flatten)]
+    pub(super) overrides: Overrides,
+    #[command(flatten)]
+    pub(super) external: ExternalProgramArgs,
+}
+
+impl RunArgs {
+    /// The help for the scenario in commands that examine a failure.
+    pub(super) const MUST_FAIL: &str =
+        "A scenario file, or the name of a built-in scenario. Its run must fail";
+
+    /// Returns a function for `mut_args` that replaces the name and the help of the scenario argument.
+    pub(super) fn help(name: &'static str, help: &'static str) -> impl Fn(clap::Arg) -> clap::Arg {
+        move |arg| if arg.get_id() == "scenario" { arg.value_name(name).help(help) } else { arg }
+    }
+
+    pub(super) fn load<'a>(&self, protocols: &'a Protocols) -> Result<Loaded<'a>, Failure> {
+        load_to_run(protocols, &self.scenario, &self.overrides)
+    }
+}
 
 /// Loads a scenario to run it. Fails if the run needs a program that is not given.
 pub(super) fn load_to_run<'a>(
@@ -60,12 +87,6 @@ pub(super) fn arguments<'a>(protocol: &'a dyn Protocol, scenario: &'a Scenario) 
         }
         arguments => arguments,
     }
-}
-
-/// Returns the shell command that runs a saved scenario with the nodes of `loaded`. `args` are the scenario and its options, quoted.
-pub(super) fn run_command(loaded: &Loaded<'_>, args: &str) -> String {
-    let nodes = arguments(loaded.named.protocol, &loaded.scenario);
-    format!("{} run {args} {nodes}", program_path()).trim_end().to_owned()
 }
 
 /// Returns the name of the program that made a stored run, if this command cannot run it.

@@ -116,7 +116,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     let report =
         Report::new(&loaded.scenario, &run.summary, loaded.overridden, &loaded.replay_command()).told();
     let recording = run.recording.unwrap_or_default();
-    args.show(&RunPage::new(&loaded.scenario, &recording, &report), out)
+    args.show(RunPage::new(&loaded.scenario, &recording, &report), out)
 }
 
 impl Args {
@@ -130,16 +130,9 @@ impl Args {
         Window { from: self.from.unwrap_or(Time::ZERO), until: self.until.unwrap_or(Time::MAX), node: None }
     }
 
-    fn show(&self, page: &RunPage<'_>, out: &mut dyn Write) -> CliResult {
+    fn show(&self, page: RunPage<'_>, out: &mut dyn Write) -> CliResult {
         let value = self.value.as_deref().or(page.value);
-        let page = RunPage {
-            from: self.from,
-            until: self.until,
-            value,
-            members: page.members.clone(),
-            regions: page.regions.clone(),
-            ..*page
-        };
+        let page = RunPage { from: self.from, until: self.until, value, ..page };
         if self.from.is_some_and(|from| from >= page.recording.ended) {
             let text =
                 format!("--from: the run ends at {}, so there is nothing to show", page.recording.ended);
@@ -329,5 +322,5 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
         cursor: None,
         regions: Vec::new(),
     };
-    args.show(&page, out)
+    args.show(page, out)
 }

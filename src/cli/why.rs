@@ -6,18 +6,17 @@ use std::num::{NonZeroU32, NonZeroUsize};
 use serde::Serialize;
 
 use super::interrupt::Interrupt;
-use super::load::{Loaded, Overrides, program_path};
+use super::load::{Loaded, program_path};
 use super::output_paths::check_conflicts;
 use super::page::{Html, RerunPage};
-use super::program::ExternalProgramArgs;
 use super::progress::Bar;
-use super::tested_program::load_to_run;
+use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::rng::Reseed;
+use crate::base::sort;
 use crate::base::text::{counted, printable, wrapped};
 use crate::base::time::Time;
 use crate::protocol::Protocols;
-use crate::run::sweep::Tally;
 use crate::run::why::{
     Curve, Decided, Instants, Point, ReplayOutcome, SearchBudget, why_on_threads as find_out,
 };
@@ -30,15 +29,10 @@ Example:
   rumormill why lossy-without-repair";
 
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args(RunArgs::help("SCENARIO", RunArgs::MUST_FAIL)))]
 pub(super) struct Args {
-    /// A scenario file, or the name of a built-in scenario. Its run must fail.
-    #[arg(value_name = "SCENARIO")]
-    scenario: String,
     #[command(flatten)]
-    overrides: Overrides,
-    #[command(flatten)]
-    external: ExternalProgramArgs,
+    run: RunArgs,
     /// Number of runs for each instant. More runs show smaller differences.
     #[arg(long, value_name = "M", default_value = "20", value_parser = at_least_1, help_heading = super::EFFORT)]
     samples: NonZeroU32,
@@ -69,8 +63,8 @@ fn at_least_1(text: &str) -> Result<NonZeroU32, String> {
 }
 
 pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
-    let protocols = &*args.external.apply_to(protocols)?;
-    let loaded = load_to_run(protocols, &args.scenario, &args.overrides)?;
+    let protocols = &*args.run.external.apply_to(protocols)?;
+    let loaded = args.run.load(protocols)?;
     check_conflicts(&[loaded.file()], &[("--html", args.html.html.as_deref())])?;
     let jobs = args.jobs.map_or_else(crate::base::thread_pool::cores, NonZeroUsize::get);
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
@@ -141,17 +135,17 @@ impl WhyAnalysis {
         };
         // The binary search examines about log2 of the number of instants; 32 is an upper estimate.
         let max_runs = u64::from(budget.samples) * (u64::from(budget.grid) + 32);
-        let (mut counts, mut bar) = (Tally::default(), Bar::new("seeds", max_runs, 0));
+        let (mut runs, mut failures, mut bar) = (0, 0, Bar::new("seeds", max_runs, 0));
         let mut points = Vec::new();
         let curve = find_out(expanded.seed, &instants, budget, interrupt.flag(), make_replayer, |point| {
             points.push(*point);
-            counts.runs += u64::from(point.samples);
-            counts.failures += u64::from(point.same);
-            bar.show(counts.runs, Some(counts.failures));
+            runs += u64::from(point.samples);
+            failures += u64::from(point.same);
+            bar.show(runs, Some(failures));
         });
         drop(bar);
         let Some(Curve { points, decided }) = curve else {
-            points.sort_by_key(|point| point.from);
+            sort::by_key(&mut points, |point| point.from);
             return Ok(WhyAnalysis {
                 fingerprint,
                 samples: budget.samples,
@@ -218,17 +212,14 @@ impl WhyAnalysis {
             Some(Decided::FromTheStart) | None => None,
         };
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
-        let (protocol, scenario, replay) =
-            (loaded.named.protocol, &loaded.scenario, &loaded.replay_command());
+        let replay = loaded.replay_command();
+        let page = RerunPage::new(loaded.named.protocol, &loaded.scenario, &replay);
         RerunPage {
-            protocol,
-            scenario,
             overridden: loaded.overridden,
-            replay,
             note: &note,
-            extra_html: "",
             failure_curve: &failure_curve,
             cursor,
+            ..page
         }
         .write(html)
     }

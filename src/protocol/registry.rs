@@ -11,6 +11,7 @@ use super::{
     swim, txn, unique_ids,
 };
 use crate::base::figure::{Figure, Unit};
+use crate::base::sort;
 use crate::node::Node;
 use crate::node::stdio::Stdio;
 #[cfg(unix)]
@@ -169,7 +170,7 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
     if let Some(definitions) = schema["$defs"].as_object_mut() {
         definitions.remove("Choice");
     }
-    figures.sort_unstable_by_key(|figure| figure.name);
+    sort::by_key(&mut figures, |figure| figure.name);
     for pointer in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
         if let Some(bounds) = schema.pointer_mut(pointer) {
             figures.iter().for_each(|figure| add_bound(bounds, figure));

@@ -16,7 +16,6 @@ use crate::cli::{CliResult, Failure, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::run::QuietPanics;
 use crate::run::explore::{Class, Empty, Found, Kind, OfShard};
-use crate::run::report::Overridden;
 use crate::scenario::Scenario;
 use crate::watch::sequence_diagram::SequenceDiagram;
 
@@ -65,17 +64,9 @@ pub(super) fn print_report(
         Some(Ok((_, replay))) => replay.clone(),
         Some(Err(_)) | None => scope.loaded.replay_command(),
     };
-    let page = RerunPage {
-        protocol,
-        scenario: failure.as_ref().map_or(&scope.base, |failure| &failure.scenario),
-        overridden: Overridden::Yes,
-        replay: &replay,
-        note: &text,
-        extra_html: &section(&results, durations),
-        failure_curve: &[],
-        cursor: None,
-    };
-    page.write(html)?;
+    let scenario = failure.as_ref().map_or(&scope.base, |failure| &failure.scenario);
+    let page = RerunPage::new(protocol, scenario, &replay);
+    RerunPage { note: &text, extra_html: &section(&results, durations), ..page }.write(html)?;
     Ok(exit_code(scope, &results))
 }
 
@@ -120,7 +111,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
     protocol.run(&scenario, None, Some(&mut diagram));
     let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
         let path = path.display().to_string();
-        let replay = run_command(protocol, &shell_word(&path));
+        let replay = run_command(protocol, &scenario, &shell_word(&path));
         (path, replay)
     });
     let problems: Vec<String> =

@@ -55,19 +55,7 @@ pub(super) fn test(
     // The page shows the first failure, or else the first unknown verdict, or else the first seed.
     let unknown = counts.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
     let scenario = first.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
-    let replay = replay_command(scenario.seed);
-    let (protocol, overridden) = (named.protocol, Overridden::Yes);
-    RerunPage {
-        protocol,
-        scenario: &scenario,
-        overridden,
-        replay: &replay,
-        note: "",
-        extra_html: "",
-        failure_curve: &[],
-        cursor: None,
-    }
-    .write(&args.html)?;
+    RerunPage::new(named.protocol, &scenario, &replay_command(scenario.seed)).write(&args.html)?;
     saved.map(|_| counts.exit_code())
 }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
+use crate::base::sort;
 pub use crate::former_names::compare::*;
 
 /// Result of one run: the values of the compared columns, and whether the run failed.
@@ -95,7 +96,7 @@ impl Comparison {
             }
         }
         let position = |point: &str| after.points.iter().position(|other| other == point);
-        comparison.broken.sort_by_key(|(point, ..)| position(point));
+        sort::by_key(&mut comparison.broken, |(point, ..)| position(point));
         let in_order = after.points.iter().filter_map(|point| Some((point, points.remove(point.as_str())?)));
         for (point, pairs) in in_order.collect::<Vec<_>>() {
             for (index, column) in columns.iter().enumerate() {

@@ -12,6 +12,7 @@ use super::manifest::{FORMAT, Manifest, format_seeds};
 use super::run_reader::RunReader;
 use super::shard::Shard;
 use super::vary::Point;
+use crate::base::sort;
 pub use crate::former_names::merge::*;
 
 /// Error for shards that cannot be merged.
@@ -87,7 +88,7 @@ impl Part {
 /// Fails if the folders do not form one complete sweep.
 pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeError> {
     let mut parts = folders.iter().map(|path| read_part(path)).collect::<Result<Vec<Part>, MergeError>>()?;
-    parts.sort_by_key(|part| (part.manifest.share().start, part.manifest.share().end));
+    sort::by_key(&mut parts, |part| (part.manifest.share().start, part.manifest.share().end));
     let first = parts.first().expect("at least one folder is given");
     for other in &parts[1..] {
         let differences = first.manifest.differences_of_the_whole(&other.manifest);

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
 use super::tally::Rate;
+use crate::base::sort;
 pub use crate::former_names::survey::*;
 
 /// Statistics over all runs.
@@ -145,7 +146,7 @@ impl SweepSummary {
     pub fn kinds(&self) -> Vec<(&str, &Kind)> {
         let mut kinds: Vec<(&str, &Kind)> =
             self.kinds.iter().map(|(name, kind)| (name.as_str(), kind)).collect();
-        kinds.sort_by_key(|(_, kind)| std::cmp::Reverse(kind.count));
+        sort::by_key(&mut kinds, |(_, kind)| std::cmp::Reverse(kind.count));
         kinds
     }
 }

@@ -10,6 +10,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use crate::base::sort;
 pub use crate::former_names::vary::*;
 use crate::scenario::document::Raw;
 
@@ -110,7 +111,7 @@ fn normal_form(json: &str) -> String {
             }
             serde_json::Value::Object(fields) => {
                 let mut fields: Vec<_> = fields.iter().collect();
-                fields.sort_unstable_by_key(|(key, _)| *key);
+                sort::by_key(&mut fields, |(key, _)| *key);
                 text.push('{');
                 for (index, (key, value)) in fields.into_iter().enumerate() {
                     text.push_str(if index == 0 { "" } else { "," });
