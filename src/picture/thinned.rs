@@ -43,7 +43,7 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
         messages,
         firings,
         ended: run.ended,
-        unsent: run.unsent.clone(),
+        unsent: Default::default(),
         news: run.news.clone(),
         missed: run.missed.clone(),
         lives: run.lives.clone(),
@@ -66,6 +66,8 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
         *message = index[*message as usize];
     });
     thinned.missed.iter_mut().for_each(|(message, _)| *message = index[*message as usize]);
+    let unsent = run.unsent.iter().filter(|message| is_kept[**message as usize]);
+    thinned.unsent.extend(unsent.map(|message| index[*message as usize]));
     thinned.bodies.first = index.get(first).map_or(0, |index| *index as usize);
     Cow::Owned(thinned)
 }
@@ -136,7 +138,8 @@ mod tests {
         let scenario = read(of::<Gossip>(), "a scenario", text).unwrap();
         let mut recorder = Recorder::new(Window::NONE);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
-        let (run, members) = (recorder.finish(), scenario.members());
+        let (mut run, members) = (recorder.finish(), scenario.members());
+        run.unsent.extend(0..run.messages.len() as u32);
         let view = RunView {
             run: &run,
             members: &members,
@@ -149,6 +152,7 @@ mod tests {
         let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
         let (kept, all) = (reduced.messages.len(), run.messages.len());
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");
+        assert!(reduced.unsent.iter().copied().eq(0..kept as u32));
         let near_crash = |run: &Recording| {
             let (from, until) = (Time::from_nanos(9_000_000_000), Time::from_nanos(9_100_000_000));
             run.messages.iter().filter(|message| (from..until).contains(&message.at)).count()
