@@ -80,14 +80,9 @@ impl Picture {
             LineKind::Message { src, dst, label, dropped, sent } => {
                 let mut notes = Vec::new();
                 match (self.lane(*src), self.lane(*dst)) {
-                    (Some(src), Some(dst)) => {
-                        if !draw_arrow(
-                            &mut cells,
-                            src * self.width,
-                            dst * self.width,
-                            label,
-                            dropped.is_some(),
-                        ) {
+                    (Some(src), Some(dst)) if src != dst => {
+                        let (from, to) = (src * self.width, dst * self.width);
+                        if !draw_arrow(&mut cells, from, to, label, dropped.is_some()) {
                             notes.push(label.clone());
                         }
                     }

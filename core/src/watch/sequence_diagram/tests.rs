@@ -161,3 +161,12 @@ fn a_counter_has_no_value_to_follow() {
         "#]],
     );
 }
+
+#[test]
+fn a_self_addressed_message_has_no_arrow() {
+    let members = read(of::<Flood>(), "tiny", &flood(2, "null", "[]")).unwrap().members();
+    let envelope = crate::sim::Envelope { src: NodeId(0), dst: NodeId(0), sent: Time::ZERO };
+    let mut diagram = SequenceDiagram::new(&[]);
+    diagram.see(Time::ZERO, &TraceEvent::Deliver(envelope, &vec![3]));
+    assert!(diagram.tell(&members).contains("n0 to n0"));
+}
