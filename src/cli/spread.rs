@@ -8,6 +8,7 @@ use super::interrupt::Interrupt;
 use super::page::write;
 use super::probability_format::{self, method_and_bound, percent};
 use super::progress::Bar;
+use super::sweep::note;
 use super::{CliResult, Failure, print, topology};
 use crate::base::ratio::Chance;
 use crate::base::text::{counted, plus_minus};
@@ -143,6 +144,8 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
         let title = spread.heading().trim().to_owned();
         write(path, "--svg", &rounds(&title, &answer.rounds, spread.trials.as_ref()).file(760, &title))?;
+    } else if args.svg.is_some() {
+        note("--svg is not written: the chart needs an exact result");
     }
     let completed = spread.trials.as_ref().map_or(0, |completed| completed.trials);
     match count {

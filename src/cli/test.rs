@@ -10,6 +10,7 @@ use super::load::{self, Loaded, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::shrink::{DEFAULT_BUDGET, Shrunk};
+use super::sweep::note;
 use super::{CliResult, Failure, fault_tolerance, print, save, shell_word};
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
@@ -229,10 +230,16 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dy
             let text = "network.bandwidth: bandwidth is not limited in real time; add --virtual";
             return Err(Failure::usage(text));
         }
+        if args.seeds.is_some() && html.is_some() {
+            note("--html is not written with --seeds in real time; use --seed, or add --virtual");
+        }
         return real_time::test(args, &loaded, seeds, paint, out);
     }
     #[cfg(unix)]
     args.bin.reject_unused_options()?;
+    if seeds.end - seeds.start > 1 && args.trace.is_some() {
+        note("--trace is not written for several seeds; choose one with --seed");
+    }
     let saved = args.save.as_deref().map(|path| save::write(loaded.named.protocol, &loaded.scenario, path));
     let interrupt = Interrupt::install()?;
     let code = match seeds.end - seeds.start {

@@ -836,3 +836,15 @@ fn new_crate_writes_all_files_and_never_overwrites() {
     assert_eq!(inner.run(["new", "--crate", "inner"]).code, 0);
     assert!(inner.read("inner/Cargo.toml").ends_with("\n[workspace]\n"));
 }
+
+#[test]
+fn an_output_that_is_not_written_is_reported() {
+    let workspace = small_workspace();
+    for line in [
+        "test -w echo --time-limit 2 --test-count 2 --trace out",
+        "spread -n 9 -k 1 -r 3 --trials 9 --topology ring --svg out",
+    ] {
+        let output = workspace.run(line.split(' '));
+        assert!(output.code == 0 && output.stderr.contains("is not written"), "{output:?}");
+    }
+}
