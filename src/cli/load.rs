@@ -38,7 +38,7 @@ pub(super) struct Overrides {
 }
 
 /// Maximum number of threads for `--jobs`.
-const MAX_JOBS: usize = 1_024;
+pub(super) const MAX_JOBS: usize = 1_024;
 
 /// Parses a number of threads.
 pub(super) fn jobs(text: &str) -> Result<usize, String> {

@@ -6,7 +6,7 @@ use std::num::{NonZeroU32, NonZeroUsize};
 use serde::Serialize;
 
 use super::interrupt::Interrupt;
-use super::load::{Loaded, program_path};
+use super::load::{Loaded, MAX_JOBS, program_path};
 use super::output_paths::check_conflicts;
 use super::page::{Html, RerunPage};
 use super::progress::Bar;
@@ -66,7 +66,7 @@ pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     check_conflicts(&[loaded.file()], &[("--html", args.html.html.as_deref())])?;
-    let jobs = args.jobs.map_or_else(crate::base::thread_pool::cores, NonZeroUsize::get);
+    let jobs = args.jobs.map_or_else(crate::base::thread_pool::cores, |jobs| jobs.get().min(MAX_JOBS));
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
