@@ -33,8 +33,10 @@ pub(super) fn sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> St
         }
         Verdict::Fail => {
             let lost = number("lost").filter(|lost| *lost > 0.0).zip(number("acknowledged"));
+            // Message loss can explain missing values and false alarms, but not, for example, a wrong answer.
+            let loss_matters = lost.is_some() || number("false_alarms") > Some(0.0);
             let faults = match number("dropped_by_loss").filter(|count| *count > 0.0) {
-                Some(count) if faults.is_empty() => {
+                Some(count) if faults.is_empty() && loss_matters => {
                     format!("the network lost {}", counted(count as u64, "message"))
                 }
                 _ => faults,

@@ -848,3 +848,16 @@ fn an_output_that_is_not_written_is_reported() {
         assert!(output.code == 0 && output.stderr.contains("is not written"), "{output:?}");
     }
 }
+
+#[test]
+fn a_page_blames_message_loss_only_if_values_are_lost() {
+    let workspace = small_workspace();
+    workspace.run("run lossy-without-repair --trace t.jsonl".split(' '));
+    let blames_loss = || {
+        assert_eq!(workspace.run(["view", "t.jsonl"]).code, 0);
+        workspace.read("t.html").contains("after the network lost")
+    };
+    assert!(blames_loss());
+    workspace.write("t.jsonl", workspace.read("t.jsonl").replace(r#""key":"lost""#, r#""key":"other""#));
+    assert!(!blames_loss());
+}
