@@ -145,7 +145,7 @@ impl Runner<'_> {
         }
     }
 
-    pub(super) fn signal(&mut self, node: NodeId, signal: Signal) {
+    pub(super) fn signal(&self, node: NodeId, signal: Signal) {
         // Errors are ignored: a process that has exited by itself is reported elsewhere.
         if let Some(process) = &self.host(node).process {
             _ = process.signal(signal);

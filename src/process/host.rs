@@ -55,7 +55,7 @@ impl Runner<'_> {
     }
 
     pub(super) fn report_violation(&mut self, node: NodeId, kind: &'static str, text: String) {
-        let is_starting = self.startup_began.is_some() && self.host(node).stage < StartupStage::Ready;
+        let is_starting = self.run_began.is_none() && self.host(node).stage < StartupStage::Ready;
         let kind = if is_starting { kind_during_startup(kind) } else { kind };
         self.violations.add(node, self.now(), kind, text);
     }
@@ -184,10 +184,8 @@ impl Runner<'_> {
     /// Waits for the newlines of incomplete lines, because a run may end while a node writes. Reports the nodes that do not complete their
     /// line in time.
     pub(super) fn wait_for_newlines(&mut self) {
-        let has_partial_line = |cluster: &Self, node: &NodeId| cluster.host(*node).partial_line.is_some();
-        let nodes: Vec<NodeId> = self.members.iter().filter(|node| has_partial_line(self, node)).collect();
-        let mut nodes: Vec<_> =
-            nodes.into_iter().map(|node| (node, ProcessTimeout::start(NEWLINE_TIMEOUT))).collect();
+        let nodes = self.members.iter().filter(|node| self.host(*node).partial_line.is_some());
+        let mut nodes: Vec<_> = nodes.map(|node| (node, ProcessTimeout::start(NEWLINE_TIMEOUT))).collect();
         while !nodes.is_empty() {
             // The run is over, so the content of the lines that complete during this wait is ignored.
             if let Ok(NodeOutput {
@@ -198,13 +196,15 @@ impl Runner<'_> {
             {
                 nodes.retain(|(other, _)| *other != node);
             }
-            let is_expired = |cluster: &Self, (node, limit): &mut (NodeId, ProcessTimeout)| {
-                let process = cluster.host(*node).process.as_ref();
-                process.is_none_or(|process| limit.is_expired(process.handle()))
-            };
-            let late: Vec<_> = nodes.extract_if(.., |entry| is_expired(self, entry)).collect();
+            let late: Vec<_> =
+                nodes.extract_if(.., |(node, limit)| self.has_timed_out(*node, limit)).collect();
             late.into_iter().for_each(|(node, _)| self.report_missing_newline(node));
         }
+    }
+
+    /// Returns whether a node's process has used up a time limit, or has ended.
+    pub(super) fn has_timed_out(&self, node: NodeId, limit: &mut ProcessTimeout) -> bool {
+        self.host(node).process.as_ref().is_none_or(|process| limit.is_expired(process.handle()))
     }
 
     /// Reports a node whose last line has no newline.
@@ -231,8 +231,8 @@ impl Runner<'_> {
     /// Returns the CPU use of a node's process at present and at the time `earlier`. If there is no sample that old, the second value is
     /// the oldest sample.
     fn cpu_usage(&self, node: NodeId, earlier: Time) -> Option<[CpuUsage; 2]> {
-        let NodeHost { process, cpu_samples: samples, .. } = self.host(node);
-        let before = samples.iter().rev().find(|(time, _)| *time <= earlier).or(samples.first())?;
+        let NodeHost { process, cpu_samples, .. } = self.host(node);
+        let before = cpu_samples.iter().rev().find(|(time, _)| *time <= earlier).or(cpu_samples.first())?;
         Some([CpuUsage::sample(process.as_ref()?.handle()), before.1])
     }
 
@@ -295,7 +295,7 @@ impl Runner<'_> {
         match (src, dest) {
             (_, Address::Client(client)) => self.handle_reply(node, client, &body.text),
             (Address::Node(src), Address::Node(dst)) => {
-                if self.startup_began.is_some() && self.host(dst).stage == StartupStage::AwaitsInit {
+                if self.run_began.is_none() && self.host(dst).stage == StartupStage::AwaitsInit {
                     let text = format!(
                         "sends to {dst}, which has not answered init yet; send nothing to peers before `topology` or the first request"
                     );

@@ -26,8 +26,7 @@ use crate::node::service::Services;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
 use crate::sim::deliverer::{Deliverers, DeliveryItem};
-use crate::sim::fault::Fault;
-use crate::sim::fault::{FaultTransition, schedule_transitions};
+use crate::sim::fault::{Fault, FaultTransition, schedule_transitions};
 use crate::sim::network::Network;
 use crate::sim::{Cause, Counters, Envelope, Observer, Setup, TraceEvent, WhenBusy};
 use crate::watch::recording::Observations;
@@ -83,6 +82,8 @@ use violations::ViolationLog;
 const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
 /// Maximum time for which the runner handles process outputs before it checks for due events.
 const MAX_OUTPUT_HANDLING: Duration = Duration::from_millis(2);
+/// Maximum time between two checks for an interrupt and for the end of the run.
+const MAX_SLEEP: Span = Span::from_millis(20);
 
 /// Observations of a run in real time, from which a judge makes its verdict.
 #[derive(Debug)]
@@ -177,7 +178,7 @@ pub(crate) fn run_with_errors<'a>(
         output_sender,
         output_receiver,
         seed: setup.seed,
-        startup_began: None,
+        startup_began: read_clock(),
         run_began: None,
         queue: BinaryHeap::new(),
         sequence: 0,
@@ -258,8 +259,8 @@ struct Runner<'a> {
     output_sender: SyncSender<NodeOutput>,
     output_receiver: Receiver<NodeOutput>,
     seed: u64,
-    /// When the nodes began to start. `None` once all have started.
-    startup_began: Option<Instant>,
+    /// When the nodes began to start.
+    startup_began: Instant,
     /// When the run began. `None` while the nodes start.
     run_began: Option<Instant>,
     network: Network,
@@ -271,6 +272,7 @@ struct Runner<'a> {
     fault_transitions: Vec<FaultTransition>,
     end: Time,
     timeout: Span,
+    /// Scheduled events. Their times count from `startup_began`, because the clock of the run stands at zero while the nodes start.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     sequence: u64,
     in_flight: BTreeMap<u32, InFlightMessage>,
@@ -305,17 +307,18 @@ impl Runner<'_> {
 
     fn schedule(&mut self, time: Time, event: RunnerEvent) {
         self.sequence += 1;
-        let time = time + self.startup_elapsed();
+        let time = time + self.startup_duration();
         self.queue.push(Reverse((time, self.sequence, event)));
     }
 
-    /// Removes and returns the next scheduled event, if its time has come.
-    fn pop_due(&mut self, now: Time) -> Option<RunnerEvent> {
-        let Reverse((time, _, event)) = self.queue.peek().copied()?;
-        (time <= now).then(|| {
+    fn handle_due_events(&mut self, now: Time) {
+        let limit = now + self.startup_duration();
+        while let Some(&Reverse((time, _, event))) = self.queue.peek()
+            && time <= limit
+        {
             self.queue.pop();
-            event
-        })
+            self.handle_event(event);
+        }
     }
 
     /// Runs the event loop until the end of the run: handles due events, then process outputs until the next event.
@@ -326,15 +329,14 @@ impl Runner<'_> {
                 break;
             }
             self.apply_fault_transitions(now)?;
-            while let Some(event) = self.pop_due(now) {
-                self.handle_event(event);
-            }
+            self.handle_due_events(now);
             self.invoke_due_operations();
             let next_fault = self.fault_transitions.last().map_or(Time::MAX, |transition| transition.at);
-            let next = self.queue.peek().map_or(Time::MAX, |Reverse((time, _, _))| *time);
-            let next = next.min(next_fault).min(self.clients.due());
-            let timeout = (next - self.now()).as_nanos().min(20_000_000);
-            self.poll_outputs(Duration::from_nanos(timeout))?;
+            let next_event = self.queue.peek().map_or(Time::MAX, |Reverse((time, _, _))| *time);
+            let now = self.now();
+            let until_event = next_event - (now + self.startup_duration());
+            let timeout = until_event.min(next_fault.min(self.clients.due()) - now).min(MAX_SLEEP);
+            self.poll_outputs(Duration::from_nanos(timeout.as_nanos()))?;
         }
         Ok(())
     }
@@ -348,7 +350,7 @@ impl Runner<'_> {
             Ok(output) => self.handle_output(output)?,
             Err(RecvTimeoutError::Timeout) => return Ok(()),
             Err(RecvTimeoutError::Disconnected) => {
-                unreachable!("the channel stays open, because the cluster keeps a sender")
+                unreachable!("the channel stays open, because the runner keeps a sender")
             }
         }
         // Handle all outputs that are already queued, but for a limited time, because a scheduled event may be due.
@@ -409,15 +411,11 @@ impl Runner<'_> {
         self.wait_for_newlines();
         let too_busy = self.overload_warning(now);
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
-        for host in &self.hosts {
-            if let Some(process) = &host.process {
-                _ = process.signal(Signal::KILL);
-            }
-        }
+        self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
         let mut errors = NodeErrors::default();
         for (index, host) in std::mem::take(&mut self.hosts).into_iter().enumerate() {
-            if let Some(next_line_id) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
-                errors.add(&format!("the end of n{index}'s stderr"), next_line_id);
+            if let Some(lines) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
+                errors.add(&format!("the end of n{index}'s stderr"), lines);
             }
         }
         let Clients { late, stand_ins, .. } = self.clients;

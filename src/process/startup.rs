@@ -1,14 +1,12 @@
-//! Cluster startup: each node gets `init_fields`. After all nodes have answered `init_fields`, each node gets `topology`.
+//! Cluster startup: each node gets `init`. After all nodes have answered `init`, each node gets `topology`.
 //!
-//! Maelstrom sends `init_fields` to all nodes in parallel, so a node may get a message from a peer before its own `init_fields`. To make this race
-//! reproducible, the runner sends `init_fields` to one node after the other. One node, drawn from the seed, gets `init_fields` only after all others have
+//! Maelstrom sends `init` to all nodes in parallel, so a node may get a message from a peer before its own `init`. To make this race
+//! reproducible, the runner sends `init` to one node after the other. One node, drawn from the seed, gets `init` only after all others have
 //! answered.
 
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::line::{check_keys, shorten_line, type_tag};
 use super::open_requests::RequestKind;
@@ -17,23 +15,23 @@ use super::routing::BackloggedInput;
 use super::{Runner, read_clock};
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
-use crate::base::time::{Span, Time};
+use crate::base::time::Span;
 use crate::base::topology::{Adjacency, Topology};
 
-/// Upper bound for the sum of the pauses between two `init_fields` messages.
+/// Upper bound for the sum of the pauses between two `init` messages.
 const MAX_INIT_STAGGER: Span = Span::from_millis(50);
 
 /// Startup state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) enum StartupStage {
-    /// The node has not answered `init_fields`.
+    /// The node has not answered `init`.
     #[default]
     AwaitsInit,
-    /// The node has answered `init_fields`, but not `topology`.
+    /// The node has answered `init`, but not `topology`.
     AwaitsTopology,
     /// The node accepts requests.
     Ready,
-    /// The node has given a wrong answer to `init_fields` or `topology`. The answer is reported, and the runner does not wait for the node.
+    /// The node has given a wrong answer to `init` or `topology`. The answer is reported, and the runner does not wait for the node.
     Failed,
 }
 
@@ -46,12 +44,11 @@ impl Runner<'_> {
         }
         let mut rng = Key::new(self.seed, "start").stream();
         rng.shuffle(&mut order);
-        self.startup_began = Some(read_clock());
         let (first, last) = order.split_at(order.len().saturating_sub(1));
         for nodes in [first, last] {
             for node in nodes {
                 let gap = rng.below(MAX_INIT_STAGGER.as_nanos() / order.len() as u64);
-                self.poll_for(Duration::from_nanos(gap), read_clock(), interrupt)?;
+                self.poll_for(Duration::from_nanos(gap), interrupt)?;
                 self.send_init(*node);
             }
             self.wait_for_stage(nodes, StartupStage::AwaitsTopology, interrupt)?;
@@ -61,14 +58,7 @@ impl Runner<'_> {
             order.iter().for_each(|node| self.send_topology(*node));
             self.wait_for_stage(&order, StartupStage::Ready, interrupt)?;
         }
-        // At the end of the startup, the clock is reset to zero. So subtract the passed time from the times of the events that are already
-        // scheduled.
-        let elapsed = self.startup_elapsed().as_nanos();
-        let shifted = std::mem::take(&mut self.queue).into_iter().map(|Reverse((time, sequence, event))| {
-            Reverse((Time::from_nanos(time.as_nanos().saturating_sub(elapsed)), sequence, event))
-        });
-        self.queue = shifted.collect();
-        (self.startup_began, self.run_began) = (None, Some(read_clock()));
+        self.run_began = Some(read_clock());
         for host in &mut self.hosts {
             host.cpu_samples.clear();
         }
@@ -83,27 +73,22 @@ impl Runner<'_> {
         stage: StartupStage,
         interrupt: &AtomicBool,
     ) -> io::Result<()> {
-        // The time limit for an answer to `init_fields` or `topology` is twice the timeout of a client's request.
+        // The time limit for an answer to `init` or `topology` is twice the timeout of a client's request.
         let timeout = self.timeout + self.timeout;
         let limit = Duration::from_nanos(timeout.as_nanos());
-        let mut limits: BTreeMap<_, _> =
-            nodes.iter().map(|node| (*node, ProcessTimeout::start(limit))).collect();
+        let mut limits: Vec<_> = nodes.iter().map(|node| (*node, ProcessTimeout::start(limit))).collect();
         let is_behind = |runner: &Self, node: NodeId| {
             let host = runner.host(node);
             host.stage < stage && host.process.is_some() && host.stdout_closed.is_none()
         };
-        let mut is_awaited = |runner: &Self, node: NodeId| {
-            let (limit, process) = (limits.get_mut(&node), &runner.host(node).process);
-            is_behind(runner, node)
-                && limit
-                    .zip(process.as_ref())
-                    .is_some_and(|(limit, process)| !limit.is_expired(process.handle()))
+        let is_awaited = |runner: &Self, (node, limit): &mut (NodeId, ProcessTimeout)| {
+            is_behind(runner, *node) && !runner.has_timed_out(*node, limit)
         };
-        while nodes.iter().any(|node| is_awaited(self, *node)) {
+        while limits.iter_mut().any(|entry| is_awaited(self, entry)) {
             if interrupt.load(Ordering::Relaxed) {
                 return Ok(());
             }
-            self.poll_for(Duration::from_millis(5), read_clock(), interrupt)?;
+            self.poll_for(Duration::from_millis(5), interrupt)?;
         }
         let (kind, request) = match stage {
             StartupStage::AwaitsTopology => ("hangs at init", "init"),
@@ -122,13 +107,11 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Handles process outputs and due messages until `duration` after `start`.
-    fn poll_for(&mut self, duration: Duration, start: Instant, interrupt: &AtomicBool) -> io::Result<()> {
+    /// Handles process outputs and due messages for `duration`.
+    fn poll_for(&mut self, duration: Duration, interrupt: &AtomicBool) -> io::Result<()> {
+        let start = read_clock();
         loop {
-            let now = Time::ZERO + self.startup_elapsed();
-            while let Some(event) = self.pop_due(now) {
-                self.handle_event(event);
-            }
+            self.handle_due_events(self.now());
             let remaining = duration.saturating_sub(start.elapsed());
             if remaining.is_zero() || interrupt.load(Ordering::Relaxed) {
                 return Ok(());
@@ -137,13 +120,12 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns the time since the nodes began to start. Zero once the run has begun.
-    pub(super) fn startup_elapsed(&self) -> Span {
-        let elapsed = self.startup_began.map_or(0, |start| start.elapsed().as_nanos());
-        Span::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
+    /// Returns how long the startup took, or how long it has taken so far.
+    pub(super) fn startup_duration(&self) -> Span {
+        Span::from_nanos((self.run_began.unwrap_or_else(read_clock) - self.startup_began).as_nanos() as u64)
     }
 
-    /// Sends `init_fields` to a node. For each node, a separate client sends `init_fields` and disconnects after the answer.
+    /// Sends `init` to a node. For each node, a separate client sends `init` and disconnects after the answer.
     pub(super) fn send_init(&mut self, node: NodeId) {
         let fields = init_fields(node, &self.members);
         self.send_startup_request(self.startup_client(node, 0), node, RequestKind::Init, &fields);
@@ -154,7 +136,7 @@ impl Runner<'_> {
         self.send_startup_request(self.startup_client(node, 1), node, RequestKind::Topology, &fields);
     }
 
-    /// Returns the client that sends `init_fields` (round 0) or `topology` (round 1) to a node. Each pair of node and round has its own client.
+    /// Returns the client that sends `init` (round 0) or `topology` (round 1) to a node. Each pair of node and round has its own client.
     fn startup_client(&self, node: NodeId, round: u32) -> ClientId {
         let index = self.members.iter().position(|other| other == node).unwrap_or_default();
         ClientId(round * self.members.present() + index as u32)
@@ -167,7 +149,7 @@ impl Runner<'_> {
         _ = self.write(node, line);
     }
 
-    /// Handles a node's answer to `init_fields` or `topology`.
+    /// Handles a node's answer to `init` or `topology`.
     pub(super) fn handle_startup_reply(
         &mut self,
         node: NodeId,
@@ -179,7 +161,7 @@ impl Runner<'_> {
         let sends_topology = self.judge.tells_topology() && !self.backlogs.is_killed(node);
         if kind == RequestKind::Init {
             self.open_requests.disconnect(client);
-            // If the node has restarted, deliver the messages and requests that arrived before it answered its new `init_fields`.
+            // If the node has restarted, deliver the messages and requests that arrived before it answered its new `init`.
             for input in self.backlogs.close_queue(node) {
                 match input {
                     BackloggedInput::Message(message) => self.write_to_node(message),
@@ -193,13 +175,13 @@ impl Runner<'_> {
         });
         self.hosts[node.index()].stage = stage;
         // A node that restarts during the run gets `topology` at once.
-        if stage == StartupStage::AwaitsTopology && self.startup_began.is_none() {
+        if stage == StartupStage::AwaitsTopology && self.run_began.is_some() {
             self.send_topology(node);
         }
     }
 }
 
-/// Checks an answer to `init_fields` or `topology`, and returns the node's new stage.
+/// Checks an answer to `init` or `topology`, and returns the node's new stage.
 ///
 /// # Errors
 /// A description of the wrong answer, as a sentence without its subject: the node's name goes before it.
@@ -227,33 +209,29 @@ pub(super) fn stage_after_reply(
     }
 }
 
-/// Formats the fields of `init_fields`: the node's name and the names of all nodes.
+/// Formats the fields of `init`: the node's name and the names of all nodes.
 pub(super) fn init_fields(node: NodeId, members: &Members) -> String {
-    let names: Vec<String> = members.iter().map(|node| format!("\"{node}\"")).collect();
-    format!("\"type\":\"init\",\"node_id\":\"{node}\",\"node_ids\":[{}]", names.join(","))
+    format!("\"type\":\"init\",\"node_id\":\"{node}\",\"node_ids\":{}", json_list(members.iter()))
 }
 
-/// Formats the fields of `topology_fields`: the neighbours of each node.
-pub(super) fn topology_fields(
-    members: &Members,
-    topology_fields: Topology,
-    links: Option<&Adjacency>,
-) -> String {
+/// Formats the fields of `topology`: the neighbours of each node.
+pub(super) fn topology_fields(members: &Members, topology: Topology, links: Option<&Adjacency>) -> String {
     let nodes: Vec<NodeId> = members.iter().collect();
-    let adjacency: Vec<Vec<NodeId>> = match links {
-        Some(links) => nodes.iter().map(|node| links.of(*node).unwrap_or_default().to_vec()).collect(),
+    let neighbours: Vec<String> = match links {
+        Some(links) => {
+            nodes.iter().map(|node| json_list(links.of(*node).unwrap_or_default().iter().copied())).collect()
+        }
         None => {
-            let by_index = topology_fields.all_neighbours(nodes.len() as u32);
-            by_index
-                .into_iter()
-                .map(|peers| peers.into_iter().map(|peers| nodes[peers.index()]).collect())
-                .collect()
+            let by_index = topology.all_neighbours(nodes.len() as u32);
+            by_index.iter().map(|peers| json_list(peers.iter().map(|peer| nodes[peer.index()]))).collect()
         }
     };
-    let format_entry = |(node, peers): (&NodeId, Vec<NodeId>)| -> String {
-        let peers: Vec<String> = peers.into_iter().map(|peers| format!("\"{peers}\"")).collect();
-        format!("\"{node}\":[{}]", peers.join(","))
-    };
-    let entries: Vec<String> = nodes.iter().zip(adjacency).map(format_entry).collect();
+    let entries: Vec<String> =
+        nodes.iter().zip(neighbours).map(|(node, peers)| format!("\"{node}\":{peers}")).collect();
     format!("\"type\":\"topology\",\"topology\":{{{}}}", entries.join(","))
+}
+
+fn json_list(nodes: impl Iterator<Item = NodeId>) -> String {
+    let names: Vec<String> = nodes.map(|node| format!("\"{node}\"")).collect();
+    format!("[{}]", names.join(","))
 }

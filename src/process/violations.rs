@@ -59,9 +59,9 @@ fn maelstrom_behaviour(kind: &str) -> MaelstromBehaviour {
         | "wrong timers"
         | "hangs"
         | "takes memory"
-        | "prints between steps" => MaelstromBehaviour::Passes,
+        | "prints between steps"
+        | NOT_STARTED => MaelstromBehaviour::Passes,
         "runs in a sandbox" | "starved" => MaelstromBehaviour::NoViolation,
-        NOT_STARTED => MaelstromBehaviour::Passes,
         _ => MaelstromBehaviour::Mutes,
     }
 }
@@ -145,9 +145,7 @@ impl ViolationLog {
     pub(super) fn warnings(&self) -> Vec<String> {
         self.0.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
     }
-}
 
-impl ViolationLog {
     /// Returns the number of warnings that concern only this machine. The figure `warnings` leaves them out.
     pub(super) fn machine_warnings(&self) -> u64 {
         let concerns_machine =
