@@ -1,17 +1,17 @@
 //! Requests of clients, their timeouts, and the responses of nodes.
 
-use super::line::{in_reply_to, parse_response};
+use super::line::{Address, in_reply_to, parse_response};
 use super::open_requests::{ReplyMatch, RequestKind, SentRequest, describe_late_reply};
-use super::routing::BackloggedInput;
+use super::routing::{InFlight, NodeInput};
 use super::{Runner, RunnerEvent};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
 use crate::sim::client_sessions::SessionAction;
-use crate::sim::deliverer::DeliveryItem;
 use crate::sim::network::RpcDirection;
-use crate::sim::{Observer as _, TraceEvent};
+use crate::sim::{Cause, Observer as _, TraceEvent};
+use crate::workload::Entry;
 
 impl Runner<'_> {
     /// Invokes the operations that are due and have an idle client.
@@ -39,45 +39,40 @@ impl Runner<'_> {
         let event = TraceEvent::Invoke(operation, client, node, &scheduled.request, scheduled.effect);
         self.observer.see(now, &event);
         let due = self.network.client_due(client.0, node, RpcDirection::Request, now);
-        match self.deliverers {
-            None => self.schedule(due, RunnerEvent::Request(operation as u32)),
-            Some(_) => self.enqueue_delivery(node, due, DeliveryItem::Request(operation as u32)),
-        }
-        self.schedule(now + self.timeout, RunnerEvent::Expire(operation as u32));
+        self.schedule_delivery(node, due, InFlight::Input(NodeInput::Request(operation)));
+        self.schedule(now + self.timeout, RunnerEvent::Expire(operation));
     }
 
-    pub(super) fn deliver_request(&mut self, operation: usize) {
-        let entry = self.clients.entry(operation);
-        let (client, node) = (entry.client, entry.node);
+    pub(super) fn write_request(&mut self, operation: usize) {
+        let Entry { client, node, .. } = *self.clients.entry(operation);
         let now = self.now();
-        if self.backlogs.is_killed(node) {
-            return self.queue_for_killed(node, BackloggedInput::Request(operation));
-        }
-        if self.host(node).process.is_none() {
-            return self.drop_request(operation, TraceEvent::RequestDropped);
-        }
-        if !self.backlogs.try_admit(node) {
-            return self.drop_request(operation, TraceEvent::RequestUnread);
-        }
         self.observer.see(now, &TraceEvent::Request(operation, client, node));
         let msg_id = self.open_requests.add_request(client, RequestKind::Operation(operation), now);
         let request = &self.clients.schedule()[operation].request;
         let fields = request.text.strip_suffix('}').expect("the body of a request is a JSON object");
-        let line = self.format_line(&client.to_string(), node, &format!("{fields},\"msg_id\":{msg_id}}}"));
-        _ = self.write(node, line);
+        _ = self.write(Address::Client(client), node, &format!("{fields},\"msg_id\":{msg_id}}}"));
     }
 
-    /// Counts a request that does not reach its node, and reports `event` to the observer.
-    pub(super) fn drop_request(
-        &mut self,
-        operation: usize,
-        event: fn(usize, ClientId, NodeId) -> TraceEvent<'static>,
-    ) {
-        let entry = self.clients.entry(operation);
-        let (client, node) = (entry.client, entry.node);
+    /// Counts and records a request that does not reach its node.
+    pub(super) fn drop_request(&mut self, operation: usize, cause: Cause) {
+        let Entry { client, node, .. } = *self.clients.entry(operation);
+        let event =
+            if cause == Cause::Unread { TraceEvent::RequestUnread } else { TraceEvent::RequestDropped };
         self.counters.requests_dropped += 1;
+        self.record(event(operation, client, node));
+    }
+
+    /// Ends an operation with a timeout, unless its request was answered.
+    pub(super) fn expire(&mut self, operation: usize) {
         let now = self.now();
-        self.observer.see(now, &event(operation, client, node));
+        if self.clients.expire(operation, now) {
+            let Entry { client, node, .. } = *self.clients.entry(operation);
+            self.observer.see(now, &TraceEvent::TimedOut(operation, client, node));
+            if !self.judge.waits_on(self.clients.schedule()[operation].effect) {
+                self.open_requests.disconnect(client);
+            }
+            self.dispatch_next_client_op();
+        }
     }
 
     /// Handles a message from a node to a client.
@@ -124,12 +119,12 @@ impl Runner<'_> {
 
     /// Schedules the client's next request after a response or a timeout: a follow-up request of the current operation, or the next
     /// operation.
-    pub(super) fn dispatch_next_client_op(&mut self) {
+    fn dispatch_next_client_op(&mut self) {
         match self.clients.next_action() {
             None => {}
             Some(SessionAction::Continue(operation)) => self.send_request(operation),
             Some(SessionAction::Invoke(operation, time)) => {
-                self.schedule(time, RunnerEvent::Invoke(operation as u32))
+                self.schedule(time, RunnerEvent::Invoke(operation))
             }
         }
         self.invoke_due_operations();

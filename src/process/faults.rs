@@ -5,7 +5,6 @@ use std::io;
 use rustix::process::Signal;
 
 use super::Runner;
-use super::routing::BackloggedInput;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{FaultKind, TransitionKind, end_pulses, insert_transition, next_pulse};
@@ -174,14 +173,7 @@ impl Runner<'_> {
         }
         // The node may be killed again before it has answered `init`. Then the messages and requests that were queued until that answer
         // are lost.
-        for input in self.backlogs.close_queue(node) {
-            match input {
-                BackloggedInput::Message(message) => self.record_drop(&message, Cause::Down),
-                BackloggedInput::Request(operation) => {
-                    self.drop_request(operation, TraceEvent::RequestDropped)
-                }
-            }
-        }
+        self.backlogs.close_queue(node).iter().for_each(|input| self.drop_input(input, Cause::Down));
     }
 
     pub(super) fn restart(&mut self, node: NodeId) -> io::Result<()> {

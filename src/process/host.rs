@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::byte_budget::{BytePermit, MAX_QUEUED_BYTES};
 use super::child::{EXIT_TIMEOUT, MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
-use super::line::{Address, ParsedMessage, compact, parse_line, shorten_line, with_in_reply_to};
+use super::line::{Address, ParsedMessage, compact, parse_line, shorten_line};
 use super::process_tree::{CpuUsage, ProcessTimeout};
 use super::rate_limit::MAX_LINES_PER_SECOND;
 use super::startup::StartupStage;
@@ -15,7 +15,7 @@ use super::{NodeHost, Runner, read_clock};
 use crate::base::id::NodeId;
 use crate::base::text::{cut_short, printable};
 use crate::base::time::{Span, Time};
-use crate::sim::{Observer as _, TraceEvent};
+use crate::sim::TraceEvent;
 
 /// Maximum time between the start of a line and its newline, at the end of a run. A node that takes longer is reported.
 const NEWLINE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -67,21 +67,21 @@ impl Runner<'_> {
         (host.process, host.stage) = (Some(process), StartupStage::AwaitsInit);
         (host.partial_line, host.stdin_closed, host.stdout_closed) = (None, None, None);
         host.cpu_samples.clear();
-        let now = self.now();
-        self.observer.see(now, &TraceEvent::Start(node, incarnation));
+        self.record(TraceEvent::Start(node, incarnation));
         self.counters.restarts += u64::from(incarnation > 0);
         Ok(())
     }
 
     /// Formats a message as a line. As in Maelstrom, the line has a unique `id`, and no spaces between the JSON tokens.
-    pub(super) fn format_line(&mut self, src: &str, dest: NodeId, body: &str) -> Vec<u8> {
+    fn format_line(&mut self, src: Address, dest: NodeId, body: &str) -> Vec<u8> {
         let (id, body) = (self.next_line_id, compact(body));
         self.next_line_id += 1;
         format!("{{\"id\":{id},\"src\":\"{src}\",\"dest\":\"{dest}\",\"body\":{body}}}\n").into_bytes()
     }
 
-    /// Queues a line for a node. Reports the node if its queue is full because it does not read, or if it has closed its stdin.
-    pub(super) fn write(&mut self, node: NodeId, line: Vec<u8>) -> WriteOutcome {
+    /// Queues a message for a node. Reports the node if its queue is full because it does not read, or if it has closed its stdin.
+    pub(super) fn write(&mut self, src: Address, node: NodeId, body: &str) -> WriteOutcome {
+        let line = self.format_line(src, node, body);
         self.sample_cpu(node);
         let Some(process) = &self.host(node).process else { return WriteOutcome::Refused };
         if self.program.wire.received {
@@ -176,8 +176,7 @@ impl Runner<'_> {
             });
             self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &lines));
             self.report_violation(node, "ended", format!("{summary} during the run; {cause}"));
-            let now = self.now();
-            self.observer.see(now, &TraceEvent::Crash(node));
+            self.record(TraceEvent::Crash(node));
         }
     }
 
@@ -274,7 +273,7 @@ impl Runner<'_> {
         is_excused
     }
 
-    pub(super) fn handle_line(&mut self, node: NodeId, line: &[u8], permit: BytePermit) {
+    fn handle_line(&mut self, node: NodeId, line: &[u8], permit: BytePermit) {
         if self.program.wire.sent {
             log_message(self.now(), "send", node, line);
         }
@@ -294,25 +293,24 @@ impl Runner<'_> {
         }
         match (src, dest) {
             (_, Address::Client(client)) => self.handle_reply(node, client, &body.text),
-            (Address::Node(src), Address::Node(dst)) => {
+            (Address::Node(_), Address::Node(dst)) => {
                 if self.run_began.is_none() && self.host(dst).stage == StartupStage::AwaitsInit {
                     let text = format!(
                         "sends to {dst}, which has not answered init yet; send nothing to peers before `topology` or the first request"
                     );
                     self.report_violation(node, "talks early", text);
                 }
-                self.send(src, dst, body, permit);
+                self.send(node, src, dst, body, permit);
             }
             (Address::Node(src), Address::Service(service)) => self.ask_service(src, service, body, permit),
             (Address::Client(_) | Address::Service(_), Address::Node(dst)) => {
-                self.forward_message(node, src, dst, body, permit);
+                self.send(node, src, dst, body, permit)
             }
             // The node forwards a client's request to a service. The service's response goes to the client.
             (Address::Client(client), Address::Service(service)) => {
                 let caller = FIRST_CLIENT.wrapping_add(client.0);
-                if let Some(answer) = self.services.answer(service, caller, &body.text, &mut self.service_rng)
-                {
-                    self.handle_reply(node, client, &with_in_reply_to(&answer, &body.text));
+                if let Some(response) = self.call_service(service, caller, &body) {
+                    self.handle_reply(node, client, &response.text);
                 }
             }
             (Address::Service(_), Address::Service(_)) => {}

@@ -11,7 +11,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
@@ -25,10 +24,10 @@ pub use crate::former_names::process::*;
 use crate::node::service::Services;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
-use crate::sim::deliverer::{Deliverers, DeliveryItem};
+use crate::sim::deliverer::Deliverers;
 use crate::sim::fault::{Fault, FaultTransition, schedule_transitions};
 use crate::sim::network::Network;
-use crate::sim::{Cause, Counters, Envelope, Observer, Setup, TraceEvent, WhenBusy};
+use crate::sim::{Counters, Observer, Setup, TraceEvent, WhenBusy};
 use crate::watch::recording::Observations;
 use crate::workload::{Entry, Problem};
 
@@ -65,12 +64,10 @@ pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{lower, max_parallel_runs};
 pub use virtual_time::{ProgramPool, Unfit};
 
-use byte_budget::BytePermit;
 use child::{NodeOutput, RealTimeProcess};
-use line::Address;
 use open_requests::OpenRequests;
 use process_tree::CpuUsage;
-use services::InFlightServiceMessage;
+use routing::{InFlight, NodeInput};
 use startup::StartupStage;
 use stderr::NodeErrors;
 use violations::ViolationLog;
@@ -183,11 +180,10 @@ pub(crate) fn run_with_errors<'a>(
         queue: BinaryHeap::new(),
         sequence: 0,
         in_flight: BTreeMap::new(),
-        next_slot: 0,
+        last_slot: 0,
         next_line_id: 0,
         counters: Counters::default(),
         open_requests: OpenRequests::default(),
-        service_messages: BTreeMap::new(),
         services: Services::default(),
         service_rng: Key::new(setup.seed, "services").stream(),
         stderr_tails: Vec::new(),
@@ -205,27 +201,17 @@ pub(crate) fn run_with_errors<'a>(
     Ok(runner.finish(interrupt.load(Ordering::Relaxed)))
 }
 
-/// A scheduled event. `Message` and `ServiceMessage` carry the slot of a message; `Invoke`, `Request` and `Expire` the index of an
-/// operation.
+/// A scheduled event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RunnerEvent {
-    Message(u32),
-    ServiceMessage(u32),
-    Invoke(u32),
-    Request(u32),
-    Expire(u32),
+    /// The item in this slot of `in_flight` arrives.
+    Arrive(u32),
+    /// The item that the deliverer of this node holds arrives.
     FinishDelivery(NodeId),
-}
-
-/// A message in flight to a node.
-#[derive(Debug)]
-struct InFlightMessage {
-    envelope: Envelope,
-    /// The sender that the message names, if the message names a client or a service.
-    sender: Option<Address>,
-    body: Body,
-    /// The bytes that the message reserves in its sender's byte limit until it arrives.
-    _permit: Arc<BytePermit>,
+    /// The operation with this index begins.
+    Invoke(usize),
+    /// The request of the operation with this index times out.
+    Expire(usize),
 }
 
 /// A node's process and the state that the runner keeps about it.
@@ -275,10 +261,8 @@ struct Runner<'a> {
     /// Scheduled events. Their times count from `startup_began`, because the clock of the run stands at zero while the nodes start.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     sequence: u64,
-    in_flight: BTreeMap<u32, InFlightMessage>,
-    /// Messages in flight between nodes and services, by slot. `service_messages` and `in_flight` share one sequence of slot numbers.
-    service_messages: BTreeMap<u32, InFlightServiceMessage>,
-    next_slot: u32,
+    in_flight: BTreeMap<u32, InFlight>,
+    last_slot: u32,
     services: Services,
     /// Random numbers for the services.
     service_rng: Stream,
@@ -290,7 +274,7 @@ struct Runner<'a> {
     violations: ViolationLog,
     wipes: Vec<(NodeId, Time)>,
     crashes: Vec<(NodeId, Time)>,
-    backlogs: Backlogs<routing::BackloggedInput>,
+    backlogs: Backlogs<NodeInput>,
     observer: Option<&'a mut dyn Observer>,
 }
 
@@ -305,6 +289,10 @@ impl Runner<'_> {
         Time::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
     }
 
+    fn record(&mut self, event: TraceEvent<'_>) {
+        self.observer.see(self.now(), &event);
+    }
+
     fn schedule(&mut self, time: Time, event: RunnerEvent) {
         self.sequence += 1;
         let time = time + self.startup_duration();
@@ -317,7 +305,12 @@ impl Runner<'_> {
             && time <= limit
         {
             self.queue.pop();
-            self.handle_event(event);
+            match event {
+                RunnerEvent::Arrive(slot) => self.deliver_unless_cut(slot),
+                RunnerEvent::FinishDelivery(node) => self.finish_delivery(node),
+                RunnerEvent::Invoke(operation) => self.invoke(operation),
+                RunnerEvent::Expire(operation) => self.expire(operation),
+            }
         }
     }
 
@@ -360,45 +353,6 @@ impl Runner<'_> {
             self.handle_output(output)?;
         }
         Ok(())
-    }
-
-    fn handle_event(&mut self, event: RunnerEvent) {
-        match event {
-            RunnerEvent::Message(slot) => match self.cutting_fault(slot) {
-                Some(fault) => self.drop_in_flight(slot, Cause::Cut(fault)),
-                None => self.deliver(slot),
-            },
-            RunnerEvent::ServiceMessage(slot) => self.deliver_service_message(slot),
-            RunnerEvent::Invoke(operation) => self.invoke(operation as usize),
-            RunnerEvent::Request(operation) => self.deliver_request(operation as usize),
-            RunnerEvent::Expire(operation) => {
-                let (operation, now) = (operation as usize, self.now());
-                if self.clients.expire(operation, now) {
-                    let entry = self.clients.entry(operation);
-                    let (client, event) =
-                        (entry.client, TraceEvent::TimedOut(operation, entry.client, entry.node));
-                    self.observer.see(now, &event);
-                    if !self.judge.waits_on(self.clients.schedule()[operation].effect) {
-                        self.open_requests.disconnect(client);
-                    }
-                    self.dispatch_next_client_op();
-                }
-            }
-            RunnerEvent::FinishDelivery(node) => {
-                let Some(deliverers) = &mut self.deliverers else { return };
-                match deliverers.take_held(node) {
-                    DeliveryItem::Message(slot) if self.is_service_message(slot) => {
-                        self.deliver_service_message(slot)
-                    }
-                    DeliveryItem::Message(slot) => self.deliver(slot),
-                    DeliveryItem::Request(operation) => self.deliver_request(operation as usize),
-                    DeliveryItem::ServiceRequest(_) | DeliveryItem::ServiceResponse(_) => {
-                        unreachable!("in real time, messages of services are queued as `Item::Message`")
-                    }
-                }
-                self.start_next_delivery(node);
-            }
-        }
     }
 
     fn finish(mut self, interrupted: bool) -> (Ended, Vec<String>) {

@@ -1,4 +1,5 @@
-//! Messages between nodes. The simulator's network model decides on loss, delay and duplicates; delivery is in real time.
+//! The way of messages and requests to their nodes. The simulator's network model decides on loss, delay and duplicates; delivery is in
+//! real time.
 
 use std::sync::Arc;
 
@@ -6,59 +7,46 @@ use super::byte_budget::BytePermit;
 use super::child::MAX_UNREAD_LINES;
 use super::host::WriteOutcome;
 use super::line::Address;
-use super::{Body, InFlightMessage, Runner, RunnerEvent};
+use super::services::ServiceMessage;
+use super::{Body, Runner, RunnerEvent};
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::sim::backlog::CAPACITY;
-use crate::sim::deliverer::DeliveryItem;
+use crate::sim::deliverer::{Deliverers, DeliveryItem};
 use crate::sim::network::{Delivery, RpcDirection};
 use crate::sim::{Cause, Envelope, Observer as _, TraceEvent};
 
-/// An input that is queued for a killed node: a message, or the request of an operation.
+/// Something that was sent and has not arrived.
 #[derive(Debug)]
-pub(super) enum BackloggedInput {
-    Message(InFlightMessage),
+pub(super) enum InFlight {
+    Input(NodeInput),
+    ServiceRequest(ServiceMessage),
+    ServiceResponse(ServiceMessage),
+}
+
+/// An input that may wait for a killed or suspended node.
+#[derive(Clone, Debug)]
+pub(super) enum NodeInput {
+    Message(PeerMessage),
+    /// The request of the operation with this index.
     Request(usize),
 }
 
-impl Runner<'_> {
-    pub(super) fn send(&mut self, src: NodeId, dst: NodeId, body: Body, permit: BytePermit) {
-        self.counters.sent += 1;
-        let now = self.now();
-        let envelope = Envelope { src, dst, sent: now };
-        match self.network.route(src, dst, now) {
-            Delivery::Lost => {
-                self.counters.lost += 1;
-                self.observer.see(now, &TraceEvent::Drop(envelope, Cause::Loss, &body));
-            }
-            Delivery::Once(due) => {
-                self.schedule_delivery(
-                    due,
-                    InFlightMessage { envelope, sender: None, body, _permit: Arc::new(permit) },
-                );
-            }
-            Delivery::Twice(due, duplicate_due) => {
-                self.counters.duplicated += 1;
-                let permit = Arc::new(permit);
-                let first = InFlightMessage {
-                    envelope,
-                    sender: None,
-                    body: body.clone(),
-                    _permit: Arc::clone(&permit),
-                };
-                self.schedule_delivery(due, first);
-                self.schedule_delivery(
-                    duplicate_due,
-                    InFlightMessage { envelope, sender: None, body, _permit: permit },
-                );
-            }
-        }
-    }
+/// A message between nodes.
+#[derive(Clone, Debug)]
+pub(super) struct PeerMessage {
+    envelope: Envelope,
+    /// The sender that the message names. As in Maelstrom, faults of links do not affect a message in the name of a client or a service.
+    sender: Address,
+    body: Body,
+    /// The bytes that the message reserves in its sender's byte limit until it arrives.
+    _permit: Arc<BytePermit>,
+}
 
-    /// Sends a message that a node forwards in the name of a client or a service.
-    ///
-    /// Faults do not affect such a message, because Maelstrom applies faults by the sender that a message names.
-    pub(super) fn forward_message(
+impl Runner<'_> {
+    /// Sends a message that `node` has printed in the name of `sender`.
+    pub(super) fn send(
         &mut self,
         node: NodeId,
         sender: Address,
@@ -68,142 +56,164 @@ impl Runner<'_> {
     ) {
         self.counters.sent += 1;
         let now = self.now();
-        let due = match sender {
-            Address::Client(client) => self.network.client_due(client.0, dst, RpcDirection::Request, now),
-            Address::Service(service) => self.network.service_due(service, dst, RpcDirection::Response, now),
-            Address::Node(_) => now,
+        let delivery = match sender {
+            Address::Node(src) => self.network.route(src, dst, now),
+            Address::Client(client) => {
+                Delivery::Once(self.network.client_due(client.0, dst, RpcDirection::Request, now))
+            }
+            Address::Service(service) => {
+                Delivery::Once(self.network.service_due(service, dst, RpcDirection::Response, now))
+            }
         };
-        let envelope = Envelope { src: node, dst, sent: now };
-        self.schedule_delivery(
-            due,
-            InFlightMessage { envelope, sender: Some(sender), body, _permit: Arc::new(permit) },
-        );
-    }
-
-    /// Returns the index of the fault that cuts the link of a message, or `None`. Messages in the name of a client or a service are never
-    /// cut.
-    pub(super) fn cutting_fault(&self, slot: u32) -> Option<usize> {
-        let InFlightMessage { envelope, .. } =
-            self.in_flight.get(&slot).filter(|message| message.sender.is_none())?;
-        self.network.cut(envelope.src, envelope.dst)
-    }
-
-    pub(super) fn schedule_delivery(&mut self, due: Time, message: InFlightMessage) {
-        let (slot, dst) = (self.next_slot, message.envelope.dst);
-        self.next_slot = self.next_slot.wrapping_add(1);
-        self.in_flight.insert(slot, message);
-        match self.deliverers {
-            None => self.schedule(due, RunnerEvent::Message(slot)),
-            Some(_) => self.enqueue_delivery(dst, due, DeliveryItem::Message(slot)),
+        let src = if let Address::Node(src) = sender { src } else { node };
+        let envelope = Envelope { src, dst, sent: now };
+        let input = NodeInput::Message(PeerMessage { envelope, sender, body, _permit: Arc::new(permit) });
+        match delivery {
+            Delivery::Lost => self.drop_input(&input, Cause::Loss),
+            Delivery::Once(due) => self.schedule_delivery(dst, due, InFlight::Input(input)),
+            Delivery::Twice(due, duplicate_due) => {
+                self.counters.duplicated += 1;
+                self.schedule_delivery(dst, due, InFlight::Input(input.clone()));
+                self.schedule_delivery(dst, duplicate_due, InFlight::Input(input));
+            }
         }
     }
 
-    pub(super) fn drop_in_flight(&mut self, slot: u32, cause: Cause) {
-        if let Some(message) = self.in_flight.remove(&slot) {
-            self.record_drop(&message, cause);
+    /// Stores an item until it arrives, and returns its slot.
+    pub(super) fn store(&mut self, item: InFlight) -> u32 {
+        self.last_slot = self.last_slot.wrapping_add(1);
+        self.in_flight.insert(self.last_slot, item);
+        self.last_slot
+    }
+
+    /// Schedules the arrival of an item at a node. In the profile "maelstrom" it waits for the node's deliverer.
+    pub(super) fn schedule_delivery(&mut self, dst: NodeId, due: Time, item: InFlight) {
+        let slot = self.store(item);
+        let Some(deliverers) = &mut self.deliverers else {
+            return self.schedule(due, RunnerEvent::Arrive(slot));
+        };
+        if deliverers.enqueue(dst, due, DeliveryItem::Message(slot)) {
+            self.start_next_delivery(dst);
         }
     }
 
-    pub(super) fn record_drop(
-        &mut self,
-        InFlightMessage { envelope, body, .. }: &InFlightMessage,
-        cause: Cause,
-    ) {
-        *match cause {
-            Cause::UnderWay => {
-                unreachable!("a message gets the cause `UnderWay` only after the end of a run")
+    fn deliverers(&mut self) -> &mut Deliverers {
+        self.deliverers.as_mut().expect("deliverers are used only in the profile \"maelstrom\"")
+    }
+
+    /// Schedules the delivery of the next item in a node's queue. Messages on cut links are dropped.
+    fn start_next_delivery(&mut self, node: NodeId) {
+        while let Some((deadline, item)) = self.deliverers().next(node) {
+            if !self.drop_if_cut(slot_of(item)) {
+                self.deliverers().hold(node, item);
+                return self.schedule(deadline.max(self.now()), RunnerEvent::FinishDelivery(node));
             }
-            Cause::Loss => &mut self.counters.lost,
-            Cause::Cut(_) => &mut self.counters.cut,
-            Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
-                &mut self.counters.down
-            }
-        } += 1;
-        if let Cause::Cut(fault) = cause {
+        }
+    }
+
+    pub(super) fn finish_delivery(&mut self, node: NodeId) {
+        let item = self.deliverers().take_held(node);
+        self.deliver(slot_of(item));
+        self.start_next_delivery(node);
+    }
+
+    pub(super) fn deliver_unless_cut(&mut self, slot: u32) {
+        if !self.drop_if_cut(slot) {
+            self.deliver(slot);
+        }
+    }
+
+    /// Drops the item in a slot if it is a message whose link is cut. Returns whether it was dropped.
+    fn drop_if_cut(&mut self, slot: u32) -> bool {
+        if let InFlight::Input(NodeInput::Message(message)) = &self.in_flight[&slot]
+            && let Address::Node(src) = message.sender
+            && let Some(fault) = self.network.cut(src, message.envelope.dst)
+            && let Some(InFlight::Input(input)) = self.in_flight.remove(&slot)
+        {
             self.cut_by[fault] += 1;
+            self.drop_input(&input, Cause::Cut(fault));
+            return true;
         }
-        let now = self.now();
-        self.observer.see(now, &TraceEvent::Drop(*envelope, cause, body));
+        false
     }
 
-    pub(super) fn deliver(&mut self, slot: u32) {
-        let Some(message) = self.in_flight.remove(&slot) else { return };
-        let dst = message.envelope.dst;
-        if !self.backlogs.is_killed(dst) {
-            return self.write_to_node(message);
+    fn deliver(&mut self, slot: u32) {
+        match self.in_flight.remove(&slot).expect("an item is stored until it arrives") {
+            InFlight::Input(input) => self.deliver_input(input),
+            InFlight::ServiceRequest(request) => self.answer_service_request(request),
+            InFlight::ServiceResponse(response) => self.deliver_service_response(response),
         }
-        self.queue_for_killed(dst, BackloggedInput::Message(message));
     }
 
-    /// Queues a message or a request for a killed node. Drops it if the queue is full.
-    pub(super) fn queue_for_killed(&mut self, node: NodeId, input: BackloggedInput) {
+    /// Writes an input to its node, or queues it if the node was killed. Drops it if the node is down or its queue is full.
+    pub(super) fn deliver_input(&mut self, input: NodeInput) {
+        let dst = match &input {
+            NodeInput::Message(message) => message.envelope.dst,
+            NodeInput::Request(operation) => self.clients.entry(*operation).node,
+        };
+        let has_process = self.host(dst).process.is_some();
         // The new process of a killed node gets nothing before it has answered `init`.
-        let capacity = if self.host(node).process.is_some() { MAX_UNREAD_LINES } else { CAPACITY };
-        match (self.backlogs.queue(node, capacity), input) {
-            (Some(queue), input) => queue.push(input),
-            (None, BackloggedInput::Message(message)) => self.record_drop(&message, Cause::Down),
-            (None, BackloggedInput::Request(operation)) => {
-                self.drop_request(operation, TraceEvent::RequestDropped)
+        let capacity = if has_process { MAX_UNREAD_LINES } else { CAPACITY };
+        if let Some(queue) = self.backlogs.queue(dst, capacity) {
+            return queue.push(input);
+        }
+        if !has_process || self.backlogs.is_killed(dst) {
+            let cause = if self.members.contains(dst) { Cause::Down } else { Cause::Absent };
+            return self.drop_input(&input, cause);
+        }
+        if !self.backlogs.try_admit(dst) {
+            return self.drop_input(&input, Cause::Unread);
+        }
+        match &input {
+            NodeInput::Request(operation) => self.write_request(*operation),
+            NodeInput::Message(PeerMessage { envelope, sender, body, .. }) => {
+                if self.write(*sender, dst, &body.text) == WriteOutcome::Refused {
+                    return self.drop_input(&input, Cause::Unread);
+                }
+                self.counters.held += u64::from(self.host(dst).pause_faults > 0);
+                self.counters.delivered += 1;
+                self.record(TraceEvent::Deliver(*envelope, body));
             }
         }
+    }
+
+    /// Counts and records an input that does not reach its node.
+    pub(super) fn drop_input(&mut self, input: &NodeInput, cause: Cause) {
+        let message = match input {
+            NodeInput::Message(message) => message,
+            NodeInput::Request(operation) => return self.drop_request(*operation, cause),
+        };
+        match cause {
+            Cause::Loss => self.counters.lost += 1,
+            Cause::Cut(_) => self.counters.cut += 1,
+            Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
+                self.counters.down += 1
+            }
+            Cause::UnderWay => {}
+        }
+        self.record(TraceEvent::Drop(message.envelope, cause, &message.body));
     }
 
     /// Reports the messages that have not arrived at the end of the run, in the order of sending.
     pub(super) fn report_in_flight(&mut self, now: Time) {
-        let queued = self.backlogs.queues().flat_map(|(_, queue)| queue).filter_map(|input| match input {
-            BackloggedInput::Message(message) => Some(message),
-            BackloggedInput::Request(_) => None,
+        let in_flight = self.in_flight.values().filter_map(|item| match item {
+            InFlight::Input(input) => Some(input),
+            InFlight::ServiceRequest(_) | InFlight::ServiceResponse(_) => None,
         });
-        let mut messages: Vec<&InFlightMessage> = self.in_flight.values().chain(queued).collect();
-        messages
-            .sort_by_key(|InFlightMessage { envelope: Envelope { src, dst, sent }, .. }| (*sent, *src, *dst));
-        for InFlightMessage { envelope, body, .. } in messages {
-            self.observer.see(now, &TraceEvent::Drop(*envelope, Cause::UnderWay, body));
-        }
-    }
-
-    /// Writes a message to its node. Drops it if the node is down or its queue is full.
-    pub(super) fn write_to_node(&mut self, message: InFlightMessage) {
-        let Envelope { src, dst, .. } = message.envelope;
-        if self.host(dst).process.is_none() {
-            let cause = if self.members.contains(dst) { Cause::Down } else { Cause::Absent };
-            return self.record_drop(&message, cause);
-        }
-        if !self.backlogs.try_admit(dst) {
-            return self.record_drop(&message, Cause::Unread);
-        }
-        let sender = message.sender.unwrap_or(Address::Node(src));
-        let line = self.format_line(&sender.to_string(), dst, &message.body.text);
-        if self.write(dst, line) == WriteOutcome::Refused {
-            return self.record_drop(&message, Cause::Unread);
-        }
-        self.counters.held += u64::from(self.host(dst).pause_faults > 0);
-        self.counters.delivered += 1;
-        let now = self.now();
-        self.observer.see(now, &TraceEvent::Deliver(message.envelope, &message.body));
-    }
-
-    pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
-        if self.deliverers.as_mut().is_some_and(|deliverers| deliverers.enqueue(node, deadline, item)) {
-            self.start_next_delivery(node);
-        }
-    }
-
-    /// Schedules the delivery of the next item in a node's queue. Messages on cut links are dropped.
-    pub(super) fn start_next_delivery(&mut self, node: NodeId) {
-        while let Some((deadline, item)) =
-            self.deliverers.as_mut().and_then(|deliverers| deliverers.next(node))
-        {
-            if let DeliveryItem::Message(slot) = item
-                && let Some(fault) = self.cutting_fault(slot)
-            {
-                self.drop_in_flight(slot, Cause::Cut(fault));
-                continue;
+        let mut messages = Vec::new();
+        for input in in_flight.chain(self.backlogs.queues().flat_map(|(_, queue)| queue)) {
+            if let NodeInput::Message(message) = input {
+                messages.push((message.envelope, &message.body));
             }
-            if let Some(deliverers) = &mut self.deliverers {
-                deliverers.hold(node, item);
-            }
-            return self.schedule(deadline.max(self.now()), RunnerEvent::FinishDelivery(node));
+        }
+        sort::by_key(&mut messages, |(envelope, _)| (envelope.sent, envelope.src, envelope.dst));
+        for (envelope, body) in messages {
+            self.observer.see(now, &TraceEvent::Drop(envelope, Cause::UnderWay, body));
         }
     }
+}
+
+fn slot_of(item: DeliveryItem) -> u32 {
+    let DeliveryItem::Message(slot) = item else { unreachable!("the runner queues all items as messages") };
+    slot
 }

@@ -8,10 +8,9 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use super::line::{check_keys, shorten_line, type_tag};
+use super::line::{Address, check_keys, shorten_line, type_tag};
 use super::open_requests::RequestKind;
 use super::process_tree::ProcessTimeout;
-use super::routing::BackloggedInput;
 use super::{Runner, read_clock};
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
@@ -145,8 +144,7 @@ impl Runner<'_> {
     fn send_startup_request(&mut self, client: ClientId, node: NodeId, kind: RequestKind, fields: &str) {
         self.open_requests.reset_client(client);
         let msg_id = self.open_requests.add_request(client, kind, self.now());
-        let line = self.format_line(&client.to_string(), node, &format!("{{{fields},\"msg_id\":{msg_id}}}"));
-        _ = self.write(node, line);
+        _ = self.write(Address::Client(client), node, &format!("{{{fields},\"msg_id\":{msg_id}}}"));
     }
 
     /// Handles a node's answer to `init` or `topology`.
@@ -162,12 +160,7 @@ impl Runner<'_> {
         if kind == RequestKind::Init {
             self.open_requests.disconnect(client);
             // If the node has restarted, deliver the messages and requests that arrived before it answered its new `init`.
-            for input in self.backlogs.close_queue(node) {
-                match input {
-                    BackloggedInput::Message(message) => self.write_to_node(message),
-                    BackloggedInput::Request(operation) => self.deliver_request(operation),
-                }
-            }
+            self.backlogs.close_queue(node).into_iter().for_each(|input| self.deliver_input(input));
         }
         let stage = stage_after_reply(kind, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(node, "refuses to start", text);
