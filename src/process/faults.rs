@@ -5,7 +5,7 @@ use std::io;
 use rustix::process::Signal;
 
 use super::Runner;
-use crate::base::id::NodeId;
+use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{FaultKind, TransitionKind, end_pulses, insert_transition, next_pulse};
 use crate::sim::network::Override;
@@ -28,101 +28,72 @@ impl Runner<'_> {
             if let Some(next) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
                 insert_transition(&mut self.fault_transitions, next);
             }
-            if matches!(transition.side, TransitionKind::Stop | TransitionKind::Run) {
-                self.apply_busy_pulse(index, transition.side, now);
-                continue;
+            match transition.side {
+                TransitionKind::Begin => self.begin_fault(index, now),
+                TransitionKind::End => self.end_fault(index, now)?,
+                TransitionKind::Stop => self.targets(index).iter().for_each(|node| self.pause(*node, now)),
+                TransitionKind::Run => self.targets(index).iter().for_each(|node| self.resume(*node, now)),
             }
-            let is_busy = matches!(self.faults[index].fault, FaultKind::Busy(_));
-            let is_stopped = is_busy
-                && transition.side == TransitionKind::End
-                && end_pulses(&mut self.fault_transitions, index);
-            let fault = &self.faults[index];
-            let kind = fault.fault.clone();
-            let event = match transition.side {
-                TransitionKind::Begin => TraceEvent::FaultBegins(index, fault),
-                TransitionKind::End | TransitionKind::Stop | TransitionKind::Run => {
-                    TraceEvent::FaultEnds(index, fault)
+        }
+        Ok(())
+    }
+
+    /// Returns the nodes whose processes a fault affects.
+    fn targets(&self, index: usize) -> Vec<NodeId> {
+        let nodes = self.faults[index].hosts().into_iter().flat_map(NodeSet::iter);
+        nodes.filter(|node| self.members.contains(*node)).collect()
+    }
+
+    fn begin_fault(&mut self, index: usize, now: Time) {
+        let fault = &self.faults[index];
+        self.observer.see(now, &TraceEvent::FaultBegins(index, fault));
+        if let FaultKind::Link(change) = &fault.fault {
+            self.network.begin_override(index, Override::new(change, &self.members));
+        } else if let Some(cut) = fault.cut(&self.members) {
+            self.network.begin_cut(index, cut);
+        }
+        for node in self.targets(index) {
+            match self.faults[index].fault {
+                FaultKind::Pause(_) | FaultKind::Busy(_) => self.pause(node, now),
+                FaultKind::Suspend(_) => {
+                    self.backlogs.suspend(node);
+                    self.pause(node, now);
                 }
-            };
-            self.observer.see(now, &event);
-            match (transition.side, &kind) {
-                (TransitionKind::Begin, FaultKind::Link(change)) => {
-                    self.network.begin_override(index, Override::new(change, &self.members));
+                FaultKind::Crash(_) | FaultKind::Wipe(_) => self.take_down(node, now, DiskAfterKill::Lost),
+                FaultKind::Join(_) => self.take_down(node, now, DiskAfterKill::Kept),
+                FaultKind::Kill(_) => {
+                    self.take_down(node, now, DiskAfterKill::Kept);
+                    self.backlogs.open_queue(node);
                 }
-                (TransitionKind::Begin, _) => {
-                    if let Some(cut) = self.faults[index].cut(&self.members) {
-                        self.network.begin_cut(index, cut);
-                    }
-                }
-                (TransitionKind::End | TransitionKind::Stop | TransitionKind::Run, _) => {
-                    self.network.end(index)
+                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => {
                 }
             }
-            let targets: Vec<NodeId> = match self.faults[index].hosts() {
-                Some(nodes) => nodes.iter().filter(|node| self.members.contains(*node)).collect(),
-                None => Vec::new(),
-            };
-            for node in targets {
-                match (&kind, transition.side) {
-                    (_, TransitionKind::Stop | TransitionKind::Run) => {}
-                    (FaultKind::Pause(_) | FaultKind::Busy(_), TransitionKind::Begin) => {
-                        self.pause_node(node, now)
-                    }
-                    (FaultKind::Busy(_), TransitionKind::End) if !is_stopped => {}
-                    (FaultKind::Pause(_) | FaultKind::Busy(_), TransitionKind::End) => {
-                        self.resume_node(node, now)
-                    }
-                    (FaultKind::Suspend(_), TransitionKind::Begin) => {
-                        self.backlogs.suspend(node);
-                        self.pause_node(node, now);
-                    }
-                    (FaultKind::Suspend(_), TransitionKind::End) => {
-                        self.backlogs.resume(node);
-                        self.resume_node(node, now);
-                    }
-                    (FaultKind::Crash(_) | FaultKind::Wipe(_), TransitionKind::Begin) => {
-                        self.take_down(node, now, DiskAfterKill::Lost);
-                    }
-                    (FaultKind::Join(_), TransitionKind::Begin) => {
-                        self.take_down(node, now, DiskAfterKill::Kept)
-                    }
-                    (FaultKind::Kill(_), TransitionKind::Begin) => {
-                        self.take_down(node, now, DiskAfterKill::Kept);
-                        self.backlogs.open_queue(node);
-                    }
-                    (
-                        FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_),
-                        TransitionKind::End,
-                    ) => {
-                        self.restart(node)?;
-                    }
-                    // These faults need no signal to a process: they affect only links and clocks.
-                    (
-                        FaultKind::Partition(_)
-                        | FaultKind::Cut { .. }
-                        | FaultKind::Link(_)
-                        | FaultKind::Skew(_),
-                        _,
-                    ) => {}
+        }
+    }
+
+    fn end_fault(&mut self, index: usize, now: Time) -> io::Result<()> {
+        self.observer.see(now, &TraceEvent::FaultEnds(index, &self.faults[index]));
+        self.network.end(index);
+        let is_between_time_slices = end_pulses(&mut self.fault_transitions, index);
+        for node in self.targets(index) {
+            match self.faults[index].fault {
+                FaultKind::Busy(_) if !is_between_time_slices => {}
+                FaultKind::Pause(_) | FaultKind::Busy(_) => self.resume(node, now),
+                FaultKind::Suspend(_) => {
+                    self.backlogs.resume(node);
+                    self.resume(node, now);
+                }
+                FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
+                    self.restart(node)?
+                }
+                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => {
                 }
             }
         }
         Ok(())
     }
 
-    /// Stops the nodes of a fault `busy`, or lets them run for a while.
-    fn apply_busy_pulse(&mut self, index: usize, side: TransitionKind, now: Time) {
-        let nodes = self.faults[index].hosts().cloned().unwrap_or_default();
-        for node in nodes.iter().filter(|node| self.members.contains(*node)).collect::<Vec<_>>() {
-            if side == TransitionKind::Stop {
-                self.pause_node(node, now)
-            } else {
-                self.resume_node(node, now)
-            }
-        }
-    }
-
-    pub(super) fn pause_node(&mut self, node: NodeId, now: Time) {
+    fn pause(&mut self, node: NodeId, now: Time) {
         let host = &mut self.hosts[node.index()];
         host.pause_faults += 1;
         if host.pause_faults == 1 {
@@ -132,7 +103,7 @@ impl Runner<'_> {
         }
     }
 
-    pub(super) fn resume_node(&mut self, node: NodeId, now: Time) {
+    fn resume(&mut self, node: NodeId, now: Time) {
         let host = &mut self.hosts[node.index()];
         host.pause_faults -= 1;
         if host.pause_faults == 0 {
@@ -176,7 +147,7 @@ impl Runner<'_> {
         self.backlogs.close_queue(node).iter().for_each(|input| self.drop_input(input, Cause::Down));
     }
 
-    pub(super) fn restart(&mut self, node: NodeId) -> io::Result<()> {
+    fn restart(&mut self, node: NodeId) -> io::Result<()> {
         let host = &mut self.hosts[node.index()];
         host.down_faults -= 1;
         if host.down_faults > 0 {
