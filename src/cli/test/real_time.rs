@@ -111,7 +111,7 @@ impl RealTimeTest<'_> {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let result = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())
             .map_err(|error| cannot_start(&program.path, &error))?;
-        let (Ended { mut seen, problems, mut warnings, last_words, too_busy, interrupted }, errors) = result;
+        let (Ended { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) = result;
         if interrupted {
             return Ok(None);
         }
@@ -125,10 +125,6 @@ impl RealTimeTest<'_> {
             judged.verdict = Verdict::Unknown;
             judged.problems.insert(0, Problem { kind: "too busy".into(), text, value: None });
         }
-        let has_bandwidth = self.loaded.scenario.network.bandwidth.is_some();
-        if has_bandwidth {
-            warnings.push("network.bandwidth has no effect in real time; add --virtual".to_owned());
-        }
         let stories = stderr_excerpts(judged.verdict, last_words, errors);
         let summary = Summary { storm_end, settled, warnings, stories, ..judged };
         let summary =
@@ -136,10 +132,7 @@ impl RealTimeTest<'_> {
         let since = summary.idle.map_or(Time::MAX, |idle| idle.since);
         let summary =
             summary.check_endless_messages(|| has_endless_chain(&recording, since, members.present()));
-        Ok(Some(RecordedRun {
-            summary: summary.with_warnings(u64::from(has_bandwidth), &self.scenario(seed)),
-            recording,
-        }))
+        Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording }))
     }
 
     /// Runs one seed, and prints the full report.
