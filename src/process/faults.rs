@@ -125,23 +125,25 @@ impl Runner<'_> {
     fn take_down(&mut self, node: NodeId, now: Time, disk: DiskAfterKill) {
         let host = &mut self.hosts[node.index()];
         host.down_faults += 1;
-        if host.down_faults > 1 {
-            return;
-        }
-        (host.process, host.stdout_closed) = (None, None);
-        host.incarnation += 1;
-        self.counters.crashes += 1;
+        let was_up = host.down_faults == 1;
         match disk {
             DiskAfterKill::Lost => {
                 self.counters.wipes += 1;
                 self.wipes.push((node, now));
                 self.observer.see(now, &TraceEvent::Wipe(node));
             }
-            DiskAfterKill::Kept => {
+            DiskAfterKill::Kept if was_up => {
                 self.crashes.push((node, now));
                 self.observer.see(now, &TraceEvent::Crash(node));
             }
+            DiskAfterKill::Kept => {}
         }
+        if !was_up {
+            return;
+        }
+        (host.process, host.stdout_closed) = (None, None);
+        host.incarnation += 1;
+        self.counters.crashes += 1;
         // The node may be killed again before it has answered `init`. Then the messages and requests that were queued until that answer
         // are lost.
         self.backlogs.close_queue(node).iter().for_each(|input| self.drop_input(input, Cause::Down));

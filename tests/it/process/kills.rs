@@ -104,3 +104,15 @@ fn a_suspended_program_continues_with_ten_messages_or_requests() {
         assert!(is_about_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
     }
 }
+
+#[test]
+fn a_wipe_of_a_node_that_is_down_is_recorded() {
+    let faults = r#"faults=[{ "at": "100ms", "for": "300ms", "fault": { "kill": ["n0"] } },
+                            { "at": "200ms", "for": "100ms", "fault": { "wipe": ["n0"] } }]"#;
+    let test = "test -w echo --node-count 1 --time-limit 0.5 --timeout 2 --trace t.jsonl --set".split(' ');
+    let workspace = Workspace::new();
+    workspace.run(test.chain([faults, "--bin", super::RUMORMILL, "--", "serve", "echo"]));
+    let trace = workspace.read("t.jsonl");
+    let count = |kind: &str| trace.matches(&format!(r#""kind": "{kind}""#)).count();
+    assert_eq!([count("crash"), count("wipe")], [1, 1], "{trace}");
+}
