@@ -62,6 +62,12 @@ fn a_correct_program_passes_in_real_time() {
 }
 
 #[test]
+fn the_largest_seed_is_run() {
+    let output = run_faulty("exit", &["--seed", &u64::MAX.to_string()]);
+    assert_eq!(output.code, 1, "{output:?}");
+}
+
+#[test]
 fn a_line_that_arrives_in_parts_is_accepted() {
     let output = run_faulty("slow-writer", &[]);
     assert_eq!(output.code, 0, "{output:?}");

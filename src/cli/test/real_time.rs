@@ -68,10 +68,13 @@ pub(super) fn test(
     if args.seeds.is_some() {
         return test.test_many_seeds(seeds, &interrupt, out);
     }
-    let is_single = seeds.end - seeds.start == 1;
+    // The range is empty for the largest seed, because it cannot end after that seed.
+    if seeds.end - seeds.start <= 1 {
+        return test.test_one_seed(seeds.start, None, paint, out);
+    }
     let mut code = 0;
     for seed in seeds {
-        code = test.test_one_seed(seed, (!is_single).then_some(seed), paint, out)?;
+        code = test.test_one_seed(seed, Some(seed), paint, out)?;
         if code != 0 {
             break;
         }
