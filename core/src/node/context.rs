@@ -98,11 +98,15 @@ impl<'a, N: Node> Context<'a, N> {
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let (me, members) = (self.me(), self.nodes());
         let except = except.unwrap_or(me);
-        let is_peer = |node: NodeId| node != me && node != except && members.contains(node);
-        let is_free = |node: NodeId, list: &[NodeId]| is_peer(node) && !list[start..].contains(&node);
-        let excluded = usize::from(members.contains(me))
-            + usize::from(except != me && members.contains(except))
-            + list[start..].iter().filter(|node| is_peer(**node)).count();
+        let is_complete = members.present() == members.count();
+        let is_member = |node: NodeId| is_complete || members.contains(node);
+        let is_peer = |node: NodeId| node != me && node != except && is_member(node);
+        let is_free =
+            |node: NodeId, list: &[NodeId]| is_peer(node) && list[start..].iter().all(|other| *other != node);
+        let mut excluded = usize::from(is_member(me)) + usize::from(except != me && members.contains(except));
+        for node in &list[start..] {
+            excluded += usize::from(is_peer(*node) && members.contains(*node));
+        }
         let available = members.present() as usize - excluded;
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.count() as usize {

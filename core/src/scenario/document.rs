@@ -4,10 +4,8 @@
 //! misspelt word, the most similar valid word. This module does not know the scenario format.
 
 use std::borrow::Cow;
-use std::fmt;
 
-use serde::de::{self, DeserializeOwned, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use crate::base::text::cut_short;
@@ -15,10 +13,13 @@ pub use crate::former_names::document::*;
 
 mod error;
 mod lenient;
+mod parser;
 mod read;
 
 pub use error::{ScenarioError, nearest};
 pub use read::Raw;
+
+use parser::ItemParser;
 
 /// Maximum number of nested objects and lists in a document.
 const MAX_NESTING: usize = 64;
@@ -207,87 +208,6 @@ impl Document {
             };
         }
         error
-    }
-}
-
-struct ItemParser<'a> {
-    text: &'a str,
-}
-
-impl<'a> ItemParser<'a> {
-    /// Returns the byte offset of a part of the text.
-    fn offset(&self, part: &str) -> usize {
-        (part.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
-    }
-
-    fn parse_item(&self, raw: &'a RawValue, depth: usize) -> Result<Item, ScenarioError> {
-        let json = raw.get();
-        let origin = ItemOrigin::Text(self.offset(json));
-        let to_error =
-            |error: serde_json::Error| ScenarioError::new(json_error_message(&error)).or_origin(&origin);
-        if depth > MAX_NESTING {
-            return Err(
-                ScenarioError::new(format!("nested deeper than {MAX_NESTING} levels")).or_origin(&origin)
-            );
-        }
-        let kind = match json.as_bytes()[0] {
-            b'{' => {
-                let RawFields(fields) = serde_json::from_str(json).map_err(to_error)?;
-                let mut object: Vec<(String, Item)> = Vec::with_capacity(fields.len());
-                let mut keys = std::collections::BTreeSet::new();
-                let mut end = self.offset(json) + 1;
-                for (key, raw) in fields {
-                    // Only a comma and white space separate a value from the next key.
-                    let origin = ItemOrigin::Text(end + self.text[end..].find('"').unwrap_or_default());
-                    end = self.offset(raw.get()) + raw.get().len();
-                    if !keys.insert(key.clone()) {
-                        return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
-                    }
-                    let mut item = self.parse_item(raw, depth + 1).map_err(|error| error.below(&key))?;
-                    // Errors should point to the key, not to the value.
-                    item.origin = origin;
-                    object.push((key, item));
-                }
-                ItemKind::Object(object)
-            }
-            b'[' => {
-                let parts: Vec<&'a RawValue> = serde_json::from_str(json).map_err(to_error)?;
-                let items = parts.into_iter().enumerate();
-                let items = items.map(|(index, raw)| {
-                    self.parse_item(raw, depth + 1).map_err(|error| error.below(&index.to_string()))
-                });
-                ItemKind::List(items.collect::<Result<_, _>>()?)
-            }
-            b'"' => ItemKind::Text(serde_json::from_str(json).map_err(to_error)?),
-            b't' => ItemKind::Bool(true),
-            b'f' => ItemKind::Bool(false),
-            b'n' => ItemKind::Null,
-            _ => ItemKind::Number(json.to_owned()),
-        };
-        Ok(Item { origin, kind })
-    }
-}
-
-/// The fields of an object in order, including repeated ones.
-struct RawFields<'a>(Vec<(String, &'a RawValue)>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for RawFields<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<RawFields<'a>, D::Error> {
-        struct FieldsVisitor;
-        impl<'de> Visitor<'de> for FieldsVisitor {
-            type Value = RawFields<'de>;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-            fn visit_map<A: de::MapAccess<'de>>(self, mut map: A) -> Result<RawFields<'de>, A::Error> {
-                let mut fields = Vec::new();
-                while let Some(field) = map.next_entry::<String, &'de RawValue>()? {
-                    fields.push(field);
-                }
-                Ok(RawFields(fields))
-            }
-        }
-        deserializer.deserialize_map(FieldsVisitor)
     }
 }
 

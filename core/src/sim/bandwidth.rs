@@ -145,7 +145,7 @@ mod tests {
     use crate::node::{Call, Context, Interface, Node};
     use crate::sim::network::Latency;
     use crate::sim::regions::RegionLink;
-    use crate::sim::{Cause, Observer, Setup, Sim, TraceEvent};
+    use crate::sim::{Observer, Setup, Sim, TraceEvent};
     use crate::workload::{Operation, Phase, ReadOrWrite};
 
     /// A node that sends texts to other nodes.

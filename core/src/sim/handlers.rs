@@ -101,17 +101,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Applies the effects of a handler. Meanwhile the outbox is not part of the simulator, so its messages need not be moved.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
-        let mut receivers = outbox.receivers.iter();
+        let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {
             match effect {
                 QueuedEffect::SendToMany(count, message) => {
                     // All receivers are different. So it is enough to check once, before the first one, whether an earlier message of this
                     // instant may have used the same link.
                     let may_repeat = self.network.may_repeat();
-                    receivers
-                        .by_ref()
-                        .take(*count as usize)
-                        .for_each(|to| self.send_copy(id, *to, may_repeat, message));
+                    let batch;
+                    (batch, receivers) = receivers.split_at(*count as usize);
+                    for to in batch {
+                        self.send_copy(id, *to, may_repeat, message);
+                    }
                 }
                 QueuedEffect::Emit(event) => self.emit_event(id, event),
                 QueuedEffect::Effect(effect) => {
