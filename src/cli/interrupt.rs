@@ -15,6 +15,7 @@ use signal_hook::flag;
 
 use super::progress::now;
 use super::{Exit, Failure};
+use crate::run::cancellation;
 
 /// A flag that the first signal sets.
 #[derive(Clone, Debug)]
@@ -89,7 +90,7 @@ impl Interrupt {
     /// Creates a flag that the first signal sets. A later signal ends the process immediately. Signals within [`SIGNAL_GROUP_TIME`]
     /// count as one signal, since `timeout` and schedulers signal the process, and then its group as well.
     pub(super) fn install() -> Result<Interrupt, Failure> {
-        let interrupt = Interrupt::new();
+        let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
         // The flag is registered before the other handlers, so that every signal that is caught sets the flag.
         for signal in [SIGINT, SIGTERM] {

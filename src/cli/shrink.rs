@@ -154,7 +154,10 @@ impl Shrunk {
         };
         let reason = reason.fingerprint().to_owned();
         let smallest = annotate(protocol, shrinker.smallest(), &failing, &reason);
-        let (smallest, after) = run_twice(protocol, smallest, &reason)?;
+        // A signal cancels the run that is under way, but no later one.
+        let verify = || run_twice(protocol, smallest.clone(), &reason);
+        let (smallest, after) =
+            verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
         let tried = shrinker.decided();
         let values: Vec<Value> = after.problems.iter().filter_map(|problem| problem.value.clone()).collect();
         let mut observer = SequenceDiagram::new(&values);

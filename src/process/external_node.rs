@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use super::startup::StartupStage;
 use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER_SENDER};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Span;
@@ -24,20 +25,9 @@ pub struct ExternalNode {
     pub(super) self_messages: BTreeMap<u64, Body>,
     /// Counter for the ids in `service_requests` and `self_messages`.
     pub(super) next_id: u64,
-    pub(super) startup: StartupState,
+    pub(super) startup: StartupStage,
     /// Clients' requests that are delivered after the node has started.
     pub(super) queued_requests: Vec<(ClientId, Body, Call)>,
-}
-
-/// Startup state of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StartupState {
-    /// The node has not answered `init`.
-    AwaitsInit,
-    /// The node has not answered `topology`.
-    AwaitsTopology,
-    /// The node has started.
-    Started,
 }
 
 /// The timers of an external program.
@@ -79,7 +69,7 @@ impl Node for ExternalNode {
             service_requests: BTreeMap::new(),
             self_messages: BTreeMap::new(),
             next_id: 0,
-            startup: StartupState::AwaitsInit,
+            startup: StartupStage::AwaitsInit,
             queued_requests: Vec::new(),
         };
         node.start_process(state, ctx);

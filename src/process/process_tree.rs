@@ -55,7 +55,7 @@ impl CpuUsage {
                 let cpu_wait = Duration::from_nanos(counts.next().unwrap_or_default());
                 usage.cpu_wait += cpu_wait;
                 usage.max_cpu_wait = usage.max_cpu_wait.max(cpu_wait);
-                usage.is_busy |= ['R', 'D'].contains(&thread_state(&read_proc("stat")));
+                usage.is_busy |= ['R', 'D'].contains(&state_of(thread));
             }
         }
         usage
@@ -69,9 +69,17 @@ fn current_thread_cpu_wait() -> Duration {
     Duration::from_nanos(waited.unwrap_or_default())
 }
 
-/// Parses the state of a thread from its `stat` file. The state follows the thread's name, which may contain any character and ends at the
-/// last parenthesis.
-pub(super) fn thread_state(stat: &str) -> char {
+/// Returns the CPU time that a thread has used.
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub(super) fn cpu_time(thread: i32) -> Duration {
+    let counts = std::fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
+    Duration::from_nanos(counts.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default())
+}
+
+/// Returns the letter for the state of a thread, such as `R` for running.
+pub(super) fn state_of(thread: i32) -> char {
+    let stat = std::fs::read_to_string(format!("/proc/{thread}/task/{thread}/stat")).unwrap_or_default();
+    // The state follows the thread's name, which may contain any character and ends at the last parenthesis.
     stat.rsplit(')').next().and_then(|rest| rest.trim_start().chars().next()).unwrap_or(' ')
 }
 

@@ -51,17 +51,17 @@ fn maelstrom_behaviour(kind: &str) -> MaelstromBehaviour {
             MaelstromBehaviour::Aborts
         }
         "floods"
+        | "message storm"
         | "does not read"
         | "closed stdin"
         | "no newline"
         | "too long"
-        | "forks"
         | "wrong timers"
         | "hangs"
         | "takes memory"
         | "prints between steps"
         | NOT_STARTED => MaelstromBehaviour::Passes,
-        "runs in a sandbox" | "starved" => MaelstromBehaviour::NoViolation,
+        "starved" => MaelstromBehaviour::NoViolation,
         _ => MaelstromBehaviour::Mutes,
     }
 }
@@ -144,13 +144,6 @@ impl ViolationLog {
     /// Returns the violations that do not fail the run.
     pub(super) fn warnings(&self) -> Vec<String> {
         self.0.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
-    }
-
-    /// Returns the number of warnings that concern only this machine. The figure `warnings` leaves them out.
-    pub(super) fn machine_warnings(&self) -> u64 {
-        let concerns_machine =
-            |group: &&ViolationGroup| maelstrom_behaviour(group.kind) == MaelstromBehaviour::NoViolation;
-        self.0.iter().filter(concerns_machine).count() as u64
     }
 }
 

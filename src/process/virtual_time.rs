@@ -14,28 +14,25 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::io;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
-
-use rustix::process::Signal;
 
 use super::child::spawn_io_thread;
 use super::erased_workload::ErasedWorkload;
 use super::open_file_limit::{self, FileSemaphore};
-use super::process_tree::threads;
 use super::{Logs, Program, Wire};
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::Span;
 use crate::run::Protocol;
 
+mod caveat;
 mod lockstep;
-mod pending_spawns;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod probe;
 mod run_state;
 mod stepped_process;
+mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod traced;
 /// Stub for platforms on which programs cannot be traced.
@@ -45,8 +42,12 @@ mod traced;
 /// Without tracing, lockstep is the only way to run a program, so every program is asked whether it speaks the protocol.
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 mod probe {
-    pub(super) fn may_speak_lockstep(_: &mut super::Process) -> bool {
+    pub(super) fn may_speak_lockstep(_: &[i32]) -> bool {
         true
+    }
+
+    pub(super) fn has_rdrand(_: i32) -> bool {
+        false
     }
 }
 #[cfg(target_os = "linux")]
@@ -60,8 +61,6 @@ mod scenarios;
 use lockstep::Lockstep;
 use scenarios::ExternalProtocol;
 use traced::{ForkServer, TracedProcess};
-
-use stepped_process::Process;
 
 pub(super) use run_state::{SharedRunState, TIMER_SENDER};
 pub(super) use stepped_process::SteppedProcess;
@@ -97,9 +96,6 @@ const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
 /// forked.
 const TEMPLATES_PER_NODE: u64 = 3;
 
-/// Open files needed to trace one thread.
-const FILES_PER_THREAD: u64 = 3;
-
 /// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
 /// each line, so a livelock is found within seconds.
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
@@ -130,15 +126,17 @@ pub struct ProgramPool {
     program: Program,
     /// How the program is run. Determined when the first cluster is known.
     mode: OnceLock<StepMode>,
-    /// A process that may speak the lockstep protocol, but has not received `init` yet.
-    candidate: Mutex<Option<Lockstep>>,
+    /// The first process of the program, or why it cannot be traced, until the mode is known.
+    probe: Mutex<Option<Result<TracedProcess, Unfit>>>,
+    /// Whether the executable contains an instruction that draws real random numbers.
+    has_rdrand: bool,
     name: String,
     arguments: String,
     /// Idle processes that speak the lockstep protocol and can serve as any node.
     idle: Mutex<Vec<Lockstep>>,
     spawner: Sender<Sender<io::Result<Lockstep>>>,
     /// Number of open files needed for each node.
-    files_per_node: AtomicU64,
+    files_per_node: u64,
     file_semaphore: FileSemaphore,
     /// The system error of a run that lacked processes, files or memory although no other run was active.
     shortage: OnceLock<io::Error>,
@@ -155,7 +153,7 @@ enum StepMode {
     Traced {
         /// A process of this program, stopped before it reads its first line. New processes directly execute the program that this process
         /// ended up with after all its `exec` calls, and so skip wrapper scripts.
-        model: Option<Box<Process>>,
+        model: Option<Box<TracedProcess>>,
         /// The server that forks processes from templates. `None` if the program cannot be forked.
         fork_server: Option<ForkServer>,
     },
@@ -175,28 +173,34 @@ impl ProgramPool {
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise();
-        let mut first = Lockstep::start(&program).map_err(Unfit::NotStarted)?;
-        let may_speak_lockstep = first.may_speak_lockstep()?;
+        let first = match start_probe(&program, None) {
+            Err(Unfit::NotStarted(error)) => return Err(Unfit::NotStarted(error)),
+            Err(Unfit::Unready(reason)) if reason.starts_with("ended") => return Err(Unfit::Unready(reason)),
+            first => first,
+        };
+        let pids = first.as_ref().map(TracedProcess::pids).unwrap_or_default();
+        let may_speak_lockstep = first.is_err() || probe::may_speak_lockstep(&pids);
         let spawner = start_spawner(program.clone()).map_err(Unfit::NotStarted)?;
-        let (mode, candidate, idle) = (OnceLock::new(), Mutex::default(), Mutex::default());
         let pool = ProgramPool {
             program,
-            mode,
-            candidate,
+            mode: OnceLock::new(),
+            probe: Mutex::default(),
+            has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
             name,
             arguments,
-            idle,
+            idle: Mutex::default(),
             spawner,
-            files_per_node: AtomicU64::new(open_file_limit::FILES_PER_NODE),
+            files_per_node: open_file_limit::FILES_PER_NODE
+                + if may_speak_lockstep { 0 } else { pids.len() as u64 },
             file_semaphore: FileSemaphore::default(),
             shortage: OnceLock::new(),
             logged_seeds: Mutex::default(),
         };
         // A program that may speak lockstep gets its first `init` as soon as the cluster is known.
         if may_speak_lockstep {
-            *pool.candidate() = Some(first);
+            *pool.probe() = Some(first);
         } else {
-            _ = pool.mode.set(pool.probe_tracing(first.process)?);
+            _ = pool.mode.set(pool.traced_mode(first?));
         }
         Ok(pool)
     }
@@ -207,20 +211,18 @@ impl ProgramPool {
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
     fn mode(&self, members: &Members) -> Result<&StepMode, Unfit> {
-        let mut candidate = self.candidate();
+        let mut first = self.probe();
         if let Some(mode) = self.mode.get() {
             return Ok(mode);
         }
-        let mut probe = match candidate.take() {
-            Some(process) => process,
-            None => self.spawn_lockstep().map_err(Unfit::NotStarted)?,
-        };
+        let mut probe = self.spawn_lockstep().map_err(Unfit::NotStarted)?;
         let mode = match probe.speaks_lockstep(members)? {
             Some(resets) => {
+                *first = None;
                 self.return_to_pool(probe, resets);
                 StepMode::Lockstep { resets }
             }
-            None => self.probe_tracing(probe.process)?,
+            None => self.traced_mode(first.take().unwrap_or_else(|| start_probe(&self.program, None))?),
         };
         Ok(self.mode.get_or_init(|| mode))
     }
@@ -237,30 +239,21 @@ impl ProgramPool {
         }
     }
 
-    fn candidate(&self) -> MutexGuard<'_, Option<Lockstep>> {
-        self.candidate.lock().unwrap_or_else(PoisonError::into_inner)
+    fn probe(&self) -> MutexGuard<'_, Option<Result<TracedProcess, Unfit>>> {
+        self.probe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts a traced process to check that the program can be traced. `process` is a process of the program that has finished its `exec`
-    /// calls.
-    fn probe_tracing(&self, process: Process) -> Result<StepMode, Unfit> {
-        let try_trace = |model: Option<&Process>| {
-            let incarnation = Incarnation { seed: 0, node: NodeId(0), number: 0 };
-            let mut traced =
-                TracedProcess::spawn(&self.program, model.and_then(|model| model.handle.pid()), incarnation)?;
-            traced.wait_until_reading(&mut []).map(|()| traced.can_fork())
+    /// Returns how to start traced processes. `first` is one that waits for its first line.
+    fn traced_mode(&self, mut first: TracedProcess) -> StepMode {
+        // A wrapper script that runs other programs is slow. It can be skipped if nothing that it has started is still running.
+        let model_pid = match first.pids()[..] {
+            [pid] if first.has_started_children() && start_probe(&self.program, Some(pid)).is_ok() => {
+                Some(pid)
+            }
+            _ => None,
         };
-        let threads = process.handle.pid().map_or(1, |pid| threads(pid).len() as u64);
-        self.files_per_node
-            .store(open_file_limit::FILES_PER_NODE + 1 + FILES_PER_THREAD * threads, Ordering::Relaxed);
-        let mut model = process.handle.signal(Signal::STOP).ok().map(|()| process);
-        let can_fork = try_trace(model.as_ref()).or_else(|_| {
-            model = None;
-            try_trace(None)
-        })?;
-        let model_pid = model.as_ref().and_then(|model| model.handle.pid());
-        let fork_server = can_fork.then(|| ForkServer::start(&self.program, model_pid)).flatten();
-        Ok(StepMode::Traced { model: model.map(Box::new), fork_server })
+        let fork_server = first.can_fork().then(|| ForkServer::start(&self.program, model_pid)).flatten();
+        StepMode::Traced { model: model_pid.map(|_| Box::new(first)), fork_server }
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
@@ -282,7 +275,7 @@ impl ProgramPool {
             Some(StepMode::Traced { model, .. }) => model.as_deref(),
             Some(StepMode::Lockstep { .. }) | None => None,
         };
-        TracedProcess::spawn(&self.program, model.and_then(|model| model.handle.pid()), incarnation)
+        TracedProcess::spawn(&self.program, model.and_then(|model| model.process.handle.pid()), incarnation)
     }
 
     /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
@@ -336,6 +329,14 @@ impl ProgramPool {
             self.idle().push(process);
         }
     }
+}
+
+/// Starts a traced process outside of any run, and runs it until it reads its first line.
+fn start_probe(program: &Program, model_pid: Option<i32>) -> Result<TracedProcess, Unfit> {
+    let _pinned = processor::PinnedCpu::pin();
+    let mut process =
+        TracedProcess::spawn(program, model_pid, Incarnation { seed: 0, node: NodeId(0), number: 0 })?;
+    process.run_until_reading().map(|()| process)
 }
 
 /// Spawns a thread that starts all processes and runs until the simulator exits. A process is killed when the thread that started it ends,

@@ -3,6 +3,8 @@
 #[cfg(feature = "cli")]
 pub(crate) mod atomic_file;
 #[cfg(feature = "cli")]
+pub(crate) mod cancellation;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod report;
 #[cfg(feature = "cli")]

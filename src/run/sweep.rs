@@ -39,7 +39,7 @@ const MAX_SEEDS_AHEAD: u64 = 4_096;
 ///
 /// If the system refuses to create threads, the sweep runs on the threads that it got, or on the calling thread. After an error no further
 /// outcome is passed on. Once `stop` is set, no new seed is started; the outcomes of the seeds that were already started are still passed
-/// on.
+/// on, unless a signal has cancelled their runs.
 ///
 /// # Errors
 /// Returns the first error in the order of the seeds, from `run` or from `on_outcome`.
@@ -60,7 +60,8 @@ pub fn sweep<T: Send, E: Send>(
             Builder::new().spawn_scoped(scope, move || {
                 let _guard = CloseOnDrop(queue);
                 while let Some(offset) = queue.take(stop) {
-                    if sender.send((offset, run(seeds.start + offset))).is_err() {
+                    let outcome = run(seeds.start + offset);
+                    if super::cancellation::has_cancelled() || sender.send((offset, outcome)).is_err() {
                         return;
                     }
                 }

@@ -45,7 +45,7 @@ pub use stats::{Stats, Tallies};
 pub use summary::{Summary, summarize};
 pub use type_erasure::of;
 #[doc(hidden)]
-pub use type_erasure::{FinishedRun, run_to_end};
+pub use type_erasure::{FinishedRun, run_or_abort};
 
 /// Maximum number of lost values whose histories are reported.
 pub const MAX_TRACED_VALUES: usize = 50;

@@ -17,7 +17,7 @@ use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory};
-use crate::sim::{InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
+use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
 use crate::watch::traffic::Traffic;
 use crate::workload::{EventCollector, Problem, RunContext, Verdict, Workload};
 
@@ -327,23 +327,37 @@ fn broken_invariant(broken: Option<&str>, unmet: Option<&str>, now: Time) -> Opt
 }
 
 /// Runs a cluster to its end, and checks the invariants of its nodes.
-pub fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
+fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: Sim<'a, N, W>,
     max_events: u64,
     observer: Option<&'a mut dyn Observer>,
+) -> FinishedRun<'a, N, W> {
+    run_or_abort(sim, max_events, observer, None)
+}
+
+/// Decides after each event whether a run ends with a problem.
+type AbortCheck<'a> = &'a mut dyn FnMut(Time, &Counters) -> Option<Problem>;
+
+/// Runs a cluster, and checks the invariants of its nodes. `abort` may end the run early.
+pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
+    sim: Sim<'a, N, W>,
+    max_events: u64,
+    observer: Option<&'a mut dyn Observer>,
+    mut abort: Option<AbortCheck<'_>>,
 ) -> FinishedRun<'a, N, W> {
     let mut sim = match observer {
         Some(observer) => sim.watched_by(observer),
         None => sim,
     };
-    let (mut invariants, mut broken) = (N::invariants(), None);
+    let (mut invariants, mut broken, mut aborted) = (N::invariants(), None, None);
     // After a panic the simulator is in an inconsistent state, and is only read.
-    let outcome = catch_node_panic(|| match invariants.is_empty() {
+    let outcome = catch_node_panic(|| match invariants.is_empty() && abort.is_none() {
         true => sim.run(),
         false => {
             let check = |sim: &Sim<'a, N, W>| {
                 broken = invariants.check(sim);
-                broken.is_none()
+                aborted = abort.as_mut().and_then(|abort| abort(sim.now(), &sim.counters()));
+                broken.is_none() && aborted.is_none()
             };
             sim.run_with_checks(check).unwrap_or(RunOutcome::Done)
         }
@@ -351,7 +365,7 @@ pub fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
     let run_end = RunEnd { outcome, handling: sim.handling(), now: sim.now(), max_events };
-    let problem = broken_invariant(broken, unmet, sim.now()).or_else(|| run_end.into_problem());
+    let problem = broken_invariant(broken, unmet, sim.now()).or(aborted).or_else(|| run_end.into_problem());
     if problem.is_none() {
         sim.report_in_flight();
     }

@@ -11,7 +11,6 @@ use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
 use super::Unfit;
-use super::probe::may_speak_lockstep;
 use super::stepped_process::{
     INIT_TIMEOUT, MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT,
     StepOutput, TimerUpdates,
@@ -20,7 +19,6 @@ use crate::base::id::{Members, NodeId};
 use crate::process::child::EXIT_TIMEOUT;
 use crate::process::line::shorten_line;
 use crate::process::process_tree::ProcessTimeout;
-use crate::process::stderr::format_stderr_tail;
 use crate::process::{Program, guard, java, startup};
 
 /// Returns environment variables that make the runtimes of many languages deterministic and quick to start. All nodes get the same values.
@@ -38,9 +36,10 @@ pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
 }
 
 /// In short runs, Java virtual machines spend most of their time on their start. A simple compiler, which compiles a method only after ten
-/// times as many calls, saves a third of that.
-static JAVA_OPTIONS: LazyLock<String> =
-    LazyLock::new(|| java::options("-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10"));
+/// times as many calls, saves a third of that. A compiler in the background would not run while another thread computes.
+static JAVA_OPTIONS: LazyLock<String> = LazyLock::new(|| {
+    java::options("-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:-BackgroundCompilation")
+});
 
 /// Maximum time to wait for output before the time and memory limits of the process are checked again.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -70,24 +69,6 @@ impl Lockstep {
     pub(super) fn start(program: &Program) -> io::Result<Lockstep> {
         Process::start(program, &deterministic_env())
             .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
-    }
-
-    /// Waits until the program is ready for input, and returns whether it may speak the lockstep protocol. Sends nothing.
-    ///
-    /// # Errors
-    /// If the program cannot be started, or has ended.
-    pub(super) fn may_speak_lockstep(&mut self) -> Result<bool, Unfit> {
-        let may_speak = may_speak_lockstep(&mut self.process);
-        let result = self.process.read_output();
-        match (self.process.spawn_error(), result) {
-            (Some(error), _) => Err(Unfit::NotStarted(error)),
-            (None, Err(failure)) => {
-                let text = self.process.describe_failure(failure);
-                let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
-                Err(Unfit::Unready(tail.map_or(text.clone(), |tail| format!("{text}\n{tail}"))))
-            }
-            (None, Ok(())) => Ok(may_speak),
-        }
     }
 
     /// Sends the program the `init` message of the first member, with a field that asks for the lockstep protocol. Returns whether a later
@@ -121,7 +102,7 @@ impl Lockstep {
         let stray = is_stray.then(|| std::mem::take(&mut self.process.output));
         let (lines, done) = self.exchange(line, parse_done)?;
         self.timeout = STEP_TIMEOUT;
-        Ok(StepOutput { stray, lines, done, hint: None })
+        Ok(StepOutput { stray, lines, done, caveats: Vec::new() })
     }
 
     /// Writes `input` to the program, and reads its output up to the first line for which `parse_last` returns a value. Returns the lines before

@@ -5,18 +5,11 @@
 //! first line. Only such programs are sent the extended `init`.
 
 use std::fs::File;
-use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::FileExt as _;
-use std::path::Path;
-use std::time::Duration;
 
-use super::stepped_process::{Process, STARTUP_TIMEOUT};
-use crate::process::process_tree::{ProcessTimeout, thread_state, threads, with_descendants};
+use memchr::memmem;
 
 const WORD: &[u8; 8] = b"lockstep";
-
-/// Interval between two checks of a program that starts.
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Maximum size of one memory mapping that is searched, and of all searched mappings together, in bytes. Some runtimes reserve far more
 /// than they use.
@@ -26,49 +19,24 @@ const MAX_SCANNED_BYTES: u64 = 1 << 30;
 /// Size of the pieces in which memory is read, in bytes.
 const CHUNK_BYTES: usize = 1 << 20;
 
-/// Waits until the program waits for its first line, or has ended. Then returns whether the memory of the program or of one of its child
-/// processes contains the word `lockstep`. Returns true if the memory cannot be read.
-pub(super) fn may_speak_lockstep(process: &mut Process) -> bool {
-    let mut limit = ProcessTimeout::start(STARTUP_TIMEOUT);
-    let input =
-        std::fs::read_link(format!("/proc/self/fd/{}", process.stdin.as_raw_fd())).unwrap_or_default();
-    loop {
-        let pids = process.handle.pid().map(with_descendants).unwrap_or_default();
-        let is_ready = || (0..2).all(|_| is_waiting_for_input(&input, &pids));
-        if is_ready() || process.handle.exit_status().is_some() || limit.is_expired(&process.handle) {
-            return pids.iter().any(|pid| memory_contains(*pid, WORD).unwrap_or(true));
-        }
-        std::thread::sleep(POLL_INTERVAL);
-    }
+/// Returns whether the memory of one of these processes contains the word `lockstep`, or cannot be read.
+pub(super) fn may_speak_lockstep(pids: &[i32]) -> bool {
+    pids.iter().any(|pid| memory_contains(*pid, WORD).unwrap_or(true))
 }
 
-/// Returns whether all threads of these processes sleep, and at least one of them in a system call that may read stdin. Stdin must be the
-/// pipe `input`: a wrapper script that is still looking for an interpreter reads other files.
-fn is_waiting_for_input(input: &Path, pids: &[i32]) -> bool {
-    let threads = pids.iter().flat_map(|pid| threads(*pid).into_iter().map(|thread| (*pid, thread)));
-    let mut is_reading = false;
-    for (pid, thread) in threads {
-        let read_proc = |name: &str| {
-            std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
-        };
-        if thread_state(&read_proc("stat")) != 'S' {
-            return false;
-        }
-        is_reading |= may_read_input(&read_proc("syscall"))
-            && std::fs::read_link(format!("/proc/{pid}/fd/0")).is_ok_and(|stdin| stdin == input);
-    }
-    is_reading
-}
-
-/// Returns whether a thread is blocked in read on stdin, or in poll, select, epoll_wait, pselect6, ppoll, epoll_pwait or epoll_pwait2.
-/// `call` is the content of /proc/PID/task/TID/syscall: the number of the system call and its arguments.
-fn may_read_input(call: &str) -> bool {
-    let mut words = call.split_whitespace();
-    match words.next() {
-        Some("0") => words.next() == Some("0x0"),
-        Some(number) => ["7", "23", "232", "270", "271", "281", "441"].contains(&number),
-        None => false,
-    }
+/// Returns whether an executable contains RDRAND or RDSEED. Large ones are not searched: runtimes carry these instructions without using them.
+pub(super) fn has_rdrand(pid: i32) -> bool {
+    const MAX_EXECUTABLE_BYTES: u64 = 8 << 20;
+    let path = format!("/proc/{pid}/exe");
+    let is_small = std::fs::metadata(&path).is_ok_and(|metadata| metadata.len() <= MAX_EXECUTABLE_BYTES);
+    let code = if is_small { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
+    // Three bytes also occur by chance. Real code tests the carry flag next, with a jump, a conditional move or a set.
+    let tests_carry = |rest: &[u8]| {
+        matches!(rest, [0x72 | 0x73, ..])
+            || rest.windows(2).take(16).any(|bytes| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]))
+    };
+    memmem::find_iter(&code, b"\x0f\xc7")
+        .any(|offset| matches!(&code[offset + 2..], [0xf0..=0xff, rest @ ..] if tests_carry(rest)))
 }
 
 /// Returns whether the memory of a process contains a word in UTF-8 or UTF-16, or `None` if the memory cannot be read.
@@ -111,23 +79,17 @@ fn is_unused(pages: &File, begin: u64, length: usize) -> bool {
     /// Bits of a page that is in memory or in the swap space.
     const ALLOCATED: u64 = 3 << 62;
     const ENTRY: usize = size_of::<u64>();
-    let size = rustix::param::page_size();
+    let size = 4_096;
     let mut entries = vec![0; length.div_ceil(size) * ENTRY];
     pages.read_exact_at(&mut entries, begin / size as u64 * ENTRY as u64).is_ok()
         && entries.as_chunks::<ENTRY>().0.iter().all(|entry| u64::from_le_bytes(*entry) & ALLOCATED == 0)
 }
 
-/// Returns whether a text contains a word in UTF-8 or UTF-16. All letters of the word must differ. Only every eighth byte of the text is
-/// looked up in the word, because a plain search through the memory of Node.js takes seconds in an unoptimized build.
+/// Returns whether a text contains a word in UTF-8 or UTF-16.
 fn contains(text: &[u8], word: &[u8; 8]) -> bool {
-    let utf16 = word.map(|letter| [letter, 0]);
-    (0..text.len()).step_by(word.len()).any(|offset| {
-        let Some(index) = word.iter().position(|letter| *letter == text[offset]) else { return false };
-        let matches_at = |needle: &[u8], before: usize| {
-            offset.checked_sub(before).is_some_and(|start| text[start..].starts_with(needle))
-        };
-        matches_at(word, index) || matches_at(utf16.as_flattened(), 2 * index)
-    })
+    [word, word.map(|letter| [letter, 0]).as_flattened()]
+        .iter()
+        .any(|needle| memmem::find(text, needle).is_some())
 }
 
 #[cfg(test)]
@@ -141,7 +103,7 @@ mod tests {
             assert!(contains(&text(WORD), WORD), "{before}");
             assert!(!contains(&text(b"locksmith"), WORD), "{before}");
             let utf16 = WORD.map(|letter| [letter, 0]);
-            assert_eq!(contains(&text(utf16.as_flattened()), WORD), before % 2 == 0, "{before}");
+            assert!(contains(&text(utf16.as_flattened()), WORD), "{before}");
         }
     }
 }

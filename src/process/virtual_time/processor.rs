@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use rustix::process::Pid;
 use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
 
-use crate::base::id::NodeId;
 use crate::process::read_clock;
 
 /// Time after which the operating system may choose another processor for a run, because the load of the processors changes.
@@ -59,15 +58,7 @@ fn pin_to_current_cpu() -> usize {
     cpu
 }
 
-/// Returns the processor for a process that is started ahead of its use. Such processes are spread over all allowed processors.
-pub(super) fn startup_cpu(node: NodeId, pinned: Option<&PinnedCpu>) -> usize {
-    let cpus = pinned.map_or_else(|| sched_getaffinity(None).unwrap_or_default(), |pinned| pinned.allowed);
-    let allowed = (0..CpuSet::MAX_CPU).filter(|cpu| cpus.is_set(*cpu));
-    allowed.cycle().nth(node.0 as usize % CpuSet::MAX_CPU).unwrap_or_else(sched_getcpu)
-}
-
-/// Pins a thread of another process to one processor. On several processors, the order in which the threads of a program act would differ
-/// from run to run.
+/// Pins a thread of another process to one processor.
 pub(super) fn pin_thread(thread: i32, cpu: usize) {
     _ = sched_setaffinity(Pid::from_raw(thread), &single_cpu(cpu));
 }

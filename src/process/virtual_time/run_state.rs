@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
-use super::pending_spawns::PendingSpawns;
+use super::caveat::Caveat;
 use super::processor::PinnedCpu;
 use super::{Incarnation, ProgramPool, SpawnMode, StepMode, SteppedProcess, Unfit};
-use crate::base::id::{ClientId, Members, NodeId, NodeSet};
+use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::{Call, Context};
 use crate::process::Logs;
@@ -55,12 +55,13 @@ struct ProgramRunState {
     stages: BTreeMap<NodeId, StartupStage>,
     /// The last, incomplete output line of each node that has not finished its startup.
     partial_lines: BTreeMap<NodeId, Vec<u8>>,
-    /// For each fault that ends processes, the nodes that it hits. Their replacement processes are started ahead of time.
-    crash_targets: Vec<NodeSet>,
     /// The `kill` faults, and the time of each node's last start. Together they show whether a node restarts because of a `kill`.
     kills: Vec<Fault>,
     last_starts: BTreeMap<NodeId, Time>,
-    pending_spawns: PendingSpawns,
+    /// Whether processes may be forked from templates.
+    may_fork: bool,
+    /// Limits of virtual time, each with the first node that met it.
+    caveats: Vec<(NodeId, Caveat)>,
     topology: String,
     open_requests: OpenRequests,
     /// Unanswered client calls with their requests, by operation number.
@@ -85,6 +86,7 @@ pub(super) struct ProgramFindings {
     /// Problems that fail the run.
     pub(super) problems: Vec<Problem>,
     pub(super) warnings: Vec<String>,
+    pub(super) caveats: Vec<(NodeId, Caveat)>,
     /// The last stderr lines of processes that ended.
     pub(super) stderr_tails: Vec<String>,
     /// Errors that nodes wrote to stderr and survived.
@@ -95,7 +97,7 @@ pub(super) struct ProgramFindings {
 
 impl fmt::Debug for SharedRunState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Play").finish_non_exhaustive()
+        f.debug_struct("SharedRunState").finish_non_exhaustive()
     }
 }
 
@@ -111,14 +113,12 @@ impl SharedRunState {
         judge: &'static dyn ErasedWorkload,
         setup: &Setup<ExternalNode>,
     ) -> SharedRunState {
-        let first = |node| Incarnation { seed: setup.seed, node, number: 0 };
-        let ends_process = |fault: &&Fault| {
-            matches!(fault.fault, FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_))
-        };
         let is_kill = |fault: &&Fault| matches!(fault.fault, FaultKind::Kill(_));
-        let is_pause = |fault: &Fault| matches!(fault.fault, FaultKind::Pause(_) | FaultKind::Suspend(_));
+        let is_pause = |fault: &Fault| {
+            matches!(fault.fault, FaultKind::Pause(_) | FaultKind::Suspend(_) | FaultKind::Busy(_))
+        };
         let program = pool.program_for_seed(setup.seed);
-        let mut shared = ProgramRunState {
+        let shared = ProgramRunState {
             pool,
             judge,
             seed: setup.seed,
@@ -126,20 +126,11 @@ impl SharedRunState {
             start_counts: BTreeMap::new(),
             stages: BTreeMap::new(),
             partial_lines: BTreeMap::new(),
-            crash_targets: setup
-                .faults
-                .iter()
-                .filter(ends_process)
-                .filter_map(Fault::hosts)
-                .cloned()
-                .collect(),
+            caveats: Vec::new(),
             kills: setup.faults.iter().filter(is_kill).cloned().collect(),
             last_starts: BTreeMap::new(),
             // A template's output to stderr is not in the logs of its forks. So there are no forks if logs are kept.
-            pending_spawns: PendingSpawns::new(
-                pool,
-                spawn_mode == SpawnMode::Fork && program.logs == Logs::Nowhere,
-            ),
+            may_fork: spawn_mode == SpawnMode::Fork && program.logs == Logs::Nowhere,
             program,
             topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
             open_requests: OpenRequests::default(),
@@ -153,14 +144,9 @@ impl SharedRunState {
             processor: PinnedCpu::pin(),
         };
         // Ignore an error here: each node reports it when it starts.
-        match pool.mode(&setup.members) {
-            _ if spawn_mode == SpawnMode::None => {}
-            Ok(StepMode::Traced { .. }) => setup
-                .members
-                .iter()
-                .for_each(|node| shared.pending_spawns.request(first(node), shared.processor.as_ref())),
-            Ok(StepMode::Lockstep { .. }) => pool.prespawn(setup.members.iter().count()),
-            Err(_) => {}
+        if spawn_mode != SpawnMode::None && matches!(pool.mode(&setup.members), Ok(StepMode::Lockstep { .. }))
+        {
+            pool.prespawn(setup.members.iter().count());
         }
         SharedRunState { shared: Some(Arc::new(Mutex::new(shared))) }
     }
@@ -189,15 +175,11 @@ impl SharedRunState {
         ProgramFindings {
             problems: shared.violations.problems(),
             warnings: shared.violations.warnings(),
+            caveats: shared.caveats.clone(),
             stderr_tails: std::mem::take(&mut shared.stderr_tails),
             errors: shared.errors.texts(),
             shortage: shared.shortage.take(),
         }
-    }
-
-    /// Returns the number of warnings that concern only this machine.
-    pub(super) fn machine_warnings(&self) -> u64 {
-        self.lock().violations.machine_warnings()
     }
 }
 
@@ -212,7 +194,7 @@ fn with_msg_id(request: &str, msg_id: u64) -> String {
 }
 
 impl ProgramRunState {
-    /// Returns a process for a node that starts. If a later fault will end this process, also starts its replacement ahead of time.
+    /// Returns a process for a node that starts.
     fn next_process(&mut self, node: NodeId) -> Result<SteppedProcess, Unfit> {
         if let Some(shortage) = &self.shortage {
             let errno = shortage.raw_os_error().unwrap_or_default();
@@ -227,15 +209,13 @@ impl ProgramRunState {
             lockstep.process.stderr_log.log_to(node, log);
             return Ok(SteppedProcess::Lockstep(lockstep));
         }
-        let mut traced = self.pending_spawns.take(incarnation, self.processor.as_ref())?;
+        let fork =
+            self.pool.fork_server().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
+        let mut traced = fork.map_or_else(|| self.pool.spawn_traced(incarnation), Ok)?;
         traced.process.stderr_log.log_to(node, log);
-        if self.crash_targets.iter().filter(|nodes| nodes.contains(node)).count()
-            > incarnation.number as usize
-        {
-            self.pending_spawns.request(
-                Incarnation { number: incarnation.number + 1, ..incarnation },
-                self.processor.as_ref(),
-            );
+        traced.run_until_reading()?;
+        if self.pool.has_rdrand && self.caveats.is_empty() {
+            self.caveats.push((node, Caveat::ProcessorRandom));
         }
         Ok(SteppedProcess::Traced(Box::new(traced)))
     }

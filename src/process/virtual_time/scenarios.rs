@@ -2,17 +2,18 @@
 
 use std::io;
 use std::ops::Range;
-use std::sync::atomic::Ordering;
 
 use super::run_state::{ProgramFindings, SharedRunState};
+use super::storm::StormLimit;
 use super::{GRACE, LIVELOCK_CHECK_EVENTS, MAX_EVENTS_AFTER_RUN, ProgramPool, SpawnMode, TEMPLATES_PER_NODE};
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
 use crate::process::{Observed, open_file_limit};
+use crate::run::cancellation::Cancellation;
 use crate::run::{
-    Drawn, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic, run_to_end,
+    Drawn, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic, run_or_abort,
 };
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
@@ -22,6 +23,7 @@ use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
 use crate::watch::recording::{Observations, Recorder};
 use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
+use crate::workload::Verdict;
 
 /// A protocol whose nodes are processes of an external program.
 pub(super) struct ExternalProtocol {
@@ -99,9 +101,7 @@ impl ExternalProtocol {
     ) -> (Summary, Vec<InjectionPoint>) {
         let pool = self.pool;
         let nodes = u64::from(scenario.members().present());
-        // With faults, the replacement of a node's process starts while the old process still runs.
-        let has_faults = scenario.nemesis.is_some() || !scenario.faults.is_empty();
-        let files = pool.files_per_node.load(Ordering::Relaxed) * nodes * if has_faults { 2 } else { 1 };
+        let files = pool.files_per_node * nodes;
         let (limit, template_files) = (open_file_limit::raise(), TEMPLATES_PER_NODE * files);
         // Observed runs use new processes: they are compared event by event, and must show every value that differs between processes, such
         // as the first process id. Forked processes share such values.
@@ -155,8 +155,10 @@ impl ExternalProtocol {
         if let Some(observer) = observer {
             observers.0.push(observer);
         }
+        let (mut storm_limit, cancellation) = (StormLimit::new(members.present()), Cancellation::watch());
+        let mut check = |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
         let FinishedRun { mut sim, problem: abort, .. } =
-            run_to_end(sim, scenario.max_events, Some(&mut observers));
+            run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check));
         let (decisions, missed) = (sim.decisions().to_vec(), sim.missed());
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
         let mut wipes: Vec<(NodeId, _)> = sim.wipes().iter().chain(crashes).copied().collect();
@@ -173,9 +175,8 @@ impl ExternalProtocol {
             crashes: sim.kills().to_vec(),
         };
         let digest = sim.sealed();
-        let ProgramFindings { problems, warnings, stderr_tails: last_words, errors, shortage } =
+        let ProgramFindings { problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
             state.finish();
-        let machine_warnings = state.machine_warnings();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = abort.is_none()
             && injection_window.is_none()
@@ -188,11 +189,13 @@ impl ExternalProtocol {
         let mut judged =
             self.judge.judged(scenario, observed, abort.into_iter().chain(problems).collect(), GRACE);
         judged.problems = abort_problems.unwrap_or(judged.problems);
-        let stories = stderr_excerpts(judged.verdict, last_words, errors);
+        caveats.retain(|(_, caveat)| !caveat.is_minor() || judged.verdict != Verdict::Pass);
+        warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
+        let stories = stderr_excerpts(judged.verdict, stderr_tails, errors);
         let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..judged };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let summary =
-            summary.check_endless_messages(|| sends_forever).with_warnings(machine_warnings, scenario);
+            summary.check_endless_messages(|| sends_forever).with_warnings(caveats.len() as u64, scenario);
         ((summary, decisions), shortage)
     }
 }

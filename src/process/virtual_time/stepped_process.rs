@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rustix::io::ioctl_fionbio;
 
+use super::caveat::Caveat;
 use super::lockstep::Lockstep;
 use super::processor::pin_thread;
 use super::traced::TracedProcess;
@@ -57,8 +58,8 @@ pub(super) struct StepOutput {
     /// The printed lines, one message each.
     pub(super) lines: Vec<Vec<u8>>,
     pub(super) done: TimerUpdates,
-    /// A warning for the report. It continues a sentence that begins with the program's name.
-    pub(super) hint: Option<&'static str>,
+    /// Limits of virtual time that the program has met for the first time.
+    pub(super) caveats: Vec<Caveat>,
 }
 
 /// The timers that a program sets and cancels at the end of a step.
@@ -89,12 +90,6 @@ pub(super) enum ProcessFailure {
     Floods,
     /// The process exceeds the memory limit.
     OutOfMemory,
-    /// The process has started a child process, which is not traced.
-    #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
-        expect(dead_code, reason = "only traced programs are checked for child processes")
-    )]
-    Forks,
 }
 
 impl SteppedProcess {
@@ -147,17 +142,6 @@ impl SteppedProcess {
 
     /// Describes a failure. The text continues a sentence that begins with the program's name.
     pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
-        if failure == ProcessFailure::Hangs && !self.is_lockstep() {
-            let seconds = STEP_TIMEOUT.as_secs();
-            let printed = match self.process().output.iter().filter(|byte| **byte == b'\n').count() {
-                0 => String::new(),
-                lines => format!(" (it printed {lines} lines in that time)"),
-            };
-            return format!(
-                "was still busy after {seconds} s of real time{printed}; the virtual clock hardly advances while a program computes, \
-                 so wait with a sleep or a timeout, not with a loop that reads the clock"
-            );
-        }
         match self {
             SteppedProcess::Lockstep(lockstep) => lockstep.process.describe_failure(failure),
             SteppedProcess::Traced(traced) => traced.describe_failure(failure),
@@ -178,6 +162,8 @@ pub(super) struct Process {
     pub(super) stdout: ChildStdout,
     /// Output that has been read from the pipe and not been parsed.
     pub(super) output: Vec<u8>,
+    /// Number of bytes that have been read from stdout and stderr.
+    pub(super) bytes_read: u64,
     /// The processor that the process is pinned to.
     processor: Option<usize>,
     /// Number of calls of `check_memory`. Only some of them read the memory use.
@@ -197,8 +183,17 @@ impl Process {
     pub(super) fn new(handle: ProcessHandle, (stdin, stdout, stderr): Pipes) -> io::Result<Process> {
         let (output, stderr_log) = (Vec::new(), StderrLog::default());
         // If a call below fails, dropping `process` kills it.
-        let process =
-            Process { handle, stdin, stdout, stderr, output, stderr_log, processor: None, memory_checks: 0 };
+        let process = Process {
+            handle,
+            stdin,
+            stdout,
+            stderr,
+            output,
+            stderr_log,
+            processor: None,
+            memory_checks: 0,
+            bytes_read: 0,
+        };
         ioctl_fionbio(&process.stdin, true)?;
         ioctl_fionbio(&process.stdout, true)?;
         ioctl_fionbio(&process.stderr, true)?;
@@ -235,6 +230,7 @@ impl Process {
                 result = Err(ProcessFailure::Ended);
                 break;
             }
+            self.bytes_read += count as u64;
             self.output.extend_from_slice(&chunk[..count]);
             if count < chunk.len() {
                 break;
@@ -242,6 +238,7 @@ impl Process {
         }
         // Stderr comes second, so that everything is read that the program wrote there before its last message.
         while let Some(count @ 1..) = try_read(&mut self.stderr, &mut chunk) {
+            self.bytes_read += count as u64;
             self.stderr_log.add(&chunk[..count]);
         }
         result
@@ -293,9 +290,6 @@ impl Process {
             }
             ProcessFailure::Polls => "wakes up more than 10,000 times per second of virtual time; sleep longer, or wait for input without a \
                                  timeout"
-                .to_owned(),
-            ProcessFailure::Forks => "starts child processes, which cannot run in virtual time; use threads instead; if a \
-                                       script starts the node, end the script with `exec` and the node's command"
                 .to_owned(),
             ProcessFailure::Floods => format!(
                 "printed more than {} MiB or {MAX_STEP_LINES} lines for one input line and was killed",

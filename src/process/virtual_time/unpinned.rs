@@ -2,8 +2,6 @@
 
 use std::convert::Infallible;
 
-use crate::base::id::NodeId;
-
 /// Stub of the processor that a thread is pinned to. The type has no values.
 #[derive(Debug)]
 pub(super) struct PinnedCpu(Infallible);
@@ -16,10 +14,6 @@ impl PinnedCpu {
     pub(super) fn cpu(&mut self) -> usize {
         match self.0 {}
     }
-}
-
-pub(super) fn startup_cpu(_: NodeId, _: Option<&PinnedCpu>) -> usize {
-    0
 }
 
 pub(super) fn pin_thread(_: i32, _: usize) {}

@@ -2,7 +2,6 @@
 //! time.
 
 use std::convert::Infallible;
-use std::task::Poll;
 
 use super::stepped_process::{Process, ProcessFailure, StepOutput};
 use super::{Incarnation, Unfit};
@@ -25,17 +24,7 @@ impl ForkServer {
         None
     }
 
-    pub(super) fn request(&self, _: Incarnation) -> PendingFork {
-        match self.0 {}
-    }
-}
-
-/// Stub of a forked process that has been requested. The type has no values, because no process is forked on such systems.
-#[derive(Debug)]
-pub(super) struct PendingFork(Infallible);
-
-impl PendingFork {
-    pub(super) fn poll(&self) -> Poll<Option<TracedProcess>> {
+    pub(super) fn fork(&self, _: Incarnation) -> Option<TracedProcess> {
         match self.0 {}
     }
 }
@@ -49,11 +38,19 @@ impl TracedProcess {
         ))
     }
 
-    pub(super) fn wait_until_reading(&mut self, _: &mut [&mut TracedProcess]) -> Result<(), Unfit> {
+    pub(super) fn has_started_children(&self) -> bool {
         match self.never {}
     }
 
-    pub(super) fn can_fork(&self) -> bool {
+    pub(super) fn pids(&self) -> Vec<i32> {
+        match self.never {}
+    }
+
+    pub(super) fn run_until_reading(&mut self) -> Result<(), Unfit> {
+        match self.never {}
+    }
+
+    pub(super) fn can_fork(&mut self) -> bool {
         match self.never {}
     }
 

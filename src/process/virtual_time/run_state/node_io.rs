@@ -5,7 +5,7 @@ use crate::base::id::ClientId;
 use crate::base::time::Span;
 use crate::node::service::{Service, parse_request};
 use crate::node::{Call, Context};
-use crate::process::external_node::{Body, ExternalNode, SELF_SEND_LATENCY, StartupState, Timer};
+use crate::process::external_node::{Body, ExternalNode, SELF_SEND_LATENCY, Timer};
 use crate::process::host::log_message;
 use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
 use crate::process::open_requests::RequestKind;
@@ -54,8 +54,7 @@ impl ExternalNode {
         call: Call,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
-        if self.startup != StartupState::Started
-            && ctx.config().lock().start_counts.get(&ctx.me()) == Some(&1)
+        if self.startup != StartupStage::Ready && ctx.config().lock().start_counts.get(&ctx.me()) == Some(&1)
         {
             return self.queued_requests.push((client, request, call));
         }
@@ -68,8 +67,8 @@ impl ExternalNode {
         let me = ctx.me();
         let stage = ctx.config().lock().stages.get(&me).copied().unwrap_or_default();
         match (self.startup, stage) {
-            (StartupState::AwaitsInit, StartupStage::AwaitsTopology) => {
-                self.startup = StartupState::AwaitsTopology;
+            (StartupStage::AwaitsInit, StartupStage::AwaitsTopology) => {
+                self.startup = StartupStage::AwaitsTopology;
                 let topology = {
                     let shared = &mut *ctx.config().lock();
                     let fields = shared.topology.clone();
@@ -78,7 +77,7 @@ impl ExternalNode {
                 self.step(&startup_client(me, 1).to_string(), &topology, ctx);
             }
             (_, StartupStage::Ready | StartupStage::Failed) => {
-                self.startup = StartupState::Started;
+                self.startup = StartupStage::Ready;
                 for (client, request, call) in std::mem::take(&mut self.queued_requests) {
                     self.send_request(client, request, call, ctx);
                 }
@@ -109,11 +108,11 @@ impl ExternalNode {
             process.pin_to(processor.cpu());
         }
         let result = process.step(now, line.as_deref().map(str::as_bytes));
-        if self.startup != StartupState::Started {
+        if self.startup != StartupStage::Ready {
             shared.partial_lines.insert(me, process.pending_output().to_vec());
         }
         match result {
-            Ok(StepOutput { stray, lines, done, hint }) => {
+            Ok(StepOutput { stray, lines, done, caveats }) => {
                 if let Some(error) = process.stderr_log().take_error() {
                     shared
                         .errors
@@ -127,15 +126,17 @@ impl ExternalNode {
                     shared.report_violation(me, ctx.host_time(), "prints between steps", text);
                 }
                 lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
-                if let Some(hint) = hint {
-                    shared.report_violation(me, ctx.host_time(), "runs in a sandbox", hint.to_owned());
+                for caveat in caveats {
+                    if shared.caveats.iter().all(|(_, known)| *known != caveat) {
+                        shared.caveats.push((me, caveat));
+                    }
                 }
                 if let Some(error) = &done.error {
                     shared.report_violation(me, ctx.host_time(), "wrong timers", error.clone());
                 }
                 ExternalNode::set_timers(is_lockstep, &done, ctx);
                 drop(shared);
-                if self.startup != StartupState::Started {
+                if self.startup != StartupStage::Ready {
                     self.continue_startup(ctx);
                 }
             }
@@ -151,7 +152,6 @@ impl ExternalNode {
                     ProcessFailure::Hangs | ProcessFailure::Polls => "hangs",
                     ProcessFailure::Floods => "floods",
                     ProcessFailure::OutOfMemory => "takes memory",
-                    ProcessFailure::Forks => "forks",
                 };
                 let tail = process.stderr_log().last_lines();
                 shared.stderr_tails.extend(format_stderr_tail(&format!("{me}'s"), &tail));

@@ -5,18 +5,27 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
 
+use nix::libc;
+
 use super::alarms::{AlarmResult, Alarms};
-use super::calls::{EnvironmentRequest, Syscall};
+use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
+use super::elf::ElfImage;
 use super::memory::Memory;
 use super::python_random::{Generators, random_bytes};
 use super::time::{ClockKind, VdsoClock};
+use super::tracee::Tracee;
 use crate::base::rng::Stream;
 use crate::process::virtual_time::Incarnation;
 
 /// The environment that one process sees.
 #[derive(Debug)]
 pub(super) struct VirtualEnvironment {
-    pid: i32,
+    pub(super) pid: i32,
+    /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
+    pub(super) number: u64,
+    /// Number of programs that the process has executed, and of its reads of the time-stamp counter.
+    exec_count: u64,
+    rdtsc_count: u64,
     pub(super) incarnation: Incarnation,
     pub(super) memory: Memory,
     pub(super) clock: VdsoClock,
@@ -46,7 +55,11 @@ pub(super) const FIRST_VIRTUAL_PID: u64 = 1 << 23;
 const PIDS_PER_NODE: u64 = 1 << 10;
 
 /// Maximum number of random bytes that one system call writes.
-const MAX_RANDOM_BYTES: u64 = 1 << 20;
+const MAX_RANDOM_BYTES: u64 = 1 << 25;
+
+/// Time that is added to every wait, in nanoseconds. Linux delays timeouts by up to 50 us unless a program changes this timer slack
+/// (prctl(2)). With this slack, even a sleep of length 0 advances virtual time.
+const TIMER_SLACK: u64 = 50_000;
 
 /// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program (AT_RANDOM).
 const AT_RANDOM: u64 = 25;
@@ -62,6 +75,9 @@ impl VirtualEnvironment {
         let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(1).stream());
         let mut environment = VirtualEnvironment {
             pid,
+            number: 0,
+            exec_count: 0,
+            rdtsc_count: 0,
             incarnation,
             memory,
             clock,
@@ -100,10 +116,18 @@ impl VirtualEnvironment {
             rng,
             libc_rng: self.libc_rng.clone(),
             generators: None,
-            awaits_ruby_salt: self.awaits_ruby_salt,
-            salt_bytes: self.salt_bytes,
-            is_go: self.is_go,
-            may_compute_seed: self.may_compute_seed,
+            ..*self
+        })
+    }
+
+    /// Creates the environment of a child process that the program has started.
+    pub(super) fn for_child(&self, pid: i32, number: u64) -> io::Result<VirtualEnvironment> {
+        let rng = self.incarnation.key().with(3).with(number).stream();
+        Ok(VirtualEnvironment {
+            number,
+            rng,
+            alarms: Alarms::default(),
+            ..self.for_fork(pid, self.incarnation)?
         })
     }
 
@@ -112,6 +136,8 @@ impl VirtualEnvironment {
         self.memory = Memory::open(self.pid)?;
         self.clock = self.clock.reinstall(self.pid, &self.memory)?;
         self.alarms.on_exec();
+        self.exec_count += 1;
+        self.libc_rng = self.incarnation.key().with(1).with(self.number).with(self.exec_count).stream();
         self.generators.iter_mut().for_each(Generators::on_exec);
         self.init_program()
     }
@@ -137,7 +163,7 @@ impl VirtualEnvironment {
     }
 
     /// Whether a program only salts its hash function with the random numbers of this call. Like the hash seeds of [other
-    /// languages](crate::process::virtual_time::lockstep::seedless), Ruby's salt does not depend on the seed of the run.
+    /// languages](crate::process::virtual_time::lockstep::deterministic_env), Ruby's salt does not depend on the seed of the run.
     fn salts_hashes(&self, call: &Syscall) -> bool {
         self.awaits_ruby_salt && call.salts_ruby()
     }
@@ -150,7 +176,7 @@ impl VirtualEnvironment {
     /// Returns the invented process id, which the process sees while `may_compute_seed` is true. At other times it sees the real id,
     /// because programs such as Java create files that are named after it.
     fn virtual_pid(&self) -> u64 {
-        FIRST_VIRTUAL_PID
+        FIRST_VIRTUAL_PID * (1 + self.number % 128)
             + u64::from(self.incarnation.node.0) * PIDS_PER_NODE
             + u64::from(self.incarnation.number) % PIDS_PER_NODE
     }
@@ -175,7 +201,9 @@ impl VirtualEnvironment {
             let clock = fdinfo.lines().find_map(|line| line.strip_prefix("clockid:"));
             ClockKind::from_id(clock.and_then(|clock| clock.trim().parse().ok()).unwrap_or_default())
         };
-        Some(self.alarms.emulate(&call.as_alarm_call()?, &self.memory, &self.clock, clock_of))
+        let call = call.as_alarm_call()?;
+        self.clock.charge_reads(&self.memory, 0);
+        Some(self.alarms.emulate(&call, &self.memory, &self.clock, clock_of))
     }
 
     /// Returns how often a timerfd has expired since the program last read from it.
@@ -186,22 +214,102 @@ impl VirtualEnvironment {
         ticks.and_then(|ticks| ticks.trim().parse().ok()).unwrap_or_default()
     }
 
-    /// Resets virtual time to 0 without changing what the clocks show. Returns the time before the reset.
-    pub(super) fn rebase(&mut self) -> u64 {
-        let elapsed = self.clock.rebase();
+    /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
+    pub(super) fn rebase(&mut self, elapsed: u64) {
+        self.clock.rebase(elapsed);
         self.alarms.rebase(elapsed);
-        elapsed
     }
 
-    /// Advances the clock by the cost of the program's clock reads. No thread may be running.
-    pub(super) fn charge_clock_reads(&mut self) {
+    /// Advances the clock to `now`, unless reads have moved it further.
+    pub(super) fn advance_to(&mut self, now: u64) {
+        self.clock.charge_reads(&self.memory, 0);
         // This fails only if the process has ended.
-        _ = self.clock.charge_reads(&self.memory, 0);
+        _ = self.clock.set(&self.memory, now.max(self.clock.now()));
     }
 
-    /// Advances the clock to `now`.
-    pub(super) fn advance_to(&mut self, now: u64) -> io::Result<()> {
-        self.clock.set(&self.memory, now)
+    /// Returns the deadline of a system call that starts now, in virtual time.
+    pub(super) fn deadline_of(&mut self, call: &Syscall) -> Option<u64> {
+        let deadline = match call.timeout(&self.memory) {
+            SyscallTimeout::None => return None,
+            SyscallTimeout::After(nanos) => {
+                self.clock.charge_reads(&self.memory, 0);
+                self.clock.now().saturating_add(nanos)
+            }
+            SyscallTimeout::At(clock, nanos) => {
+                self.clock.to_virtual_time(clock, nanos).max(self.clock.now())
+            }
+        };
+        Some(deadline.saturating_add(TIMER_SLACK))
+    }
+
+    /// Returns the rest of a timeout with this deadline, in nanoseconds.
+    pub(super) fn time_until(&self, deadline: u64) -> u64 {
+        deadline.saturating_sub(self.clock.now() + TIMER_SLACK)
+    }
+
+    /// Returns the path of an open file, or a name such as `pipe:[7]`.
+    pub(super) fn file_name(&self, fd: u64) -> Option<String> {
+        let path = std::fs::read_link(format!("/proc/{}/fd/{}", self.pid, fd as i32)).ok()?;
+        path.into_os_string().into_string().ok()
+    }
+
+    /// Returns whether a call may return random numbers that depend on the seed.
+    pub(super) fn draws_random(&self, call: &Syscall) -> bool {
+        call.returns_random()
+            || (call.is_read()
+                && self.file_name(call.arguments[0]).is_some_and(|name| {
+                    name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/")
+                }))
+    }
+
+    /// Carries out a read of /dev/urandom or /dev/random, and returns its result.
+    pub(super) fn read_random(&mut self, call: &Syscall) -> i64 {
+        let [_, address, count, ..] = call.arguments;
+        let buffers = match call.number {
+            libc::SYS_read | libc::SYS_pread64 => vec![[address, count]],
+            _ => self.memory.read_buffers(address, count).unwrap_or_default(),
+        };
+        self.may_compute_seed = true;
+        let mut total = 0;
+        for [address, length] in buffers {
+            let bytes = random_bytes(length.min(MAX_RANDOM_BYTES), &mut self.rng);
+            if self.memory.write(address, &bytes).is_err() {
+                return (-libc::EFAULT).into();
+            }
+            total += bytes.len() as i64;
+        }
+        total
+    }
+
+    /// Makes `std::random_device` of C++ call getrandom(2) instead of the instruction RDRAND, if this call of mmap(2) has mapped its code.
+    pub(super) fn on_code_mapped(&self, call: &Syscall, address: i64) {
+        // push rax; mov rdi, rsp; mov esi, 4; xor edx, edx; mov eax, SYS_getrandom; syscall; pop rax; ret
+        const CODE: &[u8] = b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
+        let [_, length, _, _, fd, start] = call.arguments;
+        if let Ok(address) = u64::try_from(address)
+            && let Some(path) = self.file_name(fd).filter(|path| path.contains("/libstdc++.so"))
+            && let Ok(library) = std::fs::read(path)
+            && let Some(offset) = ElfImage(library).find_function("_ZNSt13random_device9_M_getvalEv")
+            && (start..start + length).contains(&offset)
+        {
+            _ = self.memory.write(address + offset - start, CODE);
+        }
+    }
+
+    /// Carries out the instruction RDTSC or RDTSCP, if a thread has stopped at one. The counter runs at 1 GHz of virtual time.
+    pub(super) fn emulate_rdtsc(&mut self, tracee: Tracee) -> bool {
+        let Some(mut registers) = tracee.registers() else { return false };
+        match self.memory.read(registers.rip, 3).as_deref() {
+            Ok([0x0f, 0x31, _]) => registers.rip += 2,
+            Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
+            _ => return false,
+        }
+        self.rdtsc_count += 1;
+        self.clock.charge_reads(&self.memory, 1);
+        let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
+        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+        tracee.set_registers(registers);
+        true
     }
 
     /// Carries out a system call, and returns its result. Returns `None` if the call does not concern the environment.
@@ -219,7 +327,7 @@ impl VirtualEnvironment {
         };
         let reads_clock = !matches!(request?, EnvironmentRequest::Pid | EnvironmentRequest::Random { .. });
         if reads_clock {
-            _ = self.clock.charge_reads(&self.memory, 1);
+            self.clock.charge_reads(&self.memory, 1);
         }
         let result = match request? {
             EnvironmentRequest::Pid if !self.may_compute_seed => return None,
@@ -241,17 +349,11 @@ impl VirtualEnvironment {
                     self.awaits_ruby_salt &= is_for_malloc;
                     bytes
                 };
-                self.memory.write(address, &bytes).map(|()| length.cast_signed())
+                self.memory.write(address, &bytes).map(|()| bytes.len() as i64)
             }
+            EnvironmentRequest::Time { address: 0, .. } => Ok(0),
             EnvironmentRequest::Time { clock, address, unit } => {
-                let nanos = self.clock.read(clock);
-                let (seconds, fraction) = (nanos / 1_000_000_000, nanos % 1_000_000_000 / unit);
-                let result = if address == 0 {
-                    Ok(())
-                } else {
-                    self.memory.write_words(address, &[seconds, fraction])
-                };
-                result.map(|()| 0)
+                self.memory.write_nanos(address, self.clock.read(clock), unit).map(|()| 0)
             }
             EnvironmentRequest::Seconds { clock, address } => {
                 let seconds = self.clock.read(clock) / 1_000_000_000;

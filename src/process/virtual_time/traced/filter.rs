@@ -4,42 +4,51 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use nix::libc::{SYS_mmap, SYS_write};
 use nix::sys::personality::{self, Persona};
+use rustix::process::{TimeStampCounterReadability, set_time_stamp_counter_readability};
+use seccompiler::SeccompCmpArgLen::{Dword, Qword};
 use seccompiler::{
-    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule,
-    TargetArch, apply_filter,
+    BpfProgram, SeccompAction, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch,
+    apply_filter,
 };
 
-use super::calls::{PID_CALLS, SCHEDULER_CALLS, trapped_calls};
+use super::calls::{ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, PID_CALLS};
 use super::environment::FIRST_VIRTUAL_PID;
+use crate::process::virtual_time::caveat::Caveat;
 
-/// Makes this process stop for its tracer at system calls that ask for the time, random numbers or its process id. Also turns off the
-/// randomization of memory addresses for the program that it executes, because some programs sort by address.
+/// Makes this process stop for its tracer at system calls that wait, or ask for the time or random numbers, and at the instruction RDTSC.
+/// Also turns off the randomization of memory addresses for the program that it executes, because some programs sort by address.
 ///
 /// # Errors
-/// If the system refuses the filter or the fixed memory addresses. [`sandbox_warning`] later returns a warning with the consequences.
+/// If the system refuses the filter. [`sandbox_caveat`] later finds out what the system has refused.
 pub(in crate::process) fn trap_environment_calls() -> io::Result<()> {
-    let aslr_result =
-        personality::get().and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE));
-    install_filter()?;
-    aslr_result?;
-    Ok(())
+    _ = personality::get().and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE));
+    _ = set_time_stamp_counter_readability(TimeStampCounterReadability::RaiseSIGSEGV);
+    install_filter().map_err(io::Error::other)
 }
 
-fn install_filter() -> io::Result<()> {
-    // Process ids that the simulator has invented must be translated before the kernel sees them.
-    let is_virtual_pid =
-        SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID);
-    let is_virtual_pid =
-        SeccompRule::new(vec![is_virtual_pid.map_err(io::Error::other)?]).map_err(io::Error::other)?;
-    let pid_rules = PID_CALLS.iter().map(|number| (*number, vec![is_virtual_pid.clone()]));
-    let filter = build_filter(trapped_calls().map(|number| (number, Vec::new())).chain(pid_rules))?;
-    apply_filter(&filter).map_err(io::Error::other)
+/// Installs the filter for the calls of [`Syscall::is_trapped`](super::calls::Syscall::is_trapped).
+fn install_filter() -> Result<(), seccompiler::Error> {
+    let only_if = |argument, length, comparison, value| {
+        SeccompRule::new(vec![SeccompCondition::new(argument, length, comparison, value)?])
+            .map(|rule| vec![rule])
+    };
+    let mut rules = BTreeMap::new();
+    for number in PID_CALLS {
+        // Process ids that the simulator has invented must be translated before the kernel sees them.
+        rules.insert(*number, only_if(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
+    }
+    rules.insert(SYS_write, only_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
+    rules.insert(SYS_mmap, only_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
+    rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
+    let filter =
+        SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64)?;
+    apply_filter(&BpfProgram::try_from(filter)?)
 }
 
-/// Returns a warning if the system refused the seccomp filter or the fixed memory addresses. The text continues a sentence that begins with the
-/// program's name.
-pub(super) fn sandbox_warning(pid: i32) -> Option<&'static str> {
+/// Returns whether the system has refused the seccomp filter or the fixed memory addresses for a process.
+pub(super) fn sandbox_caveat(pid: i32) -> Option<Caveat> {
     let read_proc = |process: &str, name: &str| std::fs::read_to_string(format!("/proc/{process}/{name}"));
     let pid = pid.to_string();
     // The number of filters includes those of a container. Older kernels do not report this number.
@@ -49,43 +58,9 @@ pub(super) fn sandbox_warning(pid: i32) -> Option<&'static str> {
         count.trim().parse::<u32>().ok()
     };
     if filter_count(&pid).is_some_and(|count| Some(count) == filter_count("self")) {
-        return Some(NO_SECCOMP_WARNING);
+        return Some(Caveat::NoSeccomp);
     }
     let persona = read_proc(&pid, "personality").ok()?;
     let persona = u32::from_str_radix(persona.trim(), 16).ok()?;
-    (persona & Persona::ADDR_NO_RANDOMIZE.bits().cast_unsigned() == 0).then_some(ASLR_WARNING)
-}
-
-/// Warning if the system refuses seccomp(2).
-const NO_SECCOMP_WARNING: &str = "uses real random numbers, because this system or its container forbids seccomp filters; everything that depends \
-                           on them differs from run to run";
-
-/// Warning if the system refuses personality(2).
-const ASLR_WARNING: &str = "has its memory at random addresses, because this system or its container forbids the system call \
-                                `personality`; everything that depends on addresses differs from run to run, such as the order of a set \
-                                of objects; allow the call (in Docker: --security-opt seccomp=unconfined), or sort what the node sends";
-
-/// Returns the filter for a program whose threads are [scheduled](super::scheduler), as the bytes to write to `address`: a header with the
-/// position and length, then the instructions (`struct sock_fprog`, `struct sock_filter`).
-///
-/// # Errors
-/// If the filter cannot be compiled, which does not happen for this fixed list.
-pub(super) fn scheduler_filter(address: u64) -> io::Result<Vec<u8>> {
-    const HEADER: u64 = 16;
-    let filter = build_filter(SCHEDULER_CALLS.map(|number| (number, Vec::new())))?;
-    let header = [filter.len() as u64, address + HEADER].map(u64::to_le_bytes).concat();
-    let instructions = filter.iter().flat_map(|op| {
-        let [low, high] = op.code.to_le_bytes();
-        let [first, second, third, fourth] = op.k.to_le_bytes();
-        [low, high, op.jt, op.jf, first, second, third, fourth]
-    });
-    Ok(header.into_iter().chain(instructions).collect())
-}
-
-/// Builds a filter that stops a process at these system calls. If a system call has rules, it stops the process only if its arguments match
-/// one of the rules.
-fn build_filter(calls: impl IntoIterator<Item = (i64, Vec<SeccompRule>)>) -> io::Result<BpfProgram> {
-    let calls = calls.into_iter().collect::<BTreeMap<_, _>>();
-    let filter = SeccompFilter::new(calls, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64);
-    BpfProgram::try_from(filter.map_err(io::Error::other)?).map_err(io::Error::other)
+    (persona & Persona::ADDR_NO_RANDOMIZE.bits().cast_unsigned() == 0).then_some(Caveat::RandomAddresses)
 }

@@ -1,4 +1,4 @@
-//! Futexes of a process: the queue of waiting threads for each futex, and the selection of the threads that a system call wakes.
+//! Futexes of a node: the queue of waiting threads for each futex, and the selection of the threads that a system call wakes.
 //!
 //! Follows futex(2) and `kernel/futex/` in Linux. Operations with priority inheritance are left to the kernel. This module does not stop or
 //! resume threads.
@@ -10,8 +10,9 @@ use super::calls::Syscall;
 /// A word in memory at which threads wait. As in the kernel, a private and a shared futex at the same address are different.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Futex {
+    pub(super) pid: i32,
     pub(super) address: u64,
-    is_shared: bool,
+    pub(super) is_shared: bool,
 }
 
 /// What a futex call does.
@@ -40,19 +41,19 @@ pub(super) const MATCH_ANY: u32 = u32::MAX;
 impl FutexOp {
     /// Decodes a futex call. Returns `None` for calls that are left to the kernel: those with priority inheritance, and those with invalid
     /// arguments.
-    pub(super) fn decode(call: &Syscall) -> Option<(Futex, FutexOp)> {
-        if !call.is_futex() {
+    pub(super) fn decode(pid: i32, call: &Syscall) -> Option<(Futex, FutexOp)> {
+        if call.number != nix::libc::SYS_futex {
             return None;
         }
-        let [address, operation, value, fourth, second, third] = call.arguments();
+        let [address, operation, value, fourth, second, third] = call.arguments;
         let is_shared = operation & PRIVATE == 0;
         let (value, fourth, third) = (value as u32, fourth as u32, third as u32);
-        let other = Futex { address: second, is_shared };
+        let other = Futex { pid, address: second, is_shared };
         // The kernel wakes one thread even if the count is 0.
         let count = value.cast_signed().max(1).cast_unsigned();
         let is_valid = value.cast_signed() >= 0 && fourth.cast_signed() >= 0;
         let requeue = |expected| FutexOp::Requeue { wake: value, requeue: fourth, to: other, expected };
-        let operation = match operation & !(PRIVATE | CLOCK_REALTIME) {
+        let operation = match u64::from(operation as u32) & !(PRIVATE | CLOCK_REALTIME) {
             0 => FutexOp::Wait { value, mask: MATCH_ANY },
             1 => FutexOp::Wake { count, mask: MATCH_ANY },
             3 if is_valid => requeue(None),
@@ -65,7 +66,7 @@ impl FutexOp {
             10 if third != 0 => FutexOp::Wake { count, mask: third },
             _ => return None,
         };
-        Some((Futex { address, is_shared }, operation))
+        Some((Futex { pid, address, is_shared }, operation))
     }
 }
 
@@ -157,10 +158,10 @@ impl Futexes {
 
     /// Removes and returns the threads at shared futexes whose word has changed. When a thread ends, the kernel itself changes such words
     /// and wakes the threads that join it, and those that wait for a robust mutex that it held.
-    pub(super) fn wake_changed(&mut self, read_word: impl Fn(u64) -> Option<u32>) -> Vec<i32> {
+    pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<i32> {
         let shared = self.queues.iter().filter(|(futex, _)| futex.is_shared);
         let waiters = shared.flat_map(|(futex, queue)| queue.iter().map(move |waiter| (futex, waiter)));
-        let changed = waiters.filter(|(futex, waiter)| read_word(futex.address) != Some(waiter.value));
+        let changed = waiters.filter(|(futex, waiter)| read_word(futex) != Some(waiter.value));
         let woken: Vec<i32> = changed.map(|(_, waiter)| waiter.thread).collect();
         woken.iter().for_each(|thread| self.remove(*thread));
         woken
@@ -180,8 +181,8 @@ impl Futexes {
 mod tests {
     use super::*;
 
-    const FIRST: Futex = Futex { address: 64, is_shared: false };
-    const SECOND: Futex = Futex { address: 128, is_shared: false };
+    const FIRST: Futex = Futex { pid: 1, address: 64, is_shared: false };
+    const SECOND: Futex = Futex { pid: 1, address: 128, is_shared: false };
 
     fn futexes(threads: &[i32]) -> Futexes {
         let mut futexes = Futexes::default();

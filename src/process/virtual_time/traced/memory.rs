@@ -34,6 +34,27 @@ impl Memory {
         self.write(address, &bytes)
     }
 
+    pub(super) fn read_words(&self, address: u64, count: usize) -> io::Result<Vec<u64>> {
+        Ok(self
+            .read(address, 8 * count)?
+            .as_chunks()
+            .0
+            .iter()
+            .map(|word| u64::from_le_bytes(*word))
+            .collect())
+    }
+
+    /// Reads an array of `struct iovec`: the address and the length of each buffer.
+    pub(super) fn read_buffers(&self, address: u64, count: u64) -> io::Result<Vec<[u64; 2]>> {
+        const IOV_MAX: u64 = 1_024;
+        Ok(self.read_words(address, 2 * count.min(IOV_MAX) as usize)?.as_chunks().0.to_vec())
+    }
+
+    /// Writes a time in the form that [`read_nanos`](Memory::read_nanos) reads.
+    pub(super) fn write_nanos(&self, address: u64, nanos: u64, unit: u64) -> io::Result<()> {
+        self.write_words(address, &[nanos / 1_000_000_000, nanos % 1_000_000_000 / unit])
+    }
+
     /// Reads a time of two words, and returns it in nanoseconds. The first word has seconds, the second a fraction in units of `unit`
     /// nanoseconds.
     pub(super) fn read_nanos(&self, address: u64, unit: u64) -> Option<u64> {

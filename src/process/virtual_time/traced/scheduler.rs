@@ -1,211 +1,243 @@
-//! Decides which thread of a program with many threads runs next. One thread runs at a time, and the order is deterministic.
+//! Decides which thread of a node runs next. This module keeps the queues; it makes no system call.
 //!
-//! The kernel's order would differ from run to run, and each check of a sleeping thread costs several reads under /proc. So the simulator
-//! answers the system calls with which threads sleep or wait for each other. A waiting thread stays stopped at its system call (it is
-//! parked), and costs nothing until its deadline or until it is woken. Waits for anything outside of the process, such as input, are left
-//! to the kernel.
-//!
-//! This module does not know ptrace. The [tracer](super::tracer) asks the scheduler what to do with a thread, and which thread to resume.
+//! Ready threads run in the order in which they became ready. When none is left, threads that were blocked in the kernel try their calls
+//! again, the oldest first, if anything has happened since their last attempt.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use nix::sys::signal::Signal;
-
 use super::calls::Syscall;
-use super::environment::VirtualEnvironment;
-use super::futex::{Futex, FutexOp, Futexes, MATCH_ANY};
-use super::tracer::ThreadKey;
-use super::waits::call_deadline;
+use super::futex::Futexes;
+use super::polling::PollHistory;
+use super::tracee::Tracee;
 
-/// The parked threads of a process, which the simulator keeps stopped. Each of them is waiting or ready to run.
+/// The number of a thread in the order of creation. Unlike the kernel's ids, it is the same in every run.
+pub(super) type ThreadId = i32;
+
+/// The threads of all processes of a node.
 #[derive(Debug, Default)]
 pub(super) struct Scheduler {
-    futexes: Futexes,
-    waiting: BTreeMap<i32, ParkedWait>,
-    deadlines: BTreeSet<Deadline>,
-    ready: VecDeque<(i32, Resume)>,
+    /// The node's time, in nanoseconds.
+    pub(super) now: u64,
+    pub(super) threads: BTreeMap<ThreadId, Thread>,
+    pub(super) futexes: Futexes,
+    next_id: ThreadId,
+    ready: VecDeque<(ThreadId, Action)>,
+    deadlines: BTreeSet<(u64, ThreadId)>,
+    /// Threads that wait with [`WaitKind::Blocked`], with the epoch of their last attempt.
+    blocked: BTreeMap<ThreadId, u64>,
+    /// Increases with everything that may unblock a thread.
+    epoch: u64,
+    /// Polling threads that sleep for longer than they asked for, with the deadlines that they asked for.
+    oversleeping: BTreeMap<ThreadId, u64>,
+    last_input: u64,
+    /// Whether any thread has overslept.
+    pub(super) has_overslept: bool,
 }
 
-/// A waiting thread.
+#[derive(Debug)]
+pub(super) struct Thread {
+    pub(super) tracee: Tracee,
+    pub(super) pid: i32,
+    /// The system call that the thread has begun and that may block.
+    pub(super) pending: Option<PendingCall>,
+    /// Whether the thread stops at its next system call even if the filter does not trap it.
+    pub(super) stops_at_call: bool,
+    pub(super) polls: PollHistory,
+    /// What the thread waits for, and until when.
+    pub(super) wait: Option<(WaitKind, Option<u64>)>,
+}
+
+/// A system call that has not returned yet.
 #[derive(Clone, Copy, Debug)]
-struct ParkedWait {
-    thread: ThreadKey,
-    deadline: Option<u64>,
-    /// Result of the thread's system call if the wait ends at its deadline.
-    result: i64,
+pub(super) struct PendingCall {
+    pub(super) call: Syscall,
+    pub(super) deadline: Option<u64>,
+    /// Number of bytes that earlier attempts have transferred.
+    pub(super) transferred: u64,
+    /// Whether the thread has already waited for this call.
+    pub(super) has_waited: bool,
 }
 
-/// The end of a thread's wait in virtual time. If two waits end at the same instant, the older thread comes first.
-type Deadline = (u64, ThreadKey);
-
-/// How a stopped thread is resumed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Resume {
-    /// The thread continues without a change.
-    Unchanged,
-    /// The thread is new, and continues from the stop before its first instruction.
-    Begin,
-    /// The thread's system call returns this result.
-    Return(i64),
+pub(super) enum WaitKind {
+    /// A sleep or a futex. The simulator knows when these end.
+    Parked,
+    /// Anything else that would block. Only another attempt shows whether it is over.
+    Blocked,
+    /// A sleep that the thread did not ask for.
+    Throttled,
+    /// The exec or the exit of this process.
+    Process(i32),
+}
+
+/// What happens next to a stopped thread.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    /// The thread runs until its next stop.
+    Continue,
     /// The thread receives this signal.
-    Signal(Signal),
-}
-
-/// What to do with a system call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SyscallAction {
-    /// The kernel carries out the system call.
-    Kernel,
-    /// The system call is skipped, and returns this result.
+    Deliver(i32),
+    /// The system call returns this result.
     Return(i64),
-    /// The thread is parked: it stays stopped until the scheduler resumes it.
-    Park,
+    /// The kernel carries out the system call, unless it would block.
+    Attempt,
+    /// The system call returns as after its timeout.
+    TimeOut,
+    /// The thread waits, has yielded or has ended. Another one runs.
+    Switch,
 }
-
-/// Error results of system calls.
-const EAGAIN: i64 = -11;
-const ETIMEDOUT: i64 = -110;
 
 impl Scheduler {
-    /// Whether the scheduler can end this system call, which is so for sleeps and futex waits.
-    pub(super) fn can_handle(call: &Syscall) -> bool {
-        call.is_sleep() || matches!(FutexOp::decode(call), Some((_, FutexOp::Wait { .. })))
-    }
-
-    /// Decides what to do with a system call that a thread is about to make.
-    pub(super) fn on_syscall(
-        &mut self,
-        thread: ThreadKey,
-        call: &Syscall,
-        environment: &VirtualEnvironment,
-    ) -> SyscallAction {
-        if call.is_sleep() {
-            // If the address of the time is invalid, the kernel returns an error.
-            let Some(deadline) = call_deadline(call, environment) else { return SyscallAction::Kernel };
-            self.park(thread, call, Some(deadline));
-            return SyscallAction::Park;
-        }
-        if call.is_yield() {
-            // If no parked thread is ready, the kernel may run a thread that is not parked.
-            if self.ready.is_empty() {
-                return SyscallAction::Kernel;
-            }
-            self.ready.push_back((thread.1, Resume::Return(0)));
-            return SyscallAction::Park;
-        }
-        let Some((futex, operation)) = FutexOp::decode(call) else { return SyscallAction::Kernel };
-        let word = |address| environment.memory.read_u32(address);
-        let woken = match operation {
-            FutexOp::Wait { value, .. } => {
-                return match word(futex.address) {
-                    None => SyscallAction::Kernel,
-                    Some(word) if word != value => SyscallAction::Return(EAGAIN),
-                    Some(_) => {
-                        self.park(thread, call, call_deadline(call, environment));
-                        SyscallAction::Park
-                    }
-                };
-            }
-            FutexOp::Wake { count, mask } => self.wake(futex, count, mask),
-            FutexOp::Requeue { expected: Some(expected), .. } if word(futex.address) != Some(expected) => 0,
-            FutexOp::Requeue { wake, requeue, to, .. } => {
-                self.wake(futex, wake, MATCH_ANY) + self.futexes.requeue(futex, requeue, to)
-            }
-            FutexOp::WakeAndChange { wake, wake_other, other, change } => {
-                let Some((changed, wakes)) = word(other.address).map(|word| change.apply(word)) else {
-                    return SyscallAction::Kernel;
-                };
-                // Reading and writing the word need not be atomic, because no other thread is running.
-                if environment.memory.write(other.address, &changed.to_le_bytes()).is_err() {
-                    return SyscallAction::Kernel;
-                }
-                let woken = self.wake(futex, wake, MATCH_ANY);
-                let others = if wakes { self.wake(other, wake_other, MATCH_ANY) } else { 0 };
-                return SyscallAction::Return((woken + others) as i64);
-            }
+    /// Adds a thread, which is ready.
+    pub(super) fn add(&mut self, tracee: Tracee, pid: i32) {
+        let thread = Thread {
+            tracee,
+            pid,
+            pending: None,
+            stops_at_call: false,
+            polls: PollHistory::default(),
+            wait: None,
         };
-        // If no parked thread was woken, the kernel makes the call: threads may be waiting in the kernel, and the kernel reports invalid
-        // arguments.
-        if woken == 0 { SyscallAction::Kernel } else { SyscallAction::Return(woken as i64) }
+        self.threads.insert(self.next_id, thread);
+        self.ready.push_back((self.next_id, Action::Continue));
+        self.next_id += 1;
     }
 
-    /// Parks a thread that waits in this system call, which is a sleep or a futex wait.
-    pub(super) fn park(&mut self, thread: ThreadKey, call: &Syscall, deadline: Option<u64>) {
-        let mut result = 0;
-        if let Some((futex, FutexOp::Wait { value, mask })) = FutexOp::decode(call) {
-            self.futexes.add(thread.1, futex, value, mask);
-            result = ETIMEDOUT;
+    pub(super) fn remove(&mut self, id: ThreadId) {
+        self.end_wait(id);
+        self.threads.remove(&id);
+        self.ready.retain(|(other, _)| *other != id);
+        self.retry_blocked();
+    }
+
+    pub(super) fn thread(&mut self, id: ThreadId) -> &mut Thread {
+        self.threads.get_mut(&id).expect("threads that have ended are in no queue")
+    }
+
+    /// Returns the threads that match, the oldest first.
+    pub(super) fn select(&self, matches: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
+        self.threads.iter().filter(|(_, thread)| matches(thread)).map(|(id, _)| *id).collect()
+    }
+
+    pub(super) fn has_ready(&self) -> bool {
+        !self.ready.is_empty()
+    }
+
+    /// Returns the thread that runs next.
+    pub(super) fn take_next(&mut self) -> Option<(ThreadId, Action)> {
+        if self.ready.is_empty() {
+            self.queue_retry(|_| true);
         }
-        self.deadlines.extend(deadline.map(|deadline| (deadline, thread)));
-        self.waiting.insert(thread.1, ParkedWait { thread, deadline, result });
-    }
-
-    /// Queues a thread to be resumed.
-    pub(super) fn add_ready(&mut self, thread: i32, resume: Resume) {
-        self.remove_wait(thread);
-        self.ready.push_back((thread, resume));
-    }
-
-    /// Removes the next thread to resume, and returns it.
-    pub(super) fn take_next(&mut self) -> Option<(i32, Resume)> {
         self.ready.pop_front()
     }
 
-    /// Removes a thread that has ended.
-    pub(super) fn remove(&mut self, thread: i32) {
-        self.remove_wait(thread);
-        self.ready.retain(|(id, _)| *id != thread);
+    /// Queues a blocked thread whose call matches and may succeed now. Returns whether there is one.
+    pub(super) fn queue_retry(&mut self, matches: fn(&Syscall) -> bool) -> bool {
+        let has_match = |id| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
+        let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && has_match(*id))
+        else {
+            return false;
+        };
+        self.wake(*id, Action::Continue);
+        true
     }
 
-    /// Wakes threads that the kernel would have woken when another thread ended.
-    pub(super) fn wake_after_exit(&mut self, environment: &VirtualEnvironment) {
-        let woken = self.futexes.wake_changed(|address| environment.memory.read_u32(address));
-        self.make_ready(woken);
+    /// Lets all other threads run before this one goes on with `action`.
+    pub(super) fn yield_to_others(&mut self, id: ThreadId, action: Action) -> Action {
+        while self.queue_retry(|_| true) {}
+        self.ready.push_back((id, action));
+        Action::Switch
     }
 
-    /// Returns the earliest deadline.
-    pub(super) fn first_deadline(&self) -> Option<Deadline> {
+    pub(super) fn wake(&mut self, id: ThreadId, action: Action) {
+        self.end_wait(id);
+        self.ready.push_back((id, action));
+    }
+
+    /// Lets a thread wait for its pending call.
+    pub(super) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
+        let now = self.now;
+        let thread = self.thread(id);
+        let pending = thread.pending.as_mut().expect("the thread has begun a call");
+        let deadline = pending.deadline;
+        if !std::mem::replace(&mut pending.has_waited, true) {
+            thread.polls.count_wait(&pending.call, deadline.map(|deadline| deadline.saturating_sub(now)));
+        }
+        self.wait(id, kind, deadline)
+    }
+
+    pub(super) fn wait(&mut self, id: ThreadId, kind: WaitKind, mut deadline: Option<u64>) -> Action {
+        if let Some(deadline) = &mut deadline {
+            let idle_time = self.now - self.last_input;
+            let oversleep = self.thread(id).polls.oversleep(idle_time);
+            if oversleep > 0 {
+                self.oversleeping.insert(id, *deadline);
+                self.has_overslept = true;
+                *deadline = deadline.saturating_add(oversleep);
+            }
+            self.deadlines.insert((*deadline, id));
+        }
+        if kind == WaitKind::Blocked {
+            self.blocked.insert(id, self.epoch);
+        }
+        self.thread(id).wait = Some((kind, deadline));
+        Action::Switch
+    }
+
+    fn end_wait(&mut self, id: ThreadId) {
+        let Some((kind, deadline)) = self.thread(id).wait.take() else { return };
+        if let Some(deadline) = deadline {
+            self.deadlines.remove(&(deadline, id));
+            self.oversleeping.remove(&id);
+        }
+        match kind {
+            WaitKind::Parked => self.futexes.remove(id),
+            WaitKind::Blocked => _ = self.blocked.remove(&id),
+            WaitKind::Throttled | WaitKind::Process(_) => {}
+        }
+    }
+
+    /// Records that blocked calls may succeed now.
+    pub(super) fn retry_blocked(&mut self) {
+        self.epoch += 1;
+    }
+
+    /// Records new input. Polling threads see it no later than they would have without oversleeping.
+    pub(super) fn on_input(&mut self) {
+        self.retry_blocked();
+        self.last_input = self.now;
+        while let Some((id, requested)) = self.oversleeping.pop_first() {
+            if let Some((_, Some(deadline))) = &mut self.thread(id).wait {
+                let late = std::mem::replace(deadline, requested);
+                self.deadlines.remove(&(late, id));
+                self.deadlines.insert((requested, id));
+            }
+        }
+    }
+
+    /// Returns whether a thread may be waiting for a line on stdin, or polling for one.
+    pub(super) fn awaits_input(&self) -> bool {
+        let is_reading = |thread: &Thread| thread.pending.is_some_and(|pending| pending.call.reads_input());
+        self.threads.values().any(|thread| is_reading(thread) || thread.polls.is_polling())
+    }
+
+    /// Returns the earliest deadline with its thread. At the same instant the older thread comes first.
+    pub(super) fn first_deadline(&self) -> Option<(u64, ThreadId)> {
         self.deadlines.first().copied()
     }
 
-    /// Ends the wait of a thread at its deadline. Returns whether the thread was waiting.
-    pub(super) fn time_out(&mut self, thread: i32) -> bool {
-        let wait = self.remove_wait(thread);
-        self.ready.extend(wait.map(|ParkedWait { result, .. }| (thread, Resume::Return(result))));
-        wait.is_some()
-    }
-
-    /// Returns the deadline of a waiting thread, if it has one.
-    pub(super) fn deadline(&self, thread: i32) -> Option<u64> {
-        self.waiting.get(&thread)?.deadline
-    }
-
-    pub(super) fn is_waiting(&self, thread: i32) -> bool {
-        self.waiting.contains_key(&thread)
-    }
-
-    /// Returns all waiting threads, oldest first.
-    pub(super) fn waiting(&self) -> Vec<i32> {
-        let mut threads: Vec<ThreadKey> = self.waiting.values().map(|wait| wait.thread).collect();
-        threads.sort_unstable();
-        threads.into_iter().map(|(_, thread)| thread).collect()
-    }
-
-    fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> usize {
-        let woken = self.futexes.wake(futex, count, mask);
-        self.make_ready(woken)
-    }
-
-    fn make_ready(&mut self, threads: Vec<i32>) -> usize {
-        let count = threads.len();
-        threads.into_iter().for_each(|thread| self.add_ready(thread, Resume::Return(0)));
-        count
-    }
-
-    fn remove_wait(&mut self, thread: i32) -> Option<ParkedWait> {
-        let wait = self.waiting.remove(&thread)?;
-        self.futexes.remove(thread);
-        wait.deadline.map(|deadline| self.deadlines.remove(&(deadline, wait.thread)));
-        Some(wait)
+    /// Resets the time to 0, and moves all deadlines with it.
+    pub(super) fn restart_time(&mut self) {
+        self.on_input();
+        let elapsed = std::mem::take(&mut self.now);
+        self.last_input = 0;
+        self.deadlines.clear();
+        for (id, thread) in &mut self.threads {
+            if let Some((_, Some(deadline))) = &mut thread.wait {
+                *deadline = deadline.saturating_sub(elapsed);
+                self.deadlines.insert((*deadline, *id));
+                thread.pending.iter_mut().for_each(|pending| pending.deadline = Some(*deadline));
+            }
+        }
     }
 }

@@ -11,25 +11,13 @@ pub(super) enum Recipient {
 /// Signals without effect unless the program handles them. In this order: SIGCHLD, SIGCONT, SIGURG, SIGWINCH.
 const IGNORED_BY_DEFAULT: u64 = bit(17) | bit(18) | bit(23) | bit(28);
 
-const fn bit(signal: u32) -> u64 {
+const fn bit(signal: i32) -> u64 {
     1 << (signal - 1)
-}
-
-/// Whether a pending signal would interrupt the system call that a thread is stopped at.
-pub(super) fn is_interrupted(pid: i32, thread: i32) -> bool {
-    let status = std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/status"));
-    status.is_ok_and(|status| Signals::parse(&status).would_interrupt())
-}
-
-/// Whether the main thread of a process blocks this signal.
-pub(super) fn is_blocked(pid: i32, signal: u32) -> bool {
-    let status = std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/status"));
-    status.is_ok_and(|status| Signals::parse(&status).blocked & bit(signal) != 0)
 }
 
 /// Signal sets of a thread, with one bit for each signal.
 #[derive(Clone, Copy, Debug, Default)]
-struct Signals {
+pub(super) struct Signals {
     pending: u64,
     blocked: u64,
     ignored: u64,
@@ -37,10 +25,15 @@ struct Signals {
 }
 
 impl Signals {
+    pub(super) fn of_thread(thread: i32) -> Signals {
+        Signals::parse(&std::fs::read_to_string(format!("/proc/{thread}/status")).unwrap_or_default())
+    }
+
     /// Parses the content of /proc/PID/task/TID/status (proc_pid_status(5)).
     fn parse(status: &str) -> Signals {
         let set = |name: &str| {
-            let set = status.lines().find_map(|line| line.strip_prefix(name));
+            let start = memchr::memmem::find(status.as_bytes(), name.as_bytes());
+            let set = start.and_then(|start| status[start + name.len()..].lines().next());
             set.and_then(|set| u64::from_str_radix(set.trim(), 16).ok()).unwrap_or_default()
         };
         Signals {
@@ -51,8 +44,22 @@ impl Signals {
         }
     }
 
-    fn would_interrupt(self) -> bool {
-        let ignored = self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
+    pub(super) fn has_pending(self) -> bool {
+        self.pending & !bit(nix::libc::SIGSTOP) != 0
+    }
+
+    pub(super) fn is_blocked(self, signal: i32) -> bool {
+        self.blocked & bit(signal) != 0
+    }
+
+    pub(super) fn is_caught(self, signal: i32) -> bool {
+        self.caught & bit(signal) != 0
+    }
+
+    /// Returns whether a pending signal would interrupt a system call.
+    pub(super) fn would_interrupt(self) -> bool {
+        // SIGSTOP comes from the watchdog.
+        let ignored = bit(nix::libc::SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
         self.pending & !self.blocked & !ignored != 0
     }
 }

@@ -1,12 +1,12 @@
 //! The virtual clock of a process. Programs read the time with functions that the kernel maps into each process (the vDSO). The simulator
 //! overwrites these functions with code that returns the virtual time.
 //!
-//! The clock stands still while a program handles an input, however long that takes. Otherwise a run would depend on the speed of the
-//! machine. Only a program that waits in a loop until the clock has moved needs more: the functions count how often they are called, and
-//! after [`FREE_READS`] reads for one input each further read takes [`READ_TIME`].
+//! Computing takes no time, because a run must not depend on the speed of the machine. Each read of the clock takes [`READ_TIME`], so that
+//! a loop that waits for the clock ends.
 
 use std::io;
 
+use super::elf::ElfImage;
 use super::memory::Memory;
 
 /// Start of virtual time on a program's monotonic clock, in nanoseconds. The value is about three years, which is longer than machines
@@ -17,12 +17,11 @@ const MONOTONIC_START: u64 = 100_000_000 * 1_000_000_000;
 /// seconds still fits into 32 bits.
 const WALL_START: u64 = 2_114_380_800 * 1_000_000_000;
 
-/// Number of times that a program can read the clock for one input before the clock moves. Runtimes with many threads read the clock a few
-/// hundred times, and not equally often in every run.
-const FREE_READS: i64 = 10_000;
+/// Virtual time that a read of the clock takes, in nanoseconds. .NET doubles the length of a loop until it has measured more than 1 us.
+const READ_TIME: u32 = 2_000;
 
-/// Virtual time that each further read of the clock takes, in nanoseconds.
-const READ_TIME: u32 = 1_000;
+/// Number of reads after which a thread sleeps until the rest of the node has reached its time.
+const MAX_READS_AHEAD: u32 = 1_000;
 
 /// Result of an unsupported system function (ENOSYS).
 const ENOSYS: i64 = -38;
@@ -79,7 +78,7 @@ enum VdsoFunction {
 pub(super) struct VdsoClock {
     /// Address of the virtual time in the code of the vDSO functions.
     now_address: u64,
-    /// Address of the number of reads, minus [`FREE_READS`]. These are the last eight bytes of the stack, which neither the kernel nor a
+    /// Address of the number of reads since the clock was set. These are the last eight bytes of the stack, which neither the kernel nor a
     /// program uses.
     reads_address: u64,
     /// Offset of this node's clock in nanoseconds. Clocks differ between nodes as between real machines, because some programs seed their
@@ -87,6 +86,8 @@ pub(super) struct VdsoClock {
     skew: u64,
     /// The virtual time, in nanoseconds.
     now: u64,
+    /// Number of reads that `now` includes.
+    reads: u64,
 }
 
 impl VdsoClock {
@@ -107,55 +108,52 @@ impl VdsoClock {
         let (start, end) = range_of("[vdso]").ok_or_else(|| missing("vDSO"))?;
         let (_, stack_end) = range_of("[stack]").ok_or_else(|| missing("stack"))?;
         let library = ElfImage(memory.read(start, (end - start) as usize)?);
-        let functions = library.functions().ok_or_else(|| missing("clock functions"))?;
-        let clock_gettime = functions.iter().find(|(_, function)| *function == VdsoFunction::ClockGettime);
-        let (clock_gettime, _) = *clock_gettime.ok_or_else(|| missing("clock functions"))?;
+        let clock_gettime =
+            library.find_function(VdsoFunction::SYMBOLS[0].0).ok_or_else(|| missing("clock functions"))?;
         let reads_address = stack_end - 8;
-        for (offset, function) in functions {
+        for (name, function) in VdsoFunction::SYMBOLS {
+            let Some(offset) = library.find_function(name) else { continue };
             let code = function.code(reads_address, clock_gettime.wrapping_sub(offset));
             memory.write(start + offset, &code)?;
         }
         let now_address = start + clock_gettime + NOW_OFFSET;
-        let clock = VdsoClock { now_address, reads_address, skew, now: 0 };
-        clock.write(memory, -FREE_READS)?;
-        Ok(clock)
+        Ok(VdsoClock { now_address, reads_address, skew, now: 0, reads: 0 })
     }
 
-    /// Returns this clock for the new memory of the process after exec.
+    /// Returns this clock for the new memory of the process after exec. It has to be set before the process runs.
     pub(super) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
-        let clock = VdsoClock { now: self.now, ..VdsoClock::install(pid, memory, self.skew)? };
-        clock.write(memory, -FREE_READS)?;
-        Ok(clock)
+        Ok(VdsoClock { now: self.now, ..VdsoClock::install(pid, memory, self.skew)? })
     }
 
-    /// Sets the virtual time that the process sees, at the start of an input.
+    /// Sets the virtual time that the process sees.
     pub(super) fn set(&mut self, memory: &Memory, now: u64) -> io::Result<()> {
         self.now = now;
-        self.write(memory, -FREE_READS)
-    }
-
-    fn write(&self, memory: &Memory, reads: i64) -> io::Result<()> {
-        memory.write(self.now_address, &(self.now + self.skew).to_le_bytes())?;
-        memory.write(self.reads_address, &reads.to_le_bytes())
-    }
-
-    /// Advances the clock by the cost of the program's reads through the vDSO, plus `syscall_reads`. No thread may be running.
-    pub(super) fn charge_reads(&mut self, memory: &Memory, syscall_reads: i64) -> io::Result<()> {
-        let bytes = memory.read(self.reads_address, 8)?;
-        let reads = i64::from_le_bytes(bytes.try_into().expect("eight bytes were read")) + syscall_reads;
-        if reads > 0 {
-            self.now += reads.cast_unsigned() * u64::from(READ_TIME);
-            self.write(memory, 0)?;
-        } else if syscall_reads > 0 {
-            memory.write(self.reads_address, &reads.to_le_bytes())?;
+        if std::mem::take(&mut self.reads) > 0 {
+            memory.write(self.reads_address, &[0; 8])?;
         }
-        Ok(())
+        memory.write(self.now_address, &(now + self.skew).to_le_bytes())
     }
 
-    /// Resets virtual time to 0 without changing what the clocks show. Returns the time before the reset.
-    pub(super) fn rebase(&mut self) -> u64 {
-        self.skew += self.now;
-        std::mem::take(&mut self.now)
+    /// Returns the time of this clock if reads have moved it too far ahead of the node.
+    pub(super) fn lead(&self) -> Option<u64> {
+        (self.reads >= MAX_READS_AHEAD.into()).then_some(self.now)
+    }
+
+    /// Advances the clock by the program's reads through the vDSO, and by `other_reads`.
+    pub(super) fn charge_reads(&mut self, memory: &Memory, other_reads: u64) {
+        let reads = u64::from(memory.read_u32(self.reads_address).unwrap_or(0)) + other_reads;
+        self.now += reads.saturating_sub(self.reads) * u64::from(READ_TIME);
+        self.reads = reads;
+        if other_reads > 0 {
+            // This fails only if the process has ended.
+            _ = memory.write(self.reads_address, &reads.to_le_bytes());
+        }
+    }
+
+    /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
+    pub(super) fn rebase(&mut self, elapsed: u64) {
+        self.skew += elapsed;
+        self.now -= elapsed;
     }
 
     /// Returns the virtual time, in nanoseconds.
@@ -175,18 +173,15 @@ impl VdsoClock {
 }
 
 /// Position of the virtual time in the code of `clock_gettime`.
-const NOW_OFFSET: u64 = 34;
+const NOW_OFFSET: u64 = 40;
 
 impl VdsoFunction {
-    fn from_symbol(name: &[u8]) -> Option<VdsoFunction> {
-        match name {
-            b"__vdso_clock_gettime" => Some(VdsoFunction::ClockGettime),
-            b"__vdso_gettimeofday" => Some(VdsoFunction::Gettimeofday),
-            b"__vdso_time" => Some(VdsoFunction::Time),
-            b"__vdso_getrandom" => Some(VdsoFunction::Getrandom),
-            _ => None,
-        }
-    }
+    const SYMBOLS: [(&str, VdsoFunction); 4] = [
+        ("__vdso_clock_gettime", VdsoFunction::ClockGettime),
+        ("__vdso_gettimeofday", VdsoFunction::Gettimeofday),
+        ("__vdso_time", VdsoFunction::Time),
+        ("__vdso_getrandom", VdsoFunction::Getrandom),
+    ];
 
     /// Returns the machine code for a function. In the calling convention (System V, x86-64) the first argument is in rdi, the second in
     /// rsi, and the result in rax. `clock_gettime`: distance from this function to `clock_gettime`, which the others call.
@@ -204,9 +199,11 @@ impl VdsoFunction {
                 emit(&[0x49, 0xb8]);
                 emit(&reads_address.to_le_bytes());
                 emit(&[0x49, 0xff, 0x00, 0x49, 0x8b, 0x00]);
-                // xor ecx, ecx; test rax, rax; cmovs rax, rcx: negative numbers count as 0
-                emit(&[0x31, 0xc9, 0x48, 0x85, 0xc0, 0x48, 0x0f, 0x48, 0xc1]);
-                // imul rax, rax, READ_TIME; mov rcx, now; add rax, rcx
+                // cmp eax, MAX_READS_AHEAD; jb compute; mov eax, SYS_clock_gettime; syscall; ret
+                emit(&[0x3d]);
+                emit(&MAX_READS_AHEAD.to_le_bytes());
+                emit(&[0x72, 8, 0xb8, 228, 0, 0, 0, 0x0f, 0x05, 0xc3]);
+                // compute: imul rax, rax, READ_TIME; mov rcx, now; add rax, rcx
                 emit(&[0x48, 0x69, 0xc0]);
                 emit(&READ_TIME.to_le_bytes());
                 emit(&[0x48, 0xb9]);
@@ -253,75 +250,5 @@ impl VdsoFunction {
             }
         }
         code
-    }
-}
-
-/// A shared library in memory. All numbers in its methods are offsets from its ELF header.
-struct ElfImage(Vec<u8>);
-
-/// Sizes of ELF records in bytes (the first two constants), then the types and tags of the needed entries.
-const PROGRAM_HEADER_SIZE: u64 = 56;
-const SYMBOL_SIZE: u64 = 24;
-const PT_LOAD: u64 = 1;
-const PT_DYNAMIC: u64 = 2;
-const DT_STRTAB: u64 = 5;
-const DT_SYMTAB: u64 = 6;
-
-impl ElfImage {
-    fn read_uint(&self, offset: u64, length: usize) -> Option<u64> {
-        let mut word = [0; 8];
-        let offset = usize::try_from(offset).ok()?;
-        word[..length].copy_from_slice(self.0.get(offset..offset + length)?);
-        Some(u64::from_le_bytes(word))
-    }
-
-    fn read_u64(&self, offset: u64) -> Option<u64> {
-        self.read_uint(offset, 8)
-    }
-
-    fn functions(&self) -> Option<Vec<(u64, VdsoFunction)>> {
-        let (headers, count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
-        let headers = (0..count).map(|index| headers + index * PROGRAM_HEADER_SIZE);
-        let find_header = |kind: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(kind));
-        // Addresses in the library are relative to its preferred load address.
-        let load_header = find_header(PT_LOAD)?;
-        let base = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
-        let dynamic = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
-        let find_table = |tag: u64| {
-            let entries = (0..).map(|index| dynamic + 16 * index);
-            let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
-            Some(
-                self.read_u64(entries.find(|offset| self.read_u64(*offset) == Some(tag))? + 8)?
-                    .wrapping_sub(base),
-            )
-        };
-        let (strings, symbols) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
-        // The string table follows the symbol table.
-        let symbols =
-            (0..strings.checked_sub(symbols)? / SYMBOL_SIZE).map(|index| symbols + index * SYMBOL_SIZE);
-        let function = |offset: u64| {
-            let name = usize::try_from(strings + self.read_uint(offset, 4)?).ok()?;
-            let name = self.0.get(name..)?.split(|byte| *byte == 0).next()?;
-            let start = self.follow_jumps(self.read_u64(offset + 8)?.wrapping_sub(base))?;
-            Some((start, VdsoFunction::from_symbol(name)?))
-        };
-        Some(symbols.filter_map(function).collect())
-    }
-
-    /// Follows jumps to the actual code of a function. Keeps the marker for indirect jump targets (endbr64) at its start.
-    fn follow_jumps(&self, mut offset: u64) -> Option<u64> {
-        const ENDBR64: u64 = 0xfa1e_0ff3;
-        const JUMP: u64 = 0xe9;
-        for _ in 0..3 {
-            if self.read_uint(offset, 4)? == ENDBR64 {
-                offset += 4;
-            }
-            if self.read_uint(offset, 1)? != JUMP {
-                break;
-            }
-            let distance = self.read_uint(offset + 1, 4)? as u32 as i32;
-            offset = offset.wrapping_add_signed(5 + i64::from(distance));
-        }
-        Some(offset)
     }
 }

@@ -1,350 +1,236 @@
-//! Traces the threads of a process with ptrace(2). Answers system calls for the time, random numbers and timers from the [virtual
-//! environment](super::environment), and stops blocked threads, so that their waits can end in virtual time.
+//! Runs the threads of a node one at a time with ptrace(2). All threads but the running one are stopped.
 //!
 //! The kernel allows ptrace requests for a process only from the thread that began to trace it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
-use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use nix::sys::ptrace::{self, Event, Options};
 use nix::sys::signal::{Signal, kill};
-use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 
 use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
-use super::scheduling::Scheduling;
-use super::signals::is_interrupted;
-use super::stopped_thread::{StoppedBeforeCall, StoppedThread};
-use crate::process::read_clock;
+use super::filter::sandbox_caveat;
+use super::scheduler::{Action, Scheduler, ThreadId};
+use super::tracee::{TraceStop, Tracee};
+use super::watchdog::Watchdog;
+use crate::process::process_tree::threads;
+use crate::process::virtual_time::caveat::Caveat;
+use crate::process::virtual_time::processor::pin_thread;
 
+mod blocking;
+mod deadlines;
 mod events;
+mod syscalls;
 
-/// A traced process.
+/// The tracer of a node's process and its descendants.
 #[derive(Debug)]
 pub(super) struct Ptracer {
-    pid: i32,
-    /// All threads, each with the number of threads that were started before it.
-    threads: BTreeMap<i32, u64>,
-    threads_started: u64,
-    /// All threads except the parked ones, which stay stopped until the simulator resumes them.
-    unparked: BTreeSet<i32>,
-    /// What decides which thread runs: the kernel or the simulator.
-    pub(super) scheduling: Scheduling,
-    /// Go's monitor thread, if the simulator has stopped it just before it sleeps.
-    stopped_monitor: Option<i32>,
-    /// Deadlines of threads whose sleep has been made endless in real time.
-    sleep_deadlines: BTreeMap<i32, u64>,
-    /// Threads that are stopped because they are about to receive a signal.
-    signals: Vec<(Pid, Signal)>,
-    /// Whether the process has started a child process.
-    has_forked: bool,
-    /// Whether the program has started a child process since it was executed.
-    pub(super) has_child: bool,
-    /// Whether a thread has started or ended.
-    has_changed: bool,
-    /// Whether the process is becoming a template from which others are forked.
-    template: TemplateProgress,
-    /// Exit status of the process, if it has ended.
-    exit_status: Option<ExitStatus>,
+    root: i32,
+    /// The processes that have not ended, by process id.
+    processes: BTreeMap<i32, VirtualEnvironment>,
+    /// Number of child processes so far.
+    pub(super) child_count: u64,
+    pub(super) scheduler: Scheduler,
+    /// The thread whose turn it is.
+    current: Option<(ThreadId, Action)>,
+    /// Number of system calls since the last switch between threads.
+    calls_in_turn: u32,
+    /// CPU time of the current thread when the watchdog first found it computing.
+    computing_since: Option<Duration>,
+    /// Whether a signal may be pending for a waiting thread.
+    may_have_signals: bool,
+    /// Whether a seccomp filter stops the threads. Otherwise they are stopped at every system call.
+    has_filter: bool,
+    watchdog: Watchdog,
+    /// Where the process stops if it is to become a [template](super::fork_server).
+    pub(super) fork_point: Option<ForkPoint>,
+    /// Reasons why runs may differ or mislead, and how many of them have been reported.
+    caveats: (Vec<Caveat>, usize),
+    /// Why a process could not be given a virtual environment.
+    pub(super) error: Option<io::Error>,
+    /// Exit status of the node's first process, if it has ended.
+    pub(super) exit_status: Option<ExitStatus>,
 }
 
-/// Identifies a thread, and orders threads by age: the number of threads that were started before it, and its id. Ids alone do not show the
-/// order, because they wrap around at `pid_max`.
-pub(super) type ThreadKey = (u64, i32);
+/// The last system call before which a process can be forked.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ForkPoint {
+    /// Whether forks serve several seeds, so that the process must not draw random numbers.
+    pub(super) seeds_differ: bool,
+    /// Whether the process is the fork of a template, and must get past the call at which the template is stopped.
+    pub(super) skips_first: bool,
+    pub(super) is_reached: bool,
+}
 
-/// Whether a process is a template that others [are forked from](super::fork_server).
+/// Why [`Ptracer::run`] has returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum TemplateProgress {
-    NotTemplate,
-    /// The process runs up to the last point at which it can be forked. If it is used for several seeds, it stops earlier at the first
-    /// system call that returns random numbers, except for those that only seed [Python's generators](super::python_random).
-    Starting {
-        seeds_differ: bool,
-        /// The process was forked from a template, and must run past the system call at which the template is stopped.
-        skip_first: bool,
-    },
-    /// The process is stopped before the system call after which it could not be forked.
+pub(super) enum Progress {
+    Busy,
+    /// No thread can continue.
+    Idle,
     AtForkPoint,
-}
-
-/// The state of a thread after an event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ThreadStatus {
-    Resumed,
-    /// The thread stays stopped, or has ended.
-    Stopped,
-}
-
-/// Events that the kernel reports: exec, new threads and processes, and system calls that the [filter](super::filter) stops. If the
-/// simulator ends, the kernel kills the traced process.
-const OPTIONS: Options = Options::PTRACE_O_TRACEEXEC
-    .union(Options::PTRACE_O_TRACECLONE)
-    .union(Options::PTRACE_O_TRACEFORK)
-    .union(Options::PTRACE_O_TRACEVFORK)
-    .union(Options::PTRACE_O_TRACESECCOMP)
-    .union(Options::PTRACE_O_EXITKILL);
-
-/// Whether a process is stopped by a signal.
-pub(super) fn is_stopped(pid: i32) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit(')').next().is_some_and(|rest| rest.starts_with(" T"))
+    Ended,
 }
 
 impl Ptracer {
     /// Starts to trace a process that has stopped itself.
-    pub(super) fn attach(pid: i32) -> nix::Result<Ptracer> {
-        ptrace::seize(Pid::from_raw(pid), OPTIONS)?;
+    pub(super) fn attach(environment: VirtualEnvironment) -> io::Result<Ptracer> {
+        let (root, watchdog) = (environment.pid, Watchdog::new()?);
+        let mut scheduler = Scheduler::default();
+        scheduler.add(Tracee::seize(root)?, root);
+        let mut processes = BTreeMap::new();
+        processes.insert(root, environment);
         Ok(Ptracer {
-            pid,
-            threads: BTreeMap::from([(pid, 0)]),
-            threads_started: 1,
-            unparked: BTreeSet::from([pid]),
-            scheduling: Scheduling::default(),
-            stopped_monitor: None,
-            sleep_deadlines: BTreeMap::new(),
-            signals: Vec::new(),
-            has_forked: false,
-            has_child: false,
-            has_changed: true,
-            template: TemplateProgress::NotTemplate,
+            root,
+            processes,
+            child_count: 0,
+            scheduler,
+            current: None,
+            calls_in_turn: 0,
+            computing_since: None,
+            may_have_signals: false,
+            has_filter: true,
+            watchdog,
+            fork_point: None,
+            caveats: (Vec::new(), 0),
+            error: None,
             exit_status: None,
         })
     }
 
-    pub(super) fn pid(&self) -> i32 {
-        self.pid
+    /// Returns the environment of the node's first process, which must not have ended.
+    pub(super) fn root(&mut self) -> &mut VirtualEnvironment {
+        self.processes.get_mut(&self.root).expect("the node has not ended")
     }
 
-    /// Exit status of the process, if it has ended.
-    pub(super) fn exit_status(&self) -> Option<ExitStatus> {
-        self.exit_status
+    pub(super) fn pids(&self) -> Vec<i32> {
+        self.processes.keys().copied().collect()
     }
 
-    /// Makes the process a template: it stops at the next system call after which it could not be forked. `skip_first`: the process does
-    /// not stop at the first such call.
-    pub(super) fn stop_at_fork_point(&mut self, seeds_differ: bool, skip_first: bool) {
-        self.template = TemplateProgress::Starting { seeds_differ, skip_first };
+    pub(super) fn pin_to(&self, processor: usize) {
+        self.scheduler.threads.values().for_each(|thread| pin_thread(thread.tracee.0, processor));
     }
 
-    fn is_fork_point(&mut self, call: &Syscall, environment: &VirtualEnvironment) -> bool {
-        let TemplateProgress::Starting { seeds_differ, skip_first } = &mut self.template else {
-            return false;
-        };
-        let depends_on_seed = call.returns_random() && !environment.is_same_for_all_seeds(call);
-        let is_fork_point = call.prevents_fork() || (*seeds_differ && depends_on_seed);
-        is_fork_point && !std::mem::take(skip_first)
-    }
-
-    /// Returns the process if it has reached the point at which it is forked. `is_waiting`: the process waits for its first line or sleeps, which
-    /// is the last point at which it can be forked.
-    pub(super) fn take_at_fork_point(
-        &mut self,
-        is_waiting: bool,
-        environment: &mut VirtualEnvironment,
-    ) -> Option<StoppedBeforeCall> {
-        let stopped = match self.template {
-            TemplateProgress::AtForkPoint => StoppedThread(Pid::from_raw(self.pid)),
-            TemplateProgress::Starting { .. } if is_waiting => self.stop_if_blocked(self.pid, environment)?,
-            _ => return None,
-        };
-        StoppedBeforeCall::new(stopped)
-    }
-
-    /// Resumes a process that has stopped itself.
-    pub(super) fn wake(&self) -> nix::Result<()> {
-        kill(Pid::from_raw(self.pid), Signal::SIGCONT)
-    }
-
-    /// Returns Go's monitor thread, which is the first thread that the Go runtime starts.
-    ///
-    /// The monitor checks all other threads every few microseconds, and may move work between them. If the monitor ran freely, no two runs
-    /// would be the same. So the simulator lets it [check the threads once](Ptracer::run_monitor_once) at a time.
-    pub(super) fn go_monitor(&self, environment: &VirtualEnvironment) -> Option<i32> {
-        if !environment.is_go() {
-            return None;
-        }
-        let others = self.threads.iter().filter(|(id, _)| **id != self.pid);
-        others.min_by_key(|(_, number)| **number).map(|(id, _)| *id)
-    }
-
-    /// Whether threads are stopped because they are about to receive a signal.
-    pub(super) fn has_signals(&self) -> bool {
-        !self.signals.is_empty()
-    }
-
-    /// Removes and returns the threads that are stopped because they are about to receive a signal.
-    pub(super) fn take_signals(&mut self) -> Vec<(Pid, Signal)> {
-        std::mem::take(&mut self.signals)
-    }
-
-    /// Returns whether the process has started a child process since the last call.
-    pub(super) fn take_forked(&mut self) -> bool {
-        std::mem::take(&mut self.has_forked)
-    }
-
-    /// Whether a thread has started or ended since the last call of [`take_changed`](Ptracer::take_changed).
-    pub(super) fn has_changed(&self) -> bool {
-        self.has_changed
-    }
-
-    /// Returns whether a thread has started or ended since the last call.
-    pub(super) fn take_changed(&mut self) -> bool {
-        std::mem::take(&mut self.has_changed)
-    }
-
-    /// Returns the threads that are not parked.
-    pub(super) fn unparked(&self) -> &BTreeSet<i32> {
-        &self.unparked
-    }
-
-    /// Returns the ids of all threads, in ascending order.
-    pub(super) fn threads(&self) -> impl ExactSizeIterator<Item = i32> {
-        self.threads.keys().copied()
-    }
-
-    pub(super) fn key(&self, thread: i32) -> ThreadKey {
-        (self.threads.get(&thread).copied().unwrap_or(u64::MAX), thread)
-    }
-
-    /// Marks a thread as parked or not parked.
-    pub(super) fn set_parked(&mut self, thread: i32, is_parked: bool) {
-        if is_parked {
-            self.unparked.remove(&thread);
-        } else if self.threads.contains_key(&thread) {
-            self.unparked.insert(thread);
-        }
-    }
-
-    /// Returns Go's monitor thread, if the simulator has stopped it just before it sleeps.
-    pub(super) fn stopped_monitor(&self) -> Option<i32> {
-        self.stopped_monitor
-    }
-
-    /// Ends the sleep of Go's monitor thread, so that it checks the other threads once.
-    pub(super) fn run_monitor_once(&mut self) {
-        let Some(thread) = self.stopped_monitor.take().map(Pid::from_raw) else { return };
-        let stopped = StoppedThread(thread);
-        stopped.finish_sleep();
-    }
-
-    /// Returns the deadline of a thread whose sleep has been made endless in real time.
-    pub(super) fn sleep_deadline(&self, thread: i32) -> Option<u64> {
-        self.sleep_deadlines.get(&thread).copied()
-    }
-
-    /// Injects a system call into the process. All its threads must be blocked or parked. `data` is written to free memory, and `call`
-    /// receives its address. If the thread that made the call was blocked in another call and repeats that call, returns the thread.
-    ///
-    /// # Errors
-    /// The error of the call, or an error if the process has ended.
-    pub(super) fn inject(
-        &mut self,
-        data: &[u8],
-        call: impl FnOnce(u64) -> Syscall,
-        environment: &mut VirtualEnvironment,
-    ) -> io::Result<Option<i32>> {
-        // Prefer the main thread, as the kernel does for signals. The main thread may have ended before the others.
-        let others: Vec<i32> = self.threads().filter(|id| *id != self.pid).collect();
-        let mut stopped = [self.pid].into_iter().chain(others).filter_map(|thread| {
-            let is_parked = self.threads.contains_key(&thread) && !self.unparked.contains(&thread);
-            let stopped = if is_parked {
-                Some(StoppedThread(Pid::from_raw(thread)))
-            } else {
-                self.stop_if_blocked(thread, environment)
+    /// Runs threads for at most `max_stops` stops, or for some milliseconds of computing.
+    pub(super) fn run(&mut self, max_stops: u32) -> Progress {
+        for _ in 0..max_stops {
+            if self.exit_status.is_some() || self.error.is_some() {
+                return Progress::Ended;
+            }
+            let Some((id, action)) = self.current.take().or_else(|| self.next_turn()) else {
+                return if self.fork_point.is_some_and(|point| point.is_reached) {
+                    Progress::AtForkPoint
+                } else {
+                    Progress::Idle
+                };
             };
-            Some((thread, is_parked, stopped?))
-        });
-        let (thread, is_parked, stopped) = stopped.next().ok_or(io::ErrorKind::NotFound)?;
-        let make_call = |stopped: &StoppedThread| {
-            let address = stopped.scratch(data.len())?;
-            environment.memory.write(address, data)?;
-            stopped.inject(&call(address))
-        };
-        let result = make_call(&stopped);
-        let mut restarted = None;
-        if is_parked {
-            stopped.park();
-        } else if !is_interrupted(self.pid, thread) {
-            stopped.resume();
-            restarted = Some(thread);
+            let next = self.perform(id, action);
+            self.current = (next != Action::Switch).then_some((id, next));
+            if self.computing_since.is_some() {
+                break;
+            }
         }
-        // An interrupted thread is resumed without a change, and so receives its signal.
-        result.map(|_| restarted)
+        Progress::Busy
     }
 
-    /// Stops a thread, and returns it if it is blocked. Otherwise resumes it.
-    pub(super) fn stop_if_blocked(
-        &mut self,
-        thread: i32,
-        environment: &mut VirtualEnvironment,
-    ) -> Option<StoppedThread> {
-        self.stop(thread, environment).filter(StoppedThread::was_blocked)
+    fn next_turn(&mut self) -> Option<(ThreadId, Action)> {
+        (self.calls_in_turn, self.computing_since) = (0, None);
+        if self.may_have_signals && !self.scheduler.has_ready() {
+            self.wake_signalled();
+        }
+        let next = self.scheduler.take_next();
+        self.may_have_signals &= next.is_some();
+        next
     }
 
-    /// Stops a thread, whether it is blocked or not. If another event of the thread came first, handles this event and returns `None`.
-    pub(super) fn stop(
-        &mut self,
-        thread: i32,
-        environment: &mut VirtualEnvironment,
-    ) -> Option<StoppedThread> {
-        let thread = Pid::from_raw(thread);
-        ptrace::interrupt(thread).ok()?;
-        let status = waitpid(thread, Some(WaitPidFlag::__WALL)).ok()?;
-        match status {
-            WaitStatus::PtraceEvent(_, _, event) if event == Event::PTRACE_EVENT_STOP as i32 => {
-                Some(StoppedThread(thread))
+    /// Carries out an action, and returns the next one for the same thread.
+    fn perform(&mut self, id: ThreadId, action: Action) -> Action {
+        match action {
+            Action::Continue => self.resume(id, 0),
+            Action::Deliver(signal) => self.resume(id, signal),
+            Action::Return(result) => {
+                let thread = self.scheduler.thread(id);
+                (thread.pending, thread.stops_at_call) = (None, false);
+                thread.tracee.set_result(result);
+                self.resume(id, 0)
             }
-            // Another event stopped the thread first. The kernel then drops the request to stop it.
-            _ => {
-                _ = self.handle_event(thread, status, environment);
-                None
-            }
+            Action::Attempt => self.attempt(id),
+            Action::TimeOut => self.time_out(id),
+            Action::Switch => Action::Switch,
         }
     }
 
-    /// Waits until the process has ended, and reads its exit status. The kernel notifies the parent of the process only after the tracer
-    /// has read the status.
-    pub(super) fn reap(&mut self, timeout: Duration) {
-        let start = read_clock();
-        loop {
-            let tasks = std::fs::read_dir(format!("/proc/{}/task", self.pid)).into_iter().flatten();
-            let tasks = tasks.filter_map(|task| task.ok()?.file_name().to_str()?.parse().ok());
-            // The main thread must be reaped after all others.
-            for id in tasks.filter(|id| *id != self.pid).chain([self.pid]) {
-                match waitpid(Pid::from_raw(id), Some(WaitPidFlag::__WALL | WaitPidFlag::WNOHANG)) {
-                    Ok(status @ (WaitStatus::Exited(..) | WaitStatus::Signaled(..))) if id == self.pid => {
-                        self.exit_status = to_exit_status(status);
-                        return;
+    /// Runs a thread until its next stop. It receives `signal` first, unless that is 0.
+    fn resume(&mut self, id: ThreadId, signal: i32) -> Action {
+        let thread = self.scheduler.thread(id);
+        let tracee = thread.tracee;
+        if thread.stops_at_call || !self.has_filter {
+            tracee.resume_until_call(signal);
+        } else {
+            tracee.resume(signal);
+        }
+        // A thread that only repeats its call changes nothing for the others.
+        if thread.pending.is_none() {
+            self.scheduler.retry_blocked();
+        }
+        let stop = self.watchdog.wait(tracee);
+        self.handle_stop(id, stop)
+    }
+
+    /// Returns the environment of a thread's process.
+    fn environment(&mut self, id: ThreadId) -> &mut VirtualEnvironment {
+        let pid = self.scheduler.thread(id).pid;
+        self.processes.get_mut(&pid).expect("a process outlives its threads")
+    }
+
+    /// Makes a waiting thread execute a system call. `data` is written to free memory, and `call` receives its address.
+    fn inject(&mut self, id: ThreadId, data: &[u8], call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
+        let tracee = self.scheduler.thread(id).tracee;
+        let address = tracee.scratch(data.len());
+        self.environment(id).memory.write(address, data)?;
+        tracee.inject(&call(address))
+    }
+
+    /// Finds out whether the system has refused the seccomp filter or the fixed memory addresses.
+    pub(super) fn check_sandbox(&mut self) {
+        let caveat = sandbox_caveat(self.root);
+        self.has_filter = caveat != Some(Caveat::NoSeccomp);
+        caveat.into_iter().for_each(|caveat| self.add_caveat(caveat));
+    }
+
+    fn add_caveat(&mut self, caveat: Caveat) {
+        if !self.caveats.0.contains(&caveat) {
+            self.caveats.0.push(caveat);
+        }
+    }
+
+    /// Returns the caveats that are new since the last call.
+    pub(super) fn take_caveats(&mut self) -> Vec<Caveat> {
+        if self.scheduler.has_overslept {
+            self.add_caveat(Caveat::Oversleeps);
+        }
+        let (all, reported) = &mut self.caveats;
+        all[std::mem::replace(reported, all.len())..].to_vec()
+    }
+
+    /// Kills and reaps all processes.
+    pub(super) fn kill(&mut self) {
+        for pid in std::mem::take(&mut self.processes).into_keys() {
+            _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
+            // The main thread can be reaped only after all others.
+            for thread in threads(pid).into_iter().filter(|thread| *thread != pid).chain([pid]) {
+                let status = loop {
+                    if let TraceStop::Exited(status) = self.watchdog.wait(Tracee(thread)) {
+                        break status;
                     }
-                    Err(_) if id == self.pid => return,
-                    Ok(WaitStatus::Stopped(_, signal)) => _ = ptrace::cont(Pid::from_raw(id), signal),
-                    Ok(WaitStatus::PtraceEvent(..)) => _ = ptrace::cont(Pid::from_raw(id), None),
-                    _ => {}
+                };
+                if thread == self.root {
+                    self.exit_status = Some(status);
                 }
             }
-            if start.elapsed() > timeout {
-                return;
-            }
-            std::thread::sleep(Duration::from_micros(100));
         }
-    }
-
-    /// Kills the process.
-    pub(super) fn kill(&mut self) {
-        _ = kill(Pid::from_raw(self.pid), Signal::SIGKILL);
-        self.reap(Duration::from_secs(2));
-    }
-}
-
-/// Converts the status of an ended process to what its parent would receive.
-fn to_exit_status(status: WaitStatus) -> Option<ExitStatus> {
-    match status {
-        WaitStatus::Exited(_, code) => Some(ExitStatus::from_raw(code << 8)),
-        WaitStatus::Signaled(_, signal, _) => Some(ExitStatus::from_raw(signal as i32)),
-        _ => None,
     }
 }

@@ -2,9 +2,11 @@
 
 use std::io;
 
+use nix::libc;
+
 use crate::process::virtual_time::traced::calls::Syscall;
 use crate::process::virtual_time::traced::memory::Memory;
-use crate::process::virtual_time::traced::stopped_thread::StoppedBeforeCall;
+use crate::process::virtual_time::traced::tracee::StoppedBeforeCall;
 
 /// An open file of a template. Each fork opens it again, because processes that share an open file also share its position.
 pub(super) struct OpenFile {
@@ -43,16 +45,17 @@ impl OpenFile {
 
     /// Makes a process open `path` with the descriptor and the flags of this file.
     pub(super) fn open(&self, path: &str, process: &StoppedBeforeCall, memory: &Memory) -> io::Result<()> {
-        memory.write(process.scratch(), format!("{path}\0").as_bytes())?;
-        self.replace(&Syscall::open(process.scratch(), self.flags), process)
+        let address = process.tracee.scratch(path.len() + 1);
+        memory.write(address, format!("{path}\0").as_bytes())?;
+        self.replace(&Syscall::new(libc::SYS_open, &[address, self.flags]), process)
     }
 
     /// Makes a process open a file with `call`, and replace this file with it.
     pub(super) fn replace(&self, call: &Syscall, process: &StoppedBeforeCall) -> io::Result<()> {
         const O_CLOEXEC: u64 = 0o2_000_000;
         let new_fd = process.make_call(call)?.cast_unsigned();
-        process.make_call(&Syscall::duplicate(new_fd, self.fd, self.flags & O_CLOEXEC))?;
-        process.make_call(&Syscall::close(new_fd))?;
+        process.make_call(&Syscall::new(libc::SYS_dup3, &[new_fd, self.fd, self.flags & O_CLOEXEC]))?;
+        process.make_call(&Syscall::new(libc::SYS_close, &[new_fd]))?;
         Ok(())
     }
 }

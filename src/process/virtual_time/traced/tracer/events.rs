@@ -1,188 +1,165 @@
-//! Ptrace events of the threads of a process: they start, end, receive signals, and stop at system calls that the simulator answers.
+//! Stops of a thread other than system calls: it starts a thread or a process, executes a program, receives a signal, computes, or ends.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::io;
+use std::path::Path;
+use std::time::Duration;
 
-use nix::libc::user_regs_struct;
-use nix::sys::ptrace::{self, Event};
-use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
-use nix::unistd::Pid;
+use nix::libc::{SIGSEGV, SIGSTOP, SIGSYS, SYS_exit, SYS_rt_sigtimedwait};
 
-use super::{Ptracer, TemplateProgress, ThreadStatus, to_exit_status};
-use crate::process::virtual_time::traced::alarms::AlarmResult;
-use crate::process::virtual_time::traced::calls::Syscall;
-use crate::process::virtual_time::traced::environment::VirtualEnvironment;
-use crate::process::virtual_time::traced::stopped_thread::{NEVER, scratch_address, skip_syscall};
-use crate::process::virtual_time::traced::waits::call_deadline;
+use super::super::calls::Syscall;
+use super::super::scheduler::{Action, ThreadId, WaitKind};
+use super::super::signals::Signals;
+use super::super::tracee::{TraceStop, Tracee, is_at_entry, would_block};
+use super::Ptracer;
+use crate::process::process_tree::cpu_time;
+use crate::process::virtual_time::caveat::Caveat;
+
+/// CPU time without a system call after which other threads get a turn, because the thread may be spinning until they act. Once that has
+/// happened, the second limit applies.
+const FIRST_TIME_SLICE: Duration = Duration::from_secs(2);
+const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
 
 impl Ptracer {
-    /// Handles all pending events of these threads. Returns whether any thread was resumed.
-    ///
-    /// # Errors
-    /// If the process has executed another program that cannot be given a virtual environment.
-    pub(in crate::process::virtual_time::traced) fn handle_events(
-        &mut self,
-        threads: &[i32],
-        environment: &mut VirtualEnvironment,
-    ) -> io::Result<bool> {
-        let mut has_resumed = false;
-        for id in threads {
-            let thread = Pid::from_raw(*id);
-            while let Ok(status) = waitpid(thread, Some(WaitPidFlag::__WALL | WaitPidFlag::WNOHANG)) {
-                if status == WaitStatus::StillAlive {
-                    break;
+    /// Returns what happens next to a thread that has stopped.
+    pub(super) fn handle_stop(&mut self, id: ThreadId, stop: TraceStop) -> Action {
+        let thread = self.scheduler.thread(id);
+        let (tracee, pid) = (thread.tracee, thread.pid);
+        let is_exiting = thread.pending.is_some_and(|pending| pending.call.number == SYS_exit);
+        match stop {
+            TraceStop::Trapped | TraceStop::Syscall => {
+                let Some(registers) = tracee.registers().filter(is_at_entry) else { return Action::Continue };
+                let call = Syscall::from_registers(&registers);
+                let is_retry = std::mem::take(&mut thread.stops_at_call);
+                match stop == TraceStop::Trapped || (call.is_trapped() && !self.has_filter) {
+                    true => self.handle_call(id, call),
+                    false if is_retry && !call.is_trapped() => self.begin_attempt(id, call),
+                    false => Action::Continue,
                 }
-                if self.handle_event(thread, status, environment)? == ThreadStatus::Stopped {
-                    break;
+            }
+            TraceStop::Interrupted => Action::Continue,
+            TraceStop::Signal(SIGSTOP) => self.handle_watchdog(id),
+            TraceStop::Signal(SIGSEGV) if self.environment(id).emulate_rdtsc(tracee) => Action::Continue,
+            TraceStop::Signal(signal) if signal > SIGSYS => {
+                self.add_caveat(Caveat::RealTimeSignal);
+                Action::Continue
+            }
+            TraceStop::Signal(signal) => {
+                if Signals::of_thread(tracee.0).is_caught(signal) {
+                    self.abort_call(id);
                 }
-                has_resumed = true;
+                Action::Deliver(signal)
             }
-        }
-        Ok(has_resumed)
-    }
-
-    /// Handles one event of a thread.
-    ///
-    /// # Errors
-    /// If the process has executed another program that cannot be given a virtual environment.
-    pub(in crate::process::virtual_time::traced) fn handle_event(
-        &mut self,
-        thread: Pid,
-        status: WaitStatus,
-        environment: &mut VirtualEnvironment,
-    ) -> io::Result<ThreadStatus> {
-        match status {
-            WaitStatus::PtraceEvent(_, _, event) => {
-                match event {
-                    event if event == Event::PTRACE_EVENT_EXEC as i32 => {
-                        (self.has_changed, self.has_child) = (true, false);
-                        // exec ends all other threads, and this thread takes over the id of the main thread.
-                        self.threads = BTreeMap::from([(self.pid, 0)]);
-                        self.unparked = BTreeSet::from([self.pid]);
-                        self.scheduling.on_exec();
-                        environment.on_exec()?;
-                    }
-                    event if event == Event::PTRACE_EVENT_CLONE as i32 => {
-                        self.has_changed = true;
-                        if let Ok(id) = ptrace::getevent(thread) {
-                            self.add_thread(id as i32);
-                        }
-                    }
-                    event if event == Event::PTRACE_EVENT_SECCOMP as i32 => {
-                        return Ok(self.handle_call(thread, environment));
-                    }
-                    event if FORKS.contains(&event) => {
-                        (self.has_forked, self.has_child) = (true, true);
-                        detach_child(ptrace::getevent(thread));
-                    }
-                    _ => {}
+            TraceStop::Spawned { child, is_vfork } => {
+                self.add_child(id, child);
+                if is_vfork {
+                    self.scheduler.wait(id, WaitKind::Process(child.0), None)
+                } else {
+                    Action::Continue
                 }
-                _ = ptrace::cont(thread, None);
-                Ok(ThreadStatus::Resumed)
             }
-            WaitStatus::Stopped(_, signal) => {
-                self.signals.push((thread, signal));
-                Ok(ThreadStatus::Stopped)
-            }
-            WaitStatus::Exited(..) | WaitStatus::Signaled(..) => {
-                self.threads.remove(&thread.as_raw());
-                self.unparked.remove(&thread.as_raw());
-                self.sleep_deadlines.remove(&thread.as_raw());
-                self.has_changed = true;
-                self.scheduling.on_thread_exit(thread.as_raw(), environment);
-                if thread.as_raw() == self.pid {
-                    self.exit_status = to_exit_status(status);
+            TraceStop::Exec => {
+                // All other threads have ended, and this one has taken over the id of the main thread.
+                self.error = self.environment(id).on_exec().err();
+                self.remove_threads(pid);
+                self.scheduler.add(Tracee(pid), pid);
+                if pid == self.root {
+                    self.check_sandbox();
                 }
-                Ok(ThreadStatus::Stopped)
+                Action::Switch
             }
-            _ => Ok(ThreadStatus::Stopped),
+            TraceStop::Exited(status) if tracee.0 == pid => {
+                self.remove_threads(pid);
+                self.processes.remove(&pid);
+                // The parent gets SIGCHLD.
+                self.may_have_signals = true;
+                self.exit_status = (pid == self.root).then_some(status);
+                Action::Switch
+            }
+            TraceStop::Exited(_) if is_exiting => {
+                self.scheduler.remove(id);
+                self.wake_changed_futexes();
+                // A main thread that wanted to end before the others does so now.
+                if let [last] = self.scheduler.select(&|thread| thread.pid == pid)[..]
+                    && self.scheduler.thread(last).wait == Some((WaitKind::Process(pid), None))
+                {
+                    self.scheduler.wake(last, Action::Continue);
+                }
+                Action::Switch
+            }
+            // The whole process ends or executes another program. The kernel reports both for the main thread.
+            TraceStop::Exited(_) => {
+                self.scheduler.thread(id).tracee = Tracee(pid);
+                let stop = self.watchdog.wait(Tracee(pid));
+                self.handle_stop(id, stop)
+            }
         }
     }
 
-    /// Registers a new thread. The kernel traces it automatically, and stops it before its first instruction.
-    fn add_thread(&mut self, thread: i32) {
-        self.threads.insert(thread, self.threads_started);
-        self.unparked.insert(thread);
-        self.threads_started += 1;
-        self.schedule_new(thread);
+    /// Registers a new thread or process. The kernel traces it automatically, and stops it before its first instruction.
+    fn add_child(&mut self, parent: ThreadId, child: Tracee) {
+        child.wait();
+        self.calls_in_turn = 0;
+        let pid = self.scheduler.thread(parent).pid;
+        if Path::new(&format!("/proc/{pid}/task/{}", child.0)).exists() {
+            return self.scheduler.add(child, pid);
+        }
+        self.child_count += 1;
+        match self.processes[&pid].for_child(child.0, self.child_count) {
+            Ok(environment) => _ = self.processes.insert(child.0, environment),
+            Err(error) => self.error = Some(error),
+        }
+        self.scheduler.add(child, child.0);
     }
 
-    /// Handles a thread that is stopped at the entry of a system call.
-    fn handle_call(&mut self, thread: Pid, environment: &mut VirtualEnvironment) -> ThreadStatus {
-        // Reading the registers fails only if the thread has been killed.
-        let Ok(mut registers) = ptrace::getregs(thread) else { return ThreadStatus::Resumed };
-        let call = Syscall::from_registers(&registers);
-        environment.charge_clock_reads();
-        if self.is_fork_point(&call, environment) {
-            self.template = TemplateProgress::AtForkPoint;
-            return ThreadStatus::Stopped;
+    /// Forgets the threads of a process after its exec or exit, and wakes the parent that waits for this in vfork(2).
+    fn remove_threads(&mut self, pid: i32) {
+        for id in self.scheduler.select(&|thread| thread.pid == pid) {
+            self.scheduler.remove(id);
         }
-        if self.is_scheduled() && call.is_scheduler_call() {
-            if let Some(translated) = environment.with_real_pid(&call) {
-                translated.write_arguments(&mut registers);
-                _ = ptrace::setregs(thread, registers);
-            }
-            return self.schedule_call(thread, &Syscall::from_registers(&registers), registers, environment);
+        for id in self.scheduler.select(&|thread| thread.wait == Some((WaitKind::Process(pid), None))) {
+            self.scheduler.wake(id, Action::Continue);
         }
-        if let Some(answer) = environment.emulate_alarm(&call) {
-            match answer {
-                AlarmResult::Returns(result) => skip_syscall(&mut registers, result),
-                AlarmResult::Disarms => {
-                    let zeros = scratch_address(&registers);
-                    // If the address is invalid, the kernel returns an error for the call.
-                    _ = environment.memory.write(zeros, &[0; 32]);
-                    call.to_disarm(zeros).write_arguments(&mut registers);
-                }
-            }
-            _ = ptrace::setregs(thread, registers);
-        } else if let Some(result) = environment.emulate(&call) {
-            skip_syscall(&mut registers, result);
-            _ = ptrace::setregs(thread, registers);
-        } else if let Some(translated) = environment.with_real_pid(&call) {
-            translated.write_arguments(&mut registers);
-            _ = ptrace::setregs(thread, registers);
-        } else if call.is_nanosleep() {
-            if self.go_monitor(environment) == Some(thread.as_raw()) {
-                self.stopped_monitor = Some(thread.as_raw());
-                return ThreadStatus::Stopped;
-            }
-            self.virtualize_sleep(thread, &call, &mut registers, environment);
-            _ = ptrace::setregs(thread, registers);
-        }
-        _ = ptrace::cont(thread, None);
-        ThreadStatus::Resumed
     }
 
-    /// Makes the sleep that a thread is about to begin endless in real time, and records its deadline in virtual time.
-    fn virtualize_sleep(
-        &mut self,
-        thread: Pid,
-        call: &Syscall,
-        registers: &mut user_regs_struct,
-        environment: &VirtualEnvironment,
-    ) {
-        let address = scratch_address(registers);
-        // Whether the thread repeats a sleep that has already been made endless.
-        let is_repeated =
-            call.arguments()[0] == address && self.sleep_deadlines.contains_key(&thread.as_raw());
-        if !is_repeated
-            && let Some(deadline) = call_deadline(call, environment)
-            && environment.memory.write_words(address, &NEVER).is_ok()
+    /// Handles a thread that the watchdog has stopped. This happens at random times, so it must not change what the program does.
+    fn handle_watchdog(&mut self, id: ThreadId) -> Action {
+        let thread = self.scheduler.thread(id);
+        let Some(registers) = thread.tracee.registers() else { return Action::Continue };
+        if would_block(&registers) {
+            thread.stops_at_call = !Syscall::from_registers(&registers).is_trapped();
+            thread.tracee.prepare_restart(&registers);
+            return Action::Continue;
+        }
+        let used = cpu_time(thread.tracee.0);
+        let slice =
+            if self.caveats.0.contains(&Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
+        if used.saturating_sub(*self.computing_since.get_or_insert(used)) < slice {
+            return Action::Continue;
+        }
+        if self.scheduler.has_ready() {
+            self.add_caveat(Caveat::Preempted);
+        }
+        self.scheduler.yield_to_others(id, Action::Continue)
+    }
+
+    /// Wakes the oldest waiting thread for which a signal is pending.
+    pub(super) fn wake_signalled(&mut self) {
+        // A thread that waits for signals comes before those that merely do not block them.
+        if self.scheduler.queue_retry(|call| call.number == SYS_rt_sigtimedwait) {
+            return;
+        }
+        self.may_have_signals = false;
+        for id in self
+            .scheduler
+            .select(&|thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _))))
         {
-            self.sleep_deadlines.insert(thread.as_raw(), deadline);
-            call.with_argument(0, address).write_arguments(registers);
+            let tracee = self.scheduler.thread(id).tracee;
+            let signals = Signals::of_thread(tracee.0);
+            self.may_have_signals |= signals.has_pending();
+            if signals.would_interrupt() {
+                // A signal interrupts a call only after the call has begun.
+                let has_begun = tracee.registers().is_none_or(|registers| !is_at_entry(&registers));
+                return self.scheduler.wake(id, if has_begun { Action::Continue } else { Action::Attempt });
+            }
         }
-    }
-}
-
-/// Ptrace events that report a new child process.
-const FORKS: [i32; 2] = [Event::PTRACE_EVENT_FORK as i32, Event::PTRACE_EVENT_VFORK as i32];
-
-/// Stops tracing a child process, which the kernel traces automatically.
-fn detach_child(child: nix::Result<i64>) {
-    if let Some(child) = child.ok().and_then(|child| i32::try_from(child).ok()).map(Pid::from_raw) {
-        // The child process stops at its start.
-        _ = waitpid(child, Some(WaitPidFlag::__WALL));
-        _ = ptrace::detach(child, None);
     }
 }

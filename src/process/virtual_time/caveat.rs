@@ -1,0 +1,56 @@
+//! What virtual time cannot do for a program. Reports name each of these limits when a program meets it.
+
+/// A reason why runs of a program may differ from each other, or from real time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64")),
+    expect(dead_code, reason = "only traced programs meet these limits")
+)]
+pub(super) enum Caveat {
+    NoSeccomp,
+    RandomAddresses,
+    KernelRandom,
+    ProcessorRandom,
+    RealTimeSignal,
+    Preempted,
+    Oversleeps,
+}
+
+impl Caveat {
+    /// Returns a text that continues a sentence that begins with the node's name.
+    pub(super) fn describe(self) -> &'static str {
+        match self {
+            Caveat::NoSeccomp => {
+                "is stopped at every system call, which is slow, because this system or its container forbids seccomp filters"
+            }
+            Caveat::RandomAddresses => {
+                "has its memory at random addresses, because this system or its container forbids the system call `personality`; \
+                 everything that depends on addresses differs from run to run, such as the order of a set of objects; allow the call \
+                 (in Docker: --security-opt seccomp=unconfined), or sort what the node sends"
+            }
+            Caveat::KernelRandom => {
+                "reads /dev/hwrng or /proc/sys/kernel/random/uuid, which differ from run to run; read /dev/urandom instead"
+            }
+            Caveat::ProcessorRandom => {
+                "contains the instruction RDRAND or RDSEED; if the program uses it, its numbers differ from run to run, so use \
+                 getrandom or /dev/urandom instead"
+            }
+            Caveat::RealTimeSignal => {
+                "was sent a real-time signal (SIGRTMIN or above), which is not delivered in virtual time"
+            }
+            Caveat::Preempted => {
+                "computed for 2 s without a system call while other threads were ready; since then threads take turns by real time, \
+                 so runs may differ; a thread that spins should call sched_yield"
+            }
+            Caveat::Oversleeps => {
+                "polls for input, so its short sleeps last up to 20 ms longer while no input arrives; measure time with a clock, not \
+                 by counting sleeps"
+            }
+        }
+    }
+
+    /// Returns whether only runs that fail mention this, because most programs are not affected.
+    pub(super) fn is_minor(self) -> bool {
+        self == Caveat::Oversleeps
+    }
+}

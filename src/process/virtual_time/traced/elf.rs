@@ -1,0 +1,69 @@
+//! Finds functions in shared libraries (ELF), so that the simulator can overwrite them.
+
+/// A shared library in memory. All numbers in its methods are offsets from its ELF header.
+pub(super) struct ElfImage(pub(super) Vec<u8>);
+
+/// Sizes of ELF records in bytes (the first two constants), then the types and tags of the needed entries.
+const PROGRAM_HEADER_SIZE: u64 = 56;
+const SYMBOL_SIZE: u64 = 24;
+const PT_LOAD: u64 = 1;
+const PT_DYNAMIC: u64 = 2;
+const DT_STRTAB: u64 = 5;
+const DT_SYMTAB: u64 = 6;
+
+impl ElfImage {
+    fn read_uint(&self, offset: u64, length: usize) -> Option<u64> {
+        let mut word = [0; 8];
+        let offset = usize::try_from(offset).ok()?;
+        word[..length].copy_from_slice(self.0.get(offset..offset + length)?);
+        Some(u64::from_le_bytes(word))
+    }
+
+    fn read_u64(&self, offset: u64) -> Option<u64> {
+        self.read_uint(offset, 8)
+    }
+
+    /// Returns the offset of an exported function.
+    pub(super) fn find_function(&self, name: &str) -> Option<u64> {
+        let (headers, count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
+        let headers = (0..count).map(|index| headers + index * PROGRAM_HEADER_SIZE);
+        let find_header = |kind: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(kind));
+        // Addresses in the library are relative to its preferred load address.
+        let load_header = find_header(PT_LOAD)?;
+        let base = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
+        let dynamic = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
+        let find_table = |tag: u64| {
+            let entries = (0..).map(|index| dynamic + 16 * index);
+            let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
+            Some(
+                self.read_u64(entries.find(|offset| self.read_u64(*offset) == Some(tag))? + 8)?
+                    .wrapping_sub(base),
+            )
+        };
+        let (strings, symbols) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
+        // The string table follows the symbol table.
+        let mut symbols =
+            (0..strings.checked_sub(symbols)? / SYMBOL_SIZE).map(|index| symbols + index * SYMBOL_SIZE);
+        let name_offset =
+            memchr::memmem::find(self.0.get(strings as usize..)?, format!("\0{name}\0").as_bytes())? + 1;
+        let symbol = symbols.find(|symbol| self.read_uint(*symbol, 4) == Some(name_offset as u64))?;
+        self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(base))
+    }
+
+    /// Follows jumps to the actual code of a function. Keeps the marker for indirect jump targets (endbr64) at its start.
+    fn follow_jumps(&self, mut offset: u64) -> Option<u64> {
+        const ENDBR64: u64 = 0xfa1e_0ff3;
+        const JUMP: u64 = 0xe9;
+        for _ in 0..3 {
+            if self.read_uint(offset, 4)? == ENDBR64 {
+                offset += 4;
+            }
+            if self.read_uint(offset, 1)? != JUMP {
+                break;
+            }
+            let distance = self.read_uint(offset + 1, 4)? as u32 as i32;
+            offset = offset.wrapping_add_signed(5 + i64::from(distance));
+        }
+        Some(offset)
+    }
+}

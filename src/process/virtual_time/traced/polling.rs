@@ -1,0 +1,59 @@
+//! Recognizes threads that poll, so that virtual time passes for them, and passes quickly.
+//!
+//! Everything here counts system calls, and nothing measures time. So the decisions are the same in every run.
+
+use super::calls::Syscall;
+
+/// Number of polls in a row after which a thread is put to sleep, and the number that it may make after each such sleep.
+const FREE_POLLS: u32 = 2_000;
+const POLLS_PER_SLEEP: u32 = 4;
+
+/// Duration of the sleep of a thread that polls without pause, in nanoseconds.
+pub(super) const FORCED_SLEEP: u64 = 100_000;
+
+/// Longest sleep between two polls that is part of a polling loop, and the longest wait that is one even without polls, in nanoseconds.
+const MAX_POLL_SLEEP: u64 = 2_500_000;
+const MAX_TINY_WAIT: u64 = 200_000;
+
+/// Number of iterations after which a polling loop may oversleep, and by how much at most, in nanoseconds.
+const EXACT_ITERATIONS: u32 = 100;
+const MAX_OVERSLEEP: u64 = 20_000_000;
+
+/// The recent system calls of a thread.
+#[derive(Debug, Default)]
+pub(super) struct PollHistory {
+    /// Number of calls since the last wait that looked for work without waiting for it: yields, timeouts of zero, and reads without data.
+    polls: u32,
+    /// Number of iterations of a polling loop so far.
+    iterations: u32,
+}
+
+impl PollHistory {
+    /// Counts a poll. Returns whether the thread has to sleep now.
+    pub(super) fn count_poll(&mut self) -> bool {
+        self.polls += 1;
+        let must_sleep = self.polls > FREE_POLLS;
+        if must_sleep {
+            self.polls -= POLLS_PER_SLEEP;
+            self.iterations = self.iterations.saturating_add(1);
+        }
+        must_sleep
+    }
+
+    /// Counts a wait with this timeout in nanoseconds.
+    pub(super) fn count_wait(&mut self, call: &Syscall, timeout: Option<u64>) {
+        let max_timeout = if self.polls > 0 && call.only_sleeps() { MAX_POLL_SLEEP } else { MAX_TINY_WAIT };
+        let is_iteration = timeout.is_some_and(|timeout| timeout <= max_timeout);
+        self.iterations = if is_iteration { self.iterations.saturating_add(1) } else { 0 };
+        self.polls = 0;
+    }
+
+    pub(super) fn is_polling(&self) -> bool {
+        self.iterations >= EXACT_ITERATIONS
+    }
+
+    /// Returns by how much the next wait may exceed its timeout, if the node's last input was `idle_time` ago. Both in nanoseconds.
+    pub(super) fn oversleep(&self, idle_time: u64) -> u64 {
+        if self.is_polling() { (idle_time / 2).min(MAX_OVERSLEEP) } else { 0 }
+    }
+}

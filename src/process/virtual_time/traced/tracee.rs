@@ -1,0 +1,263 @@
+//! A traced thread: its stops, its registers, and system calls that the tracer makes in its name.
+//!
+//! Requests fail only if the thread has been killed. Such errors are ignored, because the next wait reports the end of the thread.
+
+use std::io;
+use std::mem::offset_of;
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::ExitStatus;
+
+use nix::libc::{self, user_regs_struct};
+use nix::sys::ptrace::{self, Options};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use rustix::io::retry_on_intr;
+use rustix::process::{WaitOptions, waitpid};
+
+use super::calls::Syscall;
+
+/// A traced thread, by the kernel's id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Tracee(pub(super) i32);
+
+/// Why a thread has stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TraceStop {
+    /// At the entry of a system call that the [filter](super::filter) traps.
+    Trapped,
+    /// At the entry or the exit of any system call, after [`Tracee::resume_until_call`].
+    Syscall,
+    /// After [`Tracee::interrupt`], or for job control.
+    Interrupted,
+    /// Before it receives this signal.
+    Signal(i32),
+    /// It has started a thread or a process.
+    Spawned {
+        child: Tracee,
+        is_vfork: bool,
+    },
+    Exec,
+    Exited(ExitStatus),
+}
+
+/// Events that the kernel reports. If the simulator ends, the kernel kills the traced processes.
+const OPTIONS: Options = Options::PTRACE_O_TRACEEXEC
+    .union(Options::PTRACE_O_TRACECLONE)
+    .union(Options::PTRACE_O_TRACEFORK)
+    .union(Options::PTRACE_O_TRACEVFORK)
+    .union(Options::PTRACE_O_TRACESECCOMP)
+    .union(Options::PTRACE_O_TRACESYSGOOD)
+    .union(Options::PTRACE_O_EXITKILL);
+
+/// The kernel's internal results of interrupted calls, which say when a call is restarted: ERESTARTSYS, ERESTARTNOINTR, ERESTARTNOHAND and
+/// ERESTART_RESTARTBLOCK.
+pub(super) const RESTART_AFTER_HANDLER: i64 = -512;
+pub(super) const RESTART_ALWAYS: i64 = -513;
+const RESTART_WITHOUT_HANDLER: i64 = -514;
+const RESTART_WITH_REAL_DEADLINE: i64 = -516;
+const INTERRUPTED: i64 = -libc::EINTR as i64;
+
+/// Length of the `syscall` instruction, in bytes.
+const SYSCALL_LENGTH: u64 = 2;
+
+/// Distance below the stack pointer from which on memory is free, in bytes: the red zone of the ABI.
+const RED_ZONE: u64 = 128;
+
+/// Returns whether a thread is stopped before the kernel has begun its system call.
+pub(super) fn is_at_entry(registers: &user_regs_struct) -> bool {
+    registers.orig_rax.cast_signed() >= 0 && registers.rax.cast_signed() == -i64::from(libc::ENOSYS)
+}
+
+/// Returns whether a thread was interrupted in a system call that had to wait.
+pub(super) fn would_block(registers: &user_regs_struct) -> bool {
+    registers.orig_rax.cast_signed() >= 0
+        && matches!(
+            registers.rax.cast_signed(),
+            INTERRUPTED | RESTART_AFTER_HANDLER | RESTART_WITHOUT_HANDLER | RESTART_WITH_REAL_DEADLINE
+        )
+}
+
+impl Tracee {
+    /// Starts to trace a process that SIGSTOP has stopped. It stays stopped until it is resumed.
+    pub(super) fn seize(pid: i32) -> io::Result<Tracee> {
+        let tracee = Tracee(pid);
+        ptrace::seize(tracee.pid(), OPTIONS)?;
+        tracee.wait();
+        kill(tracee.pid(), Signal::SIGCONT)?;
+        Ok(tracee)
+    }
+
+    fn pid(self) -> Pid {
+        Pid::from_raw(self.0)
+    }
+
+    /// Waits for the next stop.
+    pub(super) fn wait(self) -> TraceStop {
+        let result = retry_on_intr(|| waitpid(rustix::process::Pid::from_raw(self.0), WaitOptions::empty()));
+        let Ok(Some((_, status))) = result else {
+            return TraceStop::Exited(ExitStatus::from_raw(libc::SIGKILL));
+        };
+        let Some(signal) = status.stopping_signal() else {
+            return TraceStop::Exited(ExitStatus::from_raw(status.as_raw()));
+        };
+        match status.as_raw() >> 16 {
+            0 if signal == libc::SIGTRAP | 0x80 => TraceStop::Syscall,
+            0 => TraceStop::Signal(signal),
+            libc::PTRACE_EVENT_SECCOMP => TraceStop::Trapped,
+            libc::PTRACE_EVENT_EXEC => TraceStop::Exec,
+            libc::PTRACE_EVENT_STOP => TraceStop::Interrupted,
+            event => {
+                ptrace::getevent(self.pid()).map_or(TraceStop::Interrupted, |child| TraceStop::Spawned {
+                    child: Tracee(child as i32),
+                    is_vfork: event == libc::PTRACE_EVENT_VFORK,
+                })
+            }
+        }
+    }
+
+    /// Releases a thread that has ended.
+    pub(super) fn reap(self) {
+        _ = waitpid(rustix::process::Pid::from_raw(self.0), WaitOptions::NOHANG);
+    }
+
+    /// Resumes the thread. It receives `signal`, unless that is 0.
+    pub(super) fn resume(self, signal: i32) {
+        _ = ptrace::cont(self.pid(), Signal::try_from(signal).ok());
+    }
+
+    /// As [`resume`](Tracee::resume), but the thread stops at the next entry or exit of a system call.
+    pub(super) fn resume_until_call(self, signal: i32) {
+        _ = ptrace::syscall(self.pid(), Signal::try_from(signal).ok());
+    }
+
+    /// Makes the thread stop again before it blocks or leaves the kernel.
+    pub(super) fn interrupt(self) {
+        _ = ptrace::interrupt(self.pid());
+    }
+
+    pub(super) fn registers(self) -> Option<user_regs_struct> {
+        ptrace::getregs(self.pid()).ok()
+    }
+
+    pub(super) fn set_registers(self, registers: user_regs_struct) {
+        _ = ptrace::setregs(self.pid(), registers);
+    }
+
+    fn set_register(self, offset: usize, value: i64) {
+        _ = ptrace::write_user(self.pid(), offset as ptrace::AddressType, value);
+    }
+
+    /// Sets the result of the thread's system call. The kernel then neither begins nor restarts the call.
+    pub(super) fn set_result(self, result: i64) {
+        self.set_register(offset_of!(user_regs_struct, rax), result);
+        self.set_register(offset_of!(user_regs_struct, orig_rax), -1);
+    }
+
+    /// Changes the number and the arguments of the thread's system call.
+    pub(super) fn replace_call(self, call: &Syscall) {
+        let Some(mut registers) = self.registers() else { return };
+        call.write_arguments(&mut registers);
+        self.set_registers(user_regs_struct { orig_rax: call.number.cast_unsigned(), ..registers });
+    }
+
+    /// Makes sure that the kernel repeats an interrupted call from its beginning, unless a signal handler runs.
+    pub(super) fn prepare_restart(self, registers: &user_regs_struct) {
+        if matches!(registers.rax.cast_signed(), INTERRUPTED | RESTART_WITH_REAL_DEADLINE) {
+            self.set_register(offset_of!(user_regs_struct, rax), RESTART_WITHOUT_HANDLER);
+        }
+    }
+
+    /// Returns an address with `length` free bytes, which can be used as long as the thread is stopped.
+    pub(super) fn scratch(self, length: usize) -> u64 {
+        self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE - length as u64) & !15)
+    }
+
+    /// Makes a system call in a thread that is stopped in another one. Afterwards the other call counts as interrupted.
+    ///
+    /// # Errors
+    /// The error of the call, or an error if the thread has ended.
+    pub(super) fn inject(self, call: &Syscall) -> io::Result<i64> {
+        let mut saved = ptrace::getregs(self.pid())?;
+        if is_at_entry(&saved) {
+            let has_timeout = Syscall::from_registers(&saved).has_timeout();
+            saved.rax =
+                if has_timeout { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }.cast_unsigned();
+        }
+        self.execute(call, rewound(saved), saved)
+    }
+
+    /// Executes a system call. `before` are registers just before a `syscall` instruction, and `after` those that the thread gets in the end.
+    fn execute(self, call: &Syscall, before: user_regs_struct, after: user_regs_struct) -> io::Result<i64> {
+        let mut registers = user_regs_struct { rax: call.number.cast_unsigned(), ..before };
+        call.write_arguments(&mut registers);
+        ptrace::setregs(self.pid(), registers)?;
+        let mut deferred_signals = Vec::new();
+        // The thread may have to leave another system call first.
+        let result = loop {
+            self.resume_until_call(0);
+            let stop = self.wait();
+            let registers = ptrace::getregs(self.pid())?;
+            let has_returned = registers.rip != before.rip && !is_at_entry(&registers);
+            match stop {
+                TraceStop::Syscall if has_returned && registers.rax.cast_signed() != RESTART_ALWAYS => {
+                    break registers.rax.cast_signed();
+                }
+                TraceStop::Signal(signal) if signal != libc::SIGSTOP => deferred_signals.push(signal),
+                _ => {}
+            }
+        };
+        // Only from this kind of stop does the kernel restart the thread's own call.
+        self.interrupt();
+        self.resume(0);
+        self.wait();
+        self.set_registers(after);
+        deferred_signals.into_iter().for_each(|signal| _ = kill(self.pid(), Signal::try_from(signal).ok()));
+        if result < 0 { Err(io::Error::from_raw_os_error(-result as i32)) } else { Ok(result) }
+    }
+}
+
+/// Returns the registers with which a thread executes its `syscall` instruction again.
+fn rewound(registers: user_regs_struct) -> user_regs_struct {
+    let user_regs_struct { orig_rax, rip, .. } = registers;
+    user_regs_struct { rax: orig_rax, orig_rax: u64::MAX, rip: rip - SYSCALL_LENGTH, ..registers }
+}
+
+/// The only thread of a process, which stays stopped before a system call for as long as it is traced.
+#[derive(Debug)]
+pub(super) struct StoppedBeforeCall {
+    pub(super) tracee: Tracee,
+    pub(super) call: Syscall,
+    registers: user_regs_struct,
+}
+
+impl StoppedBeforeCall {
+    /// Takes a thread that is stopped at the entry of a system call.
+    pub(super) fn new(tracee: Tracee) -> Option<StoppedBeforeCall> {
+        let registers = tracee.registers()?;
+        Some(StoppedBeforeCall {
+            tracee,
+            call: Syscall::from_registers(&registers),
+            registers: rewound(registers),
+        })
+    }
+
+    /// Makes the thread execute another system call.
+    pub(super) fn make_call(&self, call: &Syscall) -> io::Result<i64> {
+        self.tracee.execute(call, self.registers, self.registers)
+    }
+
+    /// Forks the process. The new process has the same parent, and is stopped before the same system call.
+    pub(super) fn fork(&self) -> io::Result<StoppedBeforeCall> {
+        let flags = (libc::CLONE_PARENT | libc::SIGCHLD) as u64;
+        let tracee = Tracee(self.make_call(&Syscall::new(libc::SYS_clone, &[flags]))? as i32);
+        tracee.wait();
+        tracee.set_registers(self.registers);
+        Ok(StoppedBeforeCall { tracee, ..*self })
+    }
+
+    /// Stops tracing the process, and leaves it stopped for [`Tracee::seize`].
+    pub(super) fn detach(self) -> io::Result<()> {
+        kill(self.tracee.pid(), Signal::SIGSTOP)?;
+        Ok(ptrace::detach(self.tracee.pid(), None)?)
+    }
+}

@@ -1,0 +1,126 @@
+//! System calls that may block in the kernel, such as `read`, `epoll_wait` or `wait4`.
+//!
+//! The tracer asks the kernel to interrupt the thread, and only then lets the call begin. A call that can complete does so. A call that
+//! would block returns as if a signal had arrived, and the kernel restarts it when the thread is resumed. So no thread ever sleeps in the
+//! kernel, no real timeout expires, and the tracer need not know what a call waits for.
+
+use nix::libc::{self, EAGAIN};
+
+use super::super::calls::Syscall;
+use super::super::scheduler::{Action, PendingCall, ThreadId, WaitKind};
+use super::super::tracee::{RESTART_AFTER_HANDLER, RESTART_ALWAYS, TraceStop, would_block};
+use super::Ptracer;
+
+impl Ptracer {
+    /// Records the call that a thread begins. A repeated call keeps its deadline.
+    pub(super) fn begin_call(&mut self, id: ThreadId, call: Syscall) -> PendingCall {
+        if let Some(pending) = self.scheduler.thread(id).pending {
+            return pending;
+        }
+        let deadline = self.environment(id).deadline_of(&call);
+        *self.scheduler.thread(id).pending.insert(PendingCall {
+            call,
+            deadline,
+            transferred: 0,
+            has_waited: false,
+        })
+    }
+
+    pub(super) fn begin_attempt(&mut self, id: ThreadId, call: Syscall) -> Action {
+        self.begin_call(id, call);
+        Action::Attempt
+    }
+
+    /// Carries out a call with a timeout of zero. It counts as a poll if it finds nothing.
+    pub(super) fn poll_without_waiting(&mut self, id: ThreadId, call: Syscall) -> Action {
+        // The interrupt makes the call stop at its end. It cannot have blocked, so a restart means that it has found nothing.
+        let pending = PendingCall { call, deadline: Some(0), transferred: 0, has_waited: false };
+        self.scheduler.thread(id).pending = Some(pending);
+        Action::Attempt
+    }
+
+    /// Lets the kernel carry out the pending call of a thread that is stopped at its entry.
+    pub(super) fn attempt(&mut self, id: ThreadId) -> Action {
+        let thread = self.scheduler.thread(id);
+        let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
+        tracee.interrupt();
+        tracee.resume(0);
+        let stop = self.watchdog.wait(tracee);
+        let (TraceStop::Interrupted, Some(mut registers)) = (stop, tracee.registers()) else {
+            return self.handle_stop(id, stop);
+        };
+        let (call, result) = (Syscall::from_registers(&registers), registers.rax.cast_signed());
+        let is_blocked = would_block(&registers) || result == RESTART_ALWAYS;
+        let is_poll = pending.deadline == Some(0) && !pending.has_waited;
+        if is_poll && (is_blocked || result == 0) {
+            tracee.set_result(call.time_out(&self.environment(id).memory));
+            self.scheduler.thread(id).pending = None;
+            return self.count_poll(id);
+        }
+        self.write_remaining_time(id, &pending);
+        let thread = self.scheduler.thread(id);
+        if is_blocked {
+            thread.stops_at_call = !call.is_trapped();
+            tracee.prepare_restart(&registers);
+            return self.scheduler.wait_in_call(id, WaitKind::Blocked);
+        }
+        if let Some(rest) = call.rest_after(result) {
+            // The interrupt may have cut the transfer short.
+            thread.pending =
+                Some(PendingCall { transferred: pending.transferred + result as u64, ..pending });
+            thread.stops_at_call = !rest.is_trapped();
+            rest.write_arguments(&mut registers);
+            registers.rax = RESTART_AFTER_HANDLER.cast_unsigned();
+            tracee.set_registers(registers);
+            self.scheduler.retry_blocked();
+            return Action::Continue;
+        }
+        self.end_call(id, result);
+        match call.number {
+            libc::SYS_mmap => self.environment(id).on_code_mapped(&call, result),
+            _ if result == -i64::from(EAGAIN) || (result == 0 && call.number == libc::SYS_wait4) => {
+                return self.count_poll(id);
+            }
+            _ => {}
+        }
+        Action::Continue
+    }
+
+    /// Ends the pending call of a thread. `result` is that of its last attempt.
+    fn end_call(&mut self, id: ThreadId, result: i64) {
+        let thread = self.scheduler.thread(id);
+        thread.stops_at_call = false;
+        if let Some(pending) = thread.pending.take()
+            && pending.transferred > 0
+        {
+            thread.tracee.replace_call(&pending.call);
+            thread.tracee.set_result(pending.transferred as i64 + result.max(0));
+        }
+    }
+
+    /// Ends the pending call of a thread, if any, because a signal handler runs.
+    pub(super) fn abort_call(&mut self, id: ThreadId) {
+        if let Some(pending) = self.scheduler.thread(id).pending {
+            self.write_remaining_time(id, &pending);
+        }
+        self.end_call(id, 0);
+    }
+
+    /// Ends the wait of a thread at its deadline.
+    pub(super) fn time_out(&mut self, id: ThreadId) -> Action {
+        let Some(pending) = self.scheduler.thread(id).pending else { return Action::Continue };
+        if !pending.call.is_sleep() {
+            self.write_remaining_time(id, &pending);
+        }
+        Action::Return(pending.call.time_out(&self.environment(id).memory))
+    }
+
+    /// Writes the rest of a timeout in virtual time, for the calls that report it.
+    fn write_remaining_time(&mut self, id: ThreadId, pending: &PendingCall) {
+        if let (Some((address, unit)), Some(deadline)) = (pending.call.remainder_address(), pending.deadline)
+        {
+            let environment = self.environment(id);
+            _ = environment.memory.write_nanos(address, environment.time_until(deadline), unit);
+        }
+    }
+}

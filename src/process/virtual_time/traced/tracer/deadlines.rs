@@ -1,0 +1,82 @@
+//! The passing of virtual time: timers of processes expire, and waits of threads end.
+
+use std::time::Duration;
+
+use super::super::alarms::{Expiry, KernelTimer};
+use super::super::calls::Syscall;
+use super::super::scheduler::{Action, WaitKind};
+use super::Ptracer;
+
+/// Time within which the kernel expires a timer that is due at once.
+const KERNEL_TIMER_DELAY: Duration = Duration::from_millis(1);
+
+impl Ptracer {
+    /// Advances the clocks. They are monotonic, so they stand still if a fault has set the node's clock back.
+    pub(in super::super) fn advance_to(&mut self, now: u64) {
+        self.scheduler.now = self.scheduler.now.max(now);
+        self.processes.values_mut().for_each(|process| process.advance_to(now));
+    }
+
+    /// Resets virtual time to 0 without setting the clocks back. They move on to a round time first, because a start does not always read the
+    /// clock equally often: it may fill a cache on disk, for example.
+    pub(in super::super) fn restart_time(&mut self) {
+        const ROUND_TIME: u64 = 100_000_000;
+        self.advance_to((self.scheduler.now + 1).next_multiple_of(ROUND_TIME));
+        self.processes.values_mut().for_each(|process| process.rebase(self.scheduler.now));
+        self.scheduler.restart_time();
+    }
+
+    /// Returns the earliest deadline of a wait or a timer.
+    pub(in super::super) fn first_deadline(&self) -> Option<u64> {
+        let wait = self.scheduler.first_deadline().map(|(deadline, _)| deadline);
+        wait.into_iter().chain(self.first_alarm().map(|(deadline, ..)| deadline)).min()
+    }
+
+    /// Returns the deadline of the next timer, the number and id of its process, and the timer.
+    fn first_alarm(&self) -> Option<(u64, u64, i32, KernelTimer)> {
+        let alarms = self.processes.values().filter_map(|process| {
+            let (deadline, timer) = process.alarms.first_deadline()?;
+            Some((deadline, process.number, process.pid, timer))
+        });
+        alarms.min()
+    }
+
+    /// Ends the earliest wait or fires the earliest timer, if it is due. Returns whether it was.
+    pub(in super::super) fn expire_next(&mut self) -> bool {
+        let Some(due) = self.first_deadline().filter(|due| *due <= self.scheduler.now) else { return false };
+        match (self.first_alarm(), self.scheduler.first_deadline()) {
+            (Some((deadline, _, pid, timer)), _) if deadline == due => self.fire(pid, timer),
+            (_, Some((_, id))) => self.scheduler.wake(id, Action::TimeOut),
+            (_, None) => unreachable!("the deadline belongs to a timer or to a wait"),
+        }
+        true
+    }
+
+    fn fire(&mut self, pid: i32, timer: KernelTimer) {
+        let Some(process) = self.processes.get_mut(&pid) else { return };
+        let expiry = process.alarms.expire(timer);
+        let threads = self
+            .scheduler
+            .select(&|thread| thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _))));
+        let Some(&id) = threads.first() else { return };
+        // Errors of the injected system calls mean that the thread has ended or the file is closed.
+        match expiry {
+            Expiry::Nothing => {}
+            Expiry::Signal { signal, recipient, info } => {
+                _ = self.inject(id, &info, &|info| Syscall::queue_signal(pid, recipient, signal, info));
+                self.may_have_signals = true;
+            }
+            Expiry::File(fd) => {
+                let ticks = (process.timerfd_ticks(fd) + 1).to_le_bytes();
+                if self.inject(id, &ticks, &|ticks| Syscall::expire_timerfd(fd, ticks)).is_err() {
+                    // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call. Let the timer expire in real time instead.
+                    let one_nanosecond = [0, 0, 0, 1].map(u64::to_le_bytes).concat();
+                    if self.inject(id, &one_nanosecond, &|time| Syscall::set_timerfd(fd, time)).is_ok() {
+                        std::thread::sleep(KERNEL_TIMER_DELAY);
+                    }
+                }
+            }
+        }
+        self.scheduler.retry_blocked();
+    }
+}

@@ -1,0 +1,199 @@
+//! Decides what happens to a trapped system call: the simulator answers it, the thread waits, or the kernel carries it out.
+
+use nix::libc::{self, EAGAIN, EFAULT};
+
+use super::super::alarms::AlarmResult;
+use super::super::calls::{SIGNAL_CALLS, Syscall, SyscallTimeout};
+use super::super::futex::{Futex, FutexOp, MATCH_ANY};
+use super::super::polling::FORCED_SLEEP;
+use super::super::scheduler::{Action, ThreadId, WaitKind};
+use super::super::signals::Signals;
+use super::Ptracer;
+use crate::process::virtual_time::caveat::Caveat;
+
+/// Number of trapped system calls after which other threads get a turn.
+const MAX_CALLS_IN_TURN: u32 = 1_000;
+
+impl Ptracer {
+    /// Handles a thread that is stopped at the entry of a system call.
+    pub(super) fn handle_call(&mut self, id: ThreadId, call: Syscall) -> Action {
+        self.computing_since = None;
+        if self.is_fork_point(&call) {
+            return Action::Switch;
+        }
+        let action = self.decide(id, call);
+        if !matches!(action, Action::Return(_) | Action::Attempt) {
+            return action;
+        }
+        self.calls_in_turn += 1;
+        if self.calls_in_turn > MAX_CALLS_IN_TURN {
+            self.scheduler.yield_to_others(id, action)
+        } else {
+            action
+        }
+    }
+
+    fn decide(&mut self, id: ThreadId, mut call: Syscall) -> Action {
+        let thread = self.scheduler.thread(id);
+        let (tracee, pid, is_retry) = (thread.tracee, thread.pid, thread.pending.is_some());
+        if let Some((futex, operation)) = FutexOp::decode(pid, &call) {
+            return self.handle_futex(id, call, futex, operation);
+        }
+        if call.is_sleep() {
+            let is_valid = self.begin_call(id, call).deadline.is_some();
+            return if is_valid {
+                self.scheduler.wait_in_call(id, WaitKind::Parked)
+            } else {
+                failure(EFAULT)
+            };
+        }
+        if is_retry {
+            return Action::Attempt;
+        }
+        if call.is_read()
+            && let Some(action) = self.read_special_file(id, &call)
+        {
+            return action;
+        }
+        if call.may_block() || call.number == libc::SYS_mmap {
+            self.may_have_signals |= call.number == libc::SYS_rt_sigsuspend;
+            let is_poll = call.timeout(&self.environment(id).memory) == SyscallTimeout::After(0);
+            return if is_poll { self.poll_without_waiting(id, call) } else { self.begin_attempt(id, call) };
+        }
+        if let Some(translated) = self.processes.values().find_map(|process| process.with_real_pid(&call)) {
+            call = translated;
+            tracee.replace_call(&call);
+        }
+        match call.number {
+            libc::SYS_sched_yield => {
+                tracee.set_result(0);
+                self.count_poll(id)
+            }
+            // The kernel would report the end of a main thread only with that of the last thread.
+            libc::SYS_exit
+                if tracee.0 == pid && self.scheduler.select(&|thread| thread.pid == pid).len() > 1 =>
+            {
+                self.scheduler.wait(id, WaitKind::Process(pid), None)
+            }
+            libc::SYS_exit => {
+                self.begin_call(id, call);
+                Action::Continue
+            }
+            number if SIGNAL_CALLS.contains(&number) => {
+                self.may_have_signals = true;
+                // The kernel prefers the main thread as the recipient, but not while that thread is stopped.
+                if let Some((signal, redirected)) = call.for_main_thread(pid)
+                    && !Signals::of_thread(pid).is_blocked(signal)
+                {
+                    tracee.replace_call(&redirected);
+                }
+                Action::Continue
+            }
+            _ => self.ask_environment(id, &call),
+        }
+    }
+
+    /// Answers a call that concerns the time, timers or random numbers.
+    fn ask_environment(&mut self, id: ThreadId, call: &Syscall) -> Action {
+        let tracee = self.scheduler.thread(id).tracee;
+        let environment = self.environment(id);
+        match environment.emulate_alarm(call) {
+            Some(AlarmResult::Returns(result)) => return Action::Return(result),
+            Some(AlarmResult::Disarms) => {
+                return result_of(self.inject(id, &[0; 32], &|zeros| call.to_disarm(zeros)));
+            }
+            None => {}
+        }
+        let Some(result) = environment.emulate(call) else { return Action::Continue };
+        // A thread that waits for the clock in a loop sleeps until the node has caught up with it.
+        let Some(deadline) = environment.clock.lead() else { return Action::Return(result) };
+        tracee.set_result(result);
+        self.scheduler.wait(id, WaitKind::Throttled, Some(deadline))
+    }
+
+    /// Answers a read of a file that is a source of random numbers.
+    fn read_special_file(&mut self, id: ThreadId, call: &Syscall) -> Option<Action> {
+        let environment = self.environment(id);
+        match environment.file_name(call.arguments[0])?.as_str() {
+            "/dev/urandom" | "/dev/random" => return Some(Action::Return(environment.read_random(call))),
+            "/dev/hwrng" | "/proc/sys/kernel/random/uuid" => self.add_caveat(Caveat::KernelRandom),
+            _ => {}
+        }
+        None
+    }
+
+    /// Counts a call that looked for work without waiting, and lets other threads or virtual time go on.
+    pub(super) fn count_poll(&mut self, id: ThreadId) -> Action {
+        match self.scheduler.thread(id).polls.count_poll() {
+            true => self.scheduler.wait(id, WaitKind::Throttled, Some(self.scheduler.now + FORCED_SLEEP)),
+            false => self.scheduler.yield_to_others(id, Action::Continue),
+        }
+    }
+
+    fn handle_futex(&mut self, id: ThreadId, call: Syscall, futex: Futex, operation: FutexOp) -> Action {
+        let memory = &self.environment(id).memory;
+        let woken = match operation {
+            FutexOp::Wait { value, .. } | FutexOp::Requeue { expected: Some(value), .. }
+                if memory.read_u32(futex.address) != Some(value) =>
+            {
+                return failure(EAGAIN);
+            }
+            FutexOp::Wait { value, mask } => {
+                self.begin_call(id, call);
+                self.scheduler.futexes.add(id, futex, value, mask);
+                return self.scheduler.wait_in_call(id, WaitKind::Parked);
+            }
+            FutexOp::Wake { count, mask } => self.wake_futex(futex, count, mask),
+            FutexOp::Requeue { wake, requeue, to, .. } => {
+                self.wake_futex(futex, wake, MATCH_ANY) + self.scheduler.futexes.requeue(futex, requeue, to)
+            }
+            FutexOp::WakeAndChange { wake, wake_other, other, change } => {
+                let Some(word) = memory.read_u32(other.address) else { return failure(EFAULT) };
+                let (changed, wakes_other) = change.apply(word);
+                // This need not be atomic, because no other thread is running.
+                _ = memory.write(other.address, &changed.to_le_bytes());
+                let wake_other = if wakes_other { wake_other } else { 0 };
+                self.wake_futex(futex, wake, MATCH_ANY) + self.wake_futex(other, wake_other, MATCH_ANY)
+            }
+        };
+        // Other processes may have the same word at another address.
+        if futex.is_shared && self.processes.len() > 1 {
+            self.wake_changed_futexes();
+        }
+        Action::Return(woken as i64)
+    }
+
+    fn wake_futex(&mut self, futex: Futex, count: u32, mask: u32) -> usize {
+        let woken = self.scheduler.futexes.wake(futex, count, mask);
+        woken.iter().for_each(|id| self.scheduler.wake(*id, Action::Return(0)));
+        woken.len()
+    }
+
+    pub(super) fn wake_changed_futexes(&mut self) {
+        let read_word = |futex: &Futex| self.processes.get(&futex.pid)?.memory.read_u32(futex.address);
+        for id in self.scheduler.futexes.wake_changed(read_word) {
+            self.scheduler.wake(id, Action::Return(0));
+        }
+    }
+
+    /// Returns whether the process stops before this call, to become a template.
+    fn is_fork_point(&mut self, call: &Syscall) -> bool {
+        let Some(point) = &mut self.fork_point else { return false };
+        let environment = &self.processes[&self.root];
+        let depends_on_seed = environment.draws_random(call) && !environment.is_same_for_all_seeds(call);
+        let may_wait = call.reads_input() || call.only_sleeps() || call.number == libc::SYS_sched_yield;
+        let is_last = call.prevents_fork() || may_wait || (point.seeds_differ && depends_on_seed);
+        point.is_reached = is_last && !std::mem::take(&mut point.skips_first);
+        point.is_reached
+    }
+}
+
+/// Returns the action with which a system call fails.
+pub(super) fn failure(errno: i32) -> Action {
+    Action::Return((-errno).into())
+}
+
+/// Returns the action with which a system call has this result.
+pub(super) fn result_of(result: std::io::Result<i64>) -> Action {
+    result.map_or_else(|error| failure(error.raw_os_error().unwrap_or(EFAULT)), Action::Return)
+}

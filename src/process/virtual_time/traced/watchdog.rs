@@ -1,0 +1,91 @@
+//! Ends the tracer's wait for a thread that does not stop by itself: it computes, or is blocked in a system call that is not trapped.
+//!
+//! waitpid(2) has no timeout. So one thread looks at all waits from time to time, and sends SIGSTOP to the process of a long one. The tracer
+//! discards this signal, so the program never notices it.
+
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use super::tracee::{TraceStop, Tracee};
+use crate::process::child::spawn_io_thread;
+use crate::process::process_tree::{state_of, threads};
+
+/// Real time between two looks at the waits.
+const INTERVAL: Duration = Duration::from_millis(3);
+
+/// All watched waits. The thread runs while there are any.
+static WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
+
+/// A tracer's handle to the watchdog.
+#[derive(Debug)]
+pub(super) struct Watchdog {
+    /// The current wait: its sequence number in the upper half, and the id of its thread in the lower. 0 between two waits.
+    current: Arc<AtomicU64>,
+    seq: u64,
+}
+
+struct WatchedWait {
+    current: Weak<AtomicU64>,
+    last_seen: u64,
+    was_signalled: bool,
+}
+
+impl Watchdog {
+    /// # Errors
+    /// If the system refuses to start a thread.
+    pub(super) fn new() -> io::Result<Watchdog> {
+        let mut waits = WAITS.lock().unwrap_or_else(PoisonError::into_inner);
+        if waits.is_empty() {
+            spawn_io_thread(watch)?;
+        }
+        let current = Arc::default();
+        waits.push(WatchedWait { current: Arc::downgrade(&current), last_seen: 0, was_signalled: false });
+        Ok(Watchdog { current, seq: 0 })
+    }
+
+    /// Waits for the next stop of a thread, which comes within some milliseconds.
+    pub(super) fn wait(&mut self, tracee: Tracee) -> TraceStop {
+        self.seq += 1;
+        self.current.store(self.seq << 32 | tracee.0 as u64, Ordering::Relaxed);
+        let stop = tracee.wait();
+        self.current.store(0, Ordering::Relaxed);
+        stop
+    }
+}
+
+fn watch() {
+    loop {
+        std::thread::sleep(INTERVAL);
+        let mut waits = WAITS.lock().unwrap_or_else(PoisonError::into_inner);
+        waits.retain_mut(WatchedWait::check);
+        if waits.is_empty() {
+            return;
+        }
+    }
+}
+
+impl WatchedWait {
+    /// Ends the wait if it has lasted since the last check. Returns whether its tracer still exists.
+    fn check(&mut self) -> bool {
+        let Some(current) = self.current.upgrade() else { return false };
+        let wait = current.load(Ordering::Relaxed);
+        let (is_long, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
+        if is_long && self.was_signalled && state_of(thread) != 'R' {
+            // The kernel reports an exit or an exec only after the other threads of the process have been reaped.
+            let zombies = threads(thread)
+                .into_iter()
+                .skip(1)
+                .filter(|other| *other != thread && state_of(*other) == 'Z');
+            zombies.for_each(|zombie| Tracee(zombie).reap());
+        } else if is_long {
+            _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
+        }
+        (self.last_seen, self.was_signalled) = (wait, is_long);
+        true
+    }
+}
