@@ -2,6 +2,7 @@
 //!
 //! This module knows nothing about scenarios. The program runs as in a script: its output is not a terminal.
 
+use std::ffi::OsString;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -13,8 +14,8 @@ use assert_cmd::Command;
 use assert_cmd::cargo::cargo_bin;
 use tempfile::TempDir;
 
-/// Timeout for a command. A test whose command takes longer fails.
-const TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A temporary folder in which the program runs. It is deleted when dropped.
 pub(crate) struct Workspace(TempDir);
@@ -36,6 +37,23 @@ pub(crate) fn program() -> &'static Path {
             let _ = std::os::unix::fs::symlink(&built, &link);
         }
         link
+    });
+    &PATH
+}
+
+/// Returns PATH with the real Python in front. A launcher such as pyenv's takes ten times as long to start, and tests start hundreds of nodes.
+fn search_path() -> &'static OsString {
+    static PATH: LazyLock<OsString> = LazyLock::new(|| {
+        let inherited = std::env::var_os("PATH").unwrap_or_default();
+        let script = "import os, sys; print(os.path.dirname(sys.executable), end='')";
+        let python = Command::new("python3").args(["-c", script]).output().ok();
+        let folder = python
+            .and_then(|output| String::from_utf8(output.stdout).ok())
+            .filter(|folder| !folder.is_empty());
+        let mut folders: Vec<PathBuf> = std::env::split_paths(&inherited).collect();
+        let first = folders.iter().position(|folder| folder.join("python3").is_file()).unwrap_or(0);
+        folders.splice(first..first, folder.map(PathBuf::from));
+        std::env::join_paths(folders).unwrap_or(inherited)
     });
     &PATH
 }
@@ -98,7 +116,7 @@ impl Workspace {
 
     pub(crate) fn command(&self) -> Command {
         let mut command = Command::new(program());
-        command.current_dir(self.0.path()).env_remove("NO_COLOR").timeout(TIMEOUT);
+        command.current_dir(self.0.path()).env_remove("NO_COLOR").env("PATH", search_path()).timeout(TIMEOUT);
         command
     }
 
@@ -109,7 +127,12 @@ impl Workspace {
     /// Runs a shell command. `$RUMORMILL` is the path of the program.
     pub(crate) fn shell(&self, line: &str) -> CommandOutput {
         let mut shell = Command::new("sh");
-        shell.args(["-c", line]).current_dir(self.0.path()).env("RUMORMILL", program()).timeout(TIMEOUT);
+        shell
+            .args(["-c", line])
+            .current_dir(self.0.path())
+            .env("RUMORMILL", program())
+            .env("PATH", search_path())
+            .timeout(TIMEOUT);
         CommandOutput::new(shell.output().expect("there is a shell"))
     }
 }

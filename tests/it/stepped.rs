@@ -168,12 +168,9 @@ fn nondeterministic_failures_are_reported_with_a_likely_cause() {
 
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-fn child_processes_are_reported() {
-    let Some(output) = run_replying_with("echo", r#""\"echo\": 1"; [ "$type" = echo ] && sleep 100 &"#)
-    else {
-        return;
-    };
-    assert!(output.code == 1 && output.contains("starts child processes"), "{output:?}");
+fn child_processes_may_outlive_a_request() {
+    let Some(output) = run_replying_with("unique-ids", r#""\"id\": $SRANDOM"; sleep 100 &"#) else { return };
+    assert_eq!(output.code, 0, "{output:?}");
 }
 
 /// A correct node in Python that refuses all fields that Maelstrom does not send. It answers `init` and `topology` only after a service or
@@ -530,10 +527,7 @@ while True:
 "#;
     workspace.write("poll.py", node);
     let test = "test -w echo --node-count 1 --time-limit 1 --virtual --bin python3 -- poll.py";
-    // Each start of such a program takes 30 s, so a busy machine needs more than the usual limit.
-    let mut command = workspace.command();
-    let output = command.args(test.split(' ')).timeout(std::time::Duration::from_secs(300)).output().unwrap();
-    let output = CommandOutput::new(output);
+    let output = workspace.run(test.split(' '));
     assert!(output.stderr.contains("the right to trace") || output.code == 0, "{output:?}");
 }
 

@@ -12,7 +12,7 @@ fn broadcast(options: &str, program: &str) -> CommandOutput {
     ))
 }
 
-/// The clock stands still while a node computes, and moves by the number of reads while a node waits for it. Neither depends on the machine.
+/// The clock moves by 2 us for each read, however long a node computes in between.
 #[test]
 fn virtual_time_ignores_cpu_time() {
     if skip_without(&["python3", TRACING]) {
@@ -26,10 +26,81 @@ fn virtual_time_ignores_cpu_time() {
     };
     let computes = sent("computes");
     assert!(
-        !computes.is_empty() && computes.iter().all(|line| line.contains("\"took\": 0.0,")),
+        !computes.is_empty() && computes.iter().all(|line| line.contains("e-06, \"now\"")),
         "{computes:?}"
     );
     let waits = sent("waits");
     assert!(!waits.is_empty() && waits.iter().all(|line| line.contains("\"took\": 0.02")), "{waits:?}");
     assert_eq!(waits, sent("waits"));
+}
+
+/// Returns the command that tests a source of tests/fixtures/id_sources.py.
+fn ids_command(options: &str, source: &str) -> String {
+    format!(
+        "\"$RUMORMILL\" test -w unique-ids --node-count 2 --rate 3 --virtual {options} --bin python3 -- \"{FIXTURES}\"/id_sources.py {source}"
+    )
+}
+
+fn ids(source: &str) -> CommandOutput {
+    Workspace::new().shell(&ids_command("--time-limit 2", source))
+}
+
+#[test]
+fn random_files_child_processes_and_spinning_threads_give_the_same_run_twice() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    for source in ["random_files", "children", "worker_pool", "spinning", "long_output"] {
+        let runs = [ids(source), ids(source)];
+        assert!(runs[0].code == 0 && !runs[0].contains("WARN"), "{source}: {runs:?}");
+        assert_eq!(runs[0].stdout, runs[1].stdout, "{source}");
+    }
+}
+
+#[test]
+fn storms_exits_and_real_random_numbers_are_named() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    for (source, code, text) in [
+        ("storm", 1, "message storm"),
+        ("thread_exits", 1, "exit status: 7"),
+        ("kernel_uuid", 0, "random/uuid"),
+    ] {
+        let output = ids(source);
+        assert!(output.code == code && output.contains(text), "{output:?}");
+    }
+}
+
+#[test]
+fn the_first_signal_ends_the_runs_of_a_program() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let test = ids_command("--time-limit 20000 --seeds 0..4 --log-stderr", "endless");
+    let workspace = Workspace::with("log", "");
+    let output = workspace
+        .shell(&format!("{test} 2> log & until grep -q running log; do sleep 0.1; done; kill $!; wait $!"));
+    assert!(workspace.read("log").contains("interrupted: 0 of 4 seeds were run, 0 failed"), "{output:?}");
+}
+
+#[test]
+fn the_random_device_of_cpp_and_the_time_stamp_counter_are_virtual() {
+    if skip_without(&["c++", TRACING]) {
+        return;
+    }
+    let source = r#"#include <cstdio>
+        #include <random>
+        int main(int count, char **) {
+            unsigned number = std::random_device()();
+            if (count > 9) while (!__builtin_ia32_rdrand32_step(&number)) {}
+            fprintf(stderr, "%u %llu\n", number, __builtin_ia32_rdtsc());
+            while (getchar() != EOF) {}
+        }"#;
+    let workspace = Workspace::with("node.cpp", source);
+    assert_eq!(workspace.shell("c++ -mrdrnd node.cpp").code, 0);
+    let test = "\"$RUMORMILL\" test -w echo --node-count 1 --time-limit 1 --virtual --log-stderr --bin ./a.out --seed";
+    let [first, again, other] = [1, 1, 2].map(|seed| workspace.shell(&format!("{test} {seed}")));
+    assert!(first.stderr == again.stderr && first.stderr != other.stderr, "{first:?} {again:?} {other:?}");
+    assert!(first.contains("contains the instruction RDRAND"), "{first:?}");
 }
