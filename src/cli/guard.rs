@@ -16,6 +16,9 @@ pub(super) struct Args {
     /// script's interpreter.
     #[arg(long, value_name = "PROCESS", requires = "held")]
     like: Option<u32>,
+    /// With --held: stop at socket calls, so that the test can simulate them.
+    #[arg(long, requires = "held")]
+    sockets: bool,
     /// Limit on the open files of the node.
     #[arg(long, value_name = "N")]
     files: Option<u64>,
@@ -31,6 +34,11 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     let mut node = Command::new(program);
     node.args(rest);
     args.files.into_iter().for_each(process::lower);
+    #[cfg(target_arch = "x86_64")]
+    if args.sockets {
+        process::trap_socket_calls()
+            .map_err(|error| Failure::io("--sockets needs seccomp filters", &error))?;
+    }
     if args.held {
         let node = args.like.and_then(process::command_of_process).unwrap_or(node);
         let error = process::stop_then_exec(node, out);

@@ -32,9 +32,20 @@ pub(super) struct ExternalProgramArgs {
     /// program must use one of the libraries in contrib/nodes.
     #[arg(id = "in_virtual_time", long = "virtual", requires = "bin", help_heading = super::PROGRAM)]
     in_virtual_time: bool,
+    #[command(flatten)]
+    sockets: SocketArgs,
     /// Arguments for --bin PROGRAM.
     #[arg(last = true, value_name = "ARGUMENTS", requires = "bin", help_heading = super::PROGRAM)]
     args: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+#[cfg(unix)]
+pub(super) struct SocketArgs {
+    /// Send the program's UDP and TCP packets through the simulated network. Node n3 has the host name n3 and the address 10.0.3.1.
+    /// This needs --virtual, on x86-64 Linux.
+    #[arg(long = "sockets", requires = "in_virtual_time", help_heading = super::PROGRAM)]
+    are_simulated: bool,
 }
 
 /// No options: programs can only be run on Unix.
@@ -63,7 +74,8 @@ impl ExternalProgramArgs {
                 check_program(path)?;
                 let (path, args) = (path.clone(), self.args.clone());
                 let (logs, guard, wire) = (Logs::Nowhere, Guard::ThisProgram, Wire::default());
-                replace_protocols(protocols, Program { path, args, logs, guard, wire }).map(Cow::Owned)
+                replace_protocols(protocols, Program { path, args, logs, guard, wire }, self.sockets)
+                    .map(Cow::Owned)
             }
         }
     }
@@ -71,21 +83,35 @@ impl ExternalProgramArgs {
     /// Returns the arguments that pass these options to another process.
     pub(super) fn words(&self) -> Vec<OsString> {
         let Some(path) = &self.bin else { return Vec::new() };
-        let words = ["--bin".into(), path.into(), "--virtual".into(), "--".into()];
-        words.into_iter().chain(self.args.iter().map(|word| to_os(word))).collect()
+        let words = ["--bin".into(), path.into(), "--virtual".into()];
+        let sockets = self.sockets.are_simulated.then(|| "--sockets".into());
+        words
+            .into_iter()
+            .chain(sockets)
+            .chain(["--".into()])
+            .chain(self.args.iter().map(|word| to_os(word)))
+            .collect()
     }
 }
 
 #[cfg(unix)]
 /// Returns the protocols with this program in place of each, run in virtual time.
-pub(super) fn replace_protocols(protocols: &Protocols, program: Program) -> Result<Protocols, Failure> {
+pub(super) fn replace_protocols(
+    protocols: &Protocols,
+    program: Program,
+    sockets: SocketArgs,
+) -> Result<Protocols, Failure> {
     let path = program.path.clone();
     let mut arguments = format!(" --bin {} --virtual", shell_word(&from_os(path.as_os_str())));
+    if sockets.are_simulated {
+        arguments += " --sockets";
+    }
     if !program.args.is_empty() {
         let words: Vec<String> = program.args.iter().map(|word| shell_word(word)).collect();
         arguments += &format!(" -- {}", words.join(" "));
     }
-    let pool = ProgramPool::gather(program, arguments).map_err(|error| match error {
+    let start = if sockets.are_simulated { ProgramPool::with_sockets } else { ProgramPool::gather };
+    let pool = start(program, arguments).map_err(|error| match error {
         Unfit::NotStarted(error) => cannot_start(&path, &error),
         Unfit::Unready(reason) => {
             // In real time, too, a node that ends fails the run.

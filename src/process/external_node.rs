@@ -120,3 +120,6 @@ impl Node for ExternalNode {
 
 /// Latency of a message from a node to itself.
 pub(super) const SELF_SEND_LATENCY: Span = Span::from_nanos(1);
+
+/// The sender that messages name if they are packets of simulated sockets. No line of a program can have it.
+pub(super) const PACKET_SENDER: &str = "socket";

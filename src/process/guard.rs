@@ -35,14 +35,25 @@ pub(super) fn command(program: &Program) -> Option<Command> {
     Some(command)
 }
 
+/// How a traced process is started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Launch {
+    Plain,
+    /// As the program that this process is running. This skips slow launcher scripts.
+    Like(i32),
+    /// With simulated sockets.
+    WithSockets,
+}
+
 /// Returns a command that stops itself before the program starts, so that a tracer can attach before the program reads the clock.
-///
-/// If `like` is a process id, the command starts what that process is running, instead of the program. This skips slow launcher scripts.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) fn stopped_at_start(program: &Program, model_pid: Option<i32>) -> Program {
-    let like_option = model_pid.map(|pid| format!("--like={pid}"));
-    let args =
-        ["guard", "--held"].map(str::to_owned).into_iter().chain(like_option).chain(file_limit_option());
+pub(super) fn stopped_at_start(program: &Program, launch: Launch) -> Program {
+    let option = match launch {
+        Launch::Plain => None,
+        Launch::Like(pid) => Some(format!("--like={pid}")),
+        Launch::WithSockets => Some("--sockets".to_owned()),
+    };
+    let args = ["guard", "--held"].map(str::to_owned).into_iter().chain(option).chain(file_limit_option());
     let args = args.chain(["0", "--"].map(str::to_owned));
     let path = from_os(program.path.as_os_str());
     let args = args.chain([path]).chain(program.args.iter().cloned()).collect();

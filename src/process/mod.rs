@@ -62,6 +62,8 @@ pub use external_node::{Body, ExternalNode};
 #[cfg(target_os = "linux")]
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{lower, max_parallel_runs};
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub(crate) use virtual_time::trap_socket_calls;
 pub use virtual_time::{ProgramPool, Unfit};
 
 use child::{NodeOutput, RealTimeProcess};

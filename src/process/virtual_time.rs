@@ -19,6 +19,7 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::child::spawn_io_thread;
 use super::erased_workload::ErasedWorkload;
+use super::guard::Launch;
 use super::open_file_limit::{self, FileSemaphore};
 use super::{Logs, Program, Wire};
 use crate::base::id::{Members, NodeId};
@@ -66,6 +67,8 @@ pub(super) use run_state::{SharedRunState, TIMER_SENDER};
 pub(super) use stepped_process::SteppedProcess;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) use traced::trap_environment_calls;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub(crate) use traced::trap_socket_calls;
 
 /// Reason why a program cannot run in virtual time.
 #[derive(Debug)]
@@ -151,9 +154,10 @@ enum StepMode {
     Lockstep { resets: bool },
     /// The program is traced. A single thread of the simulator traces a process from its start to its end, as ptrace requires.
     Traced {
+        launch: Launch,
         /// A process of this program, stopped before it reads its first line. New processes directly execute the program that this process
         /// ended up with after all its `exec` calls, and so skip wrapper scripts.
-        model: Option<Box<TracedProcess>>,
+        _model: Option<Box<TracedProcess>>,
         /// The server that forks processes from templates. `None` if the program cannot be forked.
         fork_server: Option<ForkServer>,
     },
@@ -165,6 +169,23 @@ impl ProgramPool {
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
     pub fn gather(program: Program, arguments: String) -> Result<ProgramPool, Unfit> {
+        ProgramPool::start(program, arguments, Launch::Plain)
+    }
+
+    /// As [`gather`](ProgramPool::gather), but the program's UDP and TCP sockets use the simulated network. No process of it runs untraced.
+    ///
+    /// # Errors
+    /// Also if the system cannot simulate sockets.
+    pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, Unfit> {
+        if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
+            return Err(Unfit::Unready(
+                "cannot have simulated sockets: they need Linux on x86-64".to_owned(),
+            ));
+        }
+        ProgramPool::start(program, arguments, Launch::WithSockets)
+    }
+
+    fn start(program: Program, arguments: String, launch: Launch) -> Result<ProgramPool, Unfit> {
         if cfg!(target_os = "linux") && !Path::new("/proc/self").exists() {
             let reason = "cannot run in virtual time, because /proc is not mounted; mount it, for example with mount -t proc proc /proc, or \
                        test in real time: test --bin without --virtual";
@@ -173,13 +194,14 @@ impl ProgramPool {
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise();
-        let first = match start_probe(&program, None) {
+        let first = match start_probe(&program, launch) {
             Err(Unfit::NotStarted(error)) => return Err(Unfit::NotStarted(error)),
             Err(Unfit::Unready(reason)) if reason.starts_with("ended") => return Err(Unfit::Unready(reason)),
             first => first,
         };
         let pids = first.as_ref().map(TracedProcess::pids).unwrap_or_default();
-        let may_speak_lockstep = first.is_err() || probe::may_speak_lockstep(&pids);
+        let may_speak_lockstep =
+            launch != Launch::WithSockets && (first.is_err() || probe::may_speak_lockstep(&pids));
         let spawner = start_spawner(program.clone()).map_err(Unfit::NotStarted)?;
         let pool = ProgramPool {
             program,
@@ -199,6 +221,9 @@ impl ProgramPool {
         // A program that may speak lockstep gets its first `init` as soon as the cluster is known.
         if may_speak_lockstep {
             *pool.probe() = Some(first);
+        } else if launch == Launch::WithSockets {
+            first?;
+            _ = pool.mode.set(StepMode::Traced { launch, _model: None, fork_server: None });
         } else {
             _ = pool.mode.set(pool.traced_mode(first?));
         }
@@ -222,7 +247,9 @@ impl ProgramPool {
                 self.return_to_pool(probe, resets);
                 StepMode::Lockstep { resets }
             }
-            None => self.traced_mode(first.take().unwrap_or_else(|| start_probe(&self.program, None))?),
+            None => {
+                self.traced_mode(first.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?)
+            }
         };
         Ok(self.mode.get_or_init(|| mode))
     }
@@ -246,14 +273,16 @@ impl ProgramPool {
     /// Returns how to start traced processes. `first` is one that waits for its first line.
     fn traced_mode(&self, mut first: TracedProcess) -> StepMode {
         // A wrapper script that runs other programs is slow. It can be skipped if nothing that it has started is still running.
-        let model_pid = match first.pids()[..] {
-            [pid] if first.has_started_children() && start_probe(&self.program, Some(pid)).is_ok() => {
-                Some(pid)
+        let launch = match first.pids()[..] {
+            [pid]
+                if first.has_started_children() && start_probe(&self.program, Launch::Like(pid)).is_ok() =>
+            {
+                Launch::Like(pid)
             }
-            _ => None,
+            _ => Launch::Plain,
         };
-        let fork_server = first.can_fork().then(|| ForkServer::start(&self.program, model_pid)).flatten();
-        StepMode::Traced { model: model_pid.map(|_| Box::new(first)), fork_server }
+        let fork_server = first.can_fork().then(|| ForkServer::start(&self.program, launch)).flatten();
+        StepMode::Traced { launch, _model: (launch != Launch::Plain).then(|| Box::new(first)), fork_server }
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
@@ -271,11 +300,10 @@ impl ProgramPool {
 
     /// Starts a traced process.
     fn spawn_traced(&self, incarnation: Incarnation) -> Result<TracedProcess, Unfit> {
-        let model = match self.mode.get() {
-            Some(StepMode::Traced { model, .. }) => model.as_deref(),
-            Some(StepMode::Lockstep { .. }) | None => None,
+        let Some(StepMode::Traced { launch, .. }) = self.mode.get() else {
+            unreachable!("the program is known to be traced")
         };
-        TracedProcess::spawn(&self.program, model.and_then(|model| model.process.handle.pid()), incarnation)
+        TracedProcess::spawn(&self.program, *launch, incarnation)
     }
 
     /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
@@ -332,10 +360,10 @@ impl ProgramPool {
 }
 
 /// Starts a traced process outside of any run, and runs it until it reads its first line.
-fn start_probe(program: &Program, model_pid: Option<i32>) -> Result<TracedProcess, Unfit> {
+fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, Unfit> {
     let _pinned = processor::PinnedCpu::pin();
     let mut process =
-        TracedProcess::spawn(program, model_pid, Incarnation { seed: 0, node: NodeId(0), number: 0 })?;
+        TracedProcess::spawn(program, launch, Incarnation { seed: 0, node: NodeId(0), number: 0 })?;
     process.run_until_reading().map(|()| process)
 }
 

@@ -53,6 +53,8 @@ mod scenario;
 mod scenarios;
 mod services;
 mod shrink;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod sockets;
 mod stdio;
 #[cfg(unix)]
 mod stepped;

@@ -15,7 +15,11 @@ use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
 pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
-    let (tag, fields) = tag_and_fields(&body);
+    let (tag, mut fields) = tag_and_fields(&body);
+    if packet_kind(&body).is_some() {
+        fields.retain(|(key, _)| key == "content" || key == "text");
+        fields.truncate(1);
+    }
     let text = match (tag.as_str(), fields.as_slice()) {
         ("", []) => compact_json(&body),
         ("", fields) => join_fields(fields),
@@ -24,6 +28,28 @@ pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
         (tag, fields) => format!("{tag} {}", join_fields(fields)),
     };
     cut_short(&printable(&text), max_chars).into_owned()
+}
+
+/// What a reader can learn from a packet of a program's socket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum PacketKind {
+    /// Nothing: TCP only acknowledges, or completes a handshake.
+    Bookkeeping,
+    /// That it was sent. It has no data, or data in an unknown encoding.
+    Opaque,
+    /// Which values it carries.
+    Decoded,
+}
+
+/// Classifies the body of a message, if it is a packet.
+pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
+    let fields: Fields<'_> = serde_json::from_str(body).ok()?;
+    fields.get("packet_header")?;
+    Some(match fields.get("type")?.get().trim_matches('"').split_once(':')?.0 {
+        "tcp_ack" | "tcp_accept" | "tcp_close" => PacketKind::Bookkeeping,
+        _ if fields.contains_key("content") => PacketKind::Decoded,
+        _ => PacketKind::Opaque,
+    })
 }
 
 /// Returns a payload's type, or "message" if it has none.

@@ -15,7 +15,7 @@ pub use crate::former_names::sequence_diagram::*;
 use crate::node::Rejection;
 use crate::node::wire::Payload;
 use crate::sim::{Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::{brief, describe_drop_of, fault, kind_of, seconds};
+use crate::watch::descriptions::{PacketKind, brief, describe_drop_of, fault, kind_of, packet_kind, seconds};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
@@ -70,6 +70,8 @@ enum Relevance {
     Drop,
     /// A delivered message without a followed value.
     Message,
+    /// A packet with which TCP only keeps its books. It is never shown.
+    Bookkeeping,
 }
 
 /// An event as a line of the diagram.
@@ -162,6 +164,7 @@ impl<'a> SequenceDiagram<'a> {
         let count = |rank| self.lines.iter().filter(|line| line.rank == rank && rank > cutoff).count();
         let counts = [
             (count(Relevance::Message), "messages delivered"),
+            (count(Relevance::Bookkeeping), "acknowledgements of TCP"),
             (count(Relevance::Drop), "messages dropped"),
             (count(Relevance::Request), "requests and answers"),
             (count(Relevance::Reply), "replies"),
@@ -228,6 +231,11 @@ impl<'a> SequenceDiagram<'a> {
     ) -> (String, Relevance) {
         let (label, rank) = self.message(message, default);
         let Envelope { src, dst, .. } = *envelope;
+        match packet_kind(&message.body()) {
+            Some(PacketKind::Bookkeeping) => return (label, Relevance::Bookkeeping),
+            Some(PacketKind::Opaque) => return (label, rank),
+            Some(_) | None => {}
+        }
         if rank == Relevance::Key {
             *self.unanswered.entry((src, dst)).or_default() += 1;
         } else if let Some(count) = self.unanswered.get_mut(&(dst, src)).filter(|count| **count > 0) {
@@ -243,6 +251,7 @@ impl<'a> SequenceDiagram<'a> {
         let Envelope { src, dst, .. } = *envelope;
         match rank {
             Relevance::Key => _ = self.holders.insert(dst),
+            _ if packet_kind(&message.body()).is_some_and(|kind| kind != PacketKind::Decoded) => {}
             _ if !self.values.is_empty() && self.holders.contains(&src) && !self.holders.contains(&dst) => {
                 return (format!("{label} without {}", self.followed_values()), Relevance::CouldCarry);
             }

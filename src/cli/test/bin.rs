@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::cli::Failure;
-use crate::cli::program::{check_program, replace_protocols};
+use crate::cli::program::{SocketArgs, check_program, replace_protocols};
 use crate::process::{Guard, Logs, Program, Wire};
 use crate::protocol::Protocols;
 
@@ -20,6 +20,8 @@ pub(super) struct Bin {
     /// it works with any program. Elsewhere the program must use one of the libraries in contrib/nodes.
     #[arg(id = "in_virtual_time", long = "virtual", requires = "bin", help_heading = crate::cli::PROGRAM)]
     in_virtual_time: bool,
+    #[command(flatten)]
+    sockets: SocketArgs,
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_node_name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
     nodes: Vec<NodeId>,
@@ -80,7 +82,7 @@ impl Bin {
             Logs::Folder(folder) if has_many_seeds => Logs::FolderForEachSeed(folder),
             logs => logs,
         };
-        replace_protocols(protocols, Program { logs, ..program }).map(Cow::Owned)
+        replace_protocols(protocols, Program { logs, ..program }, self.sockets).map(Cow::Owned)
     }
 
     /// Returns the path of the program; empty if there is none.

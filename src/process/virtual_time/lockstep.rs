@@ -102,7 +102,7 @@ impl Lockstep {
         let stray = is_stray.then(|| std::mem::take(&mut self.process.output));
         let (lines, done) = self.exchange(line, parse_done)?;
         self.timeout = STEP_TIMEOUT;
-        Ok(StepOutput { stray, lines, done, caveats: Vec::new() })
+        Ok(StepOutput { stray, lines, done, ..StepOutput::default() })
     }
 
     /// Writes `input` to the program, and reads its output up to the first line for which `parse_last` returns a value. Returns the lines before

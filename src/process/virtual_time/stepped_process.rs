@@ -10,9 +10,11 @@ use super::caveat::Caveat;
 use super::lockstep::Lockstep;
 use super::processor::pin_thread;
 use super::traced::TracedProcess;
+use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;
 use crate::process::child::EXIT_TIMEOUT;
+use crate::process::external_node::Body;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::{Pipes, ProcessHandle};
 use crate::process::stderr::{StderrLog, exit_cause};
@@ -50,6 +52,15 @@ pub(in crate::process) enum SteppedProcess {
     Traced(Box<TracedProcess>),
 }
 
+/// What a program is given in one step, apart from the time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StepInput<'a> {
+    Time,
+    Line(&'a [u8]),
+    /// The body of a message for one of its sockets.
+    Packet(&'a str),
+}
+
 /// The output of a program for one input.
 #[derive(Debug, Default)]
 pub(super) struct StepOutput {
@@ -57,6 +68,8 @@ pub(super) struct StepOutput {
     pub(super) stray: Option<Vec<u8>>,
     /// The printed lines, one message each.
     pub(super) lines: Vec<Vec<u8>>,
+    /// What the program has sent through simulated sockets, with the receivers.
+    pub(super) packets: Vec<(NodeId, Body)>,
     pub(super) done: TimerUpdates,
     /// Limits of virtual time that the program has met for the first time.
     pub(super) caveats: Vec<Caveat>,
@@ -98,13 +111,16 @@ impl SteppedProcess {
         matches!(self, SteppedProcess::Lockstep(_))
     }
 
-    /// Advances the program's clock to `now`, and sends the line if there is one. Returns the output once the program has handled this
+    /// Advances the program's clock to `now`, and passes the input on. Returns the output once the program has handled this
     /// input.
-    pub(super) fn step(&mut self, now: Time, line: Option<&[u8]>) -> Result<StepOutput, ProcessFailure> {
+    pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         self.process().check_memory()?;
-        match self {
-            SteppedProcess::Lockstep(lockstep) => lockstep.step(line.unwrap_or_default()),
-            SteppedProcess::Traced(traced) => traced.step(now, line),
+        match (self, input) {
+            (SteppedProcess::Lockstep(lockstep), StepInput::Line(line)) => lockstep.step(line),
+            (SteppedProcess::Lockstep(_), StepInput::Time | StepInput::Packet(_)) => {
+                unreachable!("in lockstep every input is a line")
+            }
+            (SteppedProcess::Traced(traced), input) => traced.step(now, input),
         }
     }
 

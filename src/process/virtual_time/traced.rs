@@ -9,7 +9,8 @@
 use std::io::{ErrorKind, Write as _};
 
 use super::stepped_process::{
-    MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepOutput, TimerUpdates,
+    MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepInput, StepOutput,
+    TimerUpdates,
 };
 use crate::base::time::Time;
 use crate::process::process_tree::ProcessTimeout;
@@ -26,6 +27,7 @@ mod polling;
 mod python_random;
 mod scheduler;
 mod signals;
+mod sockets;
 mod startup;
 mod time;
 mod tracee;
@@ -33,6 +35,7 @@ mod tracer;
 mod watchdog;
 
 pub(in crate::process) use filter::trap_environment_calls;
+pub(crate) use filter::trap_socket_calls;
 pub(super) use fork_server::ForkServer;
 
 use fork_server::KeepAlive;
@@ -99,17 +102,22 @@ impl TracedProcess {
         )
     }
 
-    /// Advances the clock to `now`, sends a line if there is one, and runs the program until it has handled the new time and the line.
-    pub(super) fn step(&mut self, now: Time, line: Option<&[u8]>) -> Result<StepOutput, ProcessFailure> {
-        self.input_count += u64::from(line.is_some());
+    /// Advances the clock to `now`, passes the input on, and runs the program until it has handled both.
+    pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
+        self.input_count += u64::from(input != StepInput::Time);
         let time = now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP;
         let timeout = &mut ProcessTimeout::start(STEP_TIMEOUT);
         self.tracer.advance_to(time);
         self.expire_deadlines(timeout)?;
-        if let Some(line) = line {
+        match input {
+            StepInput::Time => {}
+            StepInput::Line(line) => self.pending_input.extend_from_slice(line),
+            StepInput::Packet(body) => {
+                self.tracer.sockets.iter_mut().for_each(|sockets| sockets.receive(body))
+            }
+        }
+        if input != StepInput::Time && (self.flush_input()? | self.exchange_packets()) {
             self.wakeups.1 = 0;
-            self.pending_input.extend_from_slice(line);
-            self.flush_input()?;
             self.tracer.scheduler.on_input();
             self.run_until_idle(timeout)?;
             // Threads that poll look for the input now.
@@ -120,7 +128,14 @@ impl TracedProcess {
             Some(deadline) => done.timers.push((0, deadline.saturating_sub(time).max(1) as f64 / 1e6)),
             None => done.cancel.push(0),
         }
-        Ok(StepOutput { stray: None, lines: self.take_lines()?, done, caveats: self.tracer.take_caveats() })
+        let packets = self.tracer.sockets.iter_mut().flat_map(|sockets| sockets.outgoing.drain(..)).collect();
+        Ok(StepOutput {
+            stray: None,
+            packets,
+            lines: self.take_lines()?,
+            done,
+            caveats: self.tracer.take_caveats(),
+        })
     }
 
     /// Ends the waits and fires the timers that are due, one at a time.
@@ -162,7 +177,13 @@ impl TracedProcess {
         if self.process.output.len() > MAX_STEP_BYTES {
             return Err(ProcessFailure::Floods);
         }
-        Ok(self.flush_input()? || self.process.bytes_read - bytes_before >= calls::ATOMIC_WRITE_BYTES)
+        let was_pipe_full = self.process.bytes_read - bytes_before >= calls::ATOMIC_WRITE_BYTES;
+        Ok(self.flush_input()? | self.exchange_packets() | was_pipe_full)
+    }
+
+    /// Moves data between the sockets and the network. Returns whether this may have unblocked a thread.
+    fn exchange_packets(&mut self) -> bool {
+        self.tracer.sockets.as_mut().is_some_and(|sockets| sockets.exchange(self.tracer.scheduler.now))
     }
 
     /// Writes as much of the unread input as fits into the pipe. Returns whether anything was written.

@@ -3,10 +3,11 @@
 
 use std::convert::Infallible;
 
-use super::stepped_process::{Process, ProcessFailure, StepOutput};
+use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput};
 use super::{Incarnation, Unfit};
 use crate::base::time::Time;
 use crate::process::Program;
+use crate::process::guard::Launch;
 
 /// Stub of a traced process. The type has no values.
 #[derive(Debug)]
@@ -20,7 +21,7 @@ pub(in crate::process) struct TracedProcess {
 pub(super) struct ForkServer(Infallible);
 
 impl ForkServer {
-    pub(super) fn start(_: &Program, _: Option<i32>) -> Option<ForkServer> {
+    pub(super) fn start(_: &Program, _: Launch) -> Option<ForkServer> {
         None
     }
 
@@ -30,7 +31,7 @@ impl ForkServer {
 }
 
 impl TracedProcess {
-    pub(super) fn spawn(_: &Program, _: Option<i32>, _: Incarnation) -> Result<TracedProcess, Unfit> {
+    pub(super) fn spawn(_: &Program, _: Launch, _: Incarnation) -> Result<TracedProcess, Unfit> {
         Err(Unfit::Unready(
             "answers init without \"lockstep\": 1. Only Linux on x86-64 can run such a program in virtual time; use one of the libraries \
              in contrib/nodes, or leave out --virtual to run it in real time"
@@ -58,7 +59,7 @@ impl TracedProcess {
         match self.never {}
     }
 
-    pub(super) fn step(&mut self, _: Time, _: Option<&[u8]>) -> Result<StepOutput, ProcessFailure> {
+    pub(super) fn step(&mut self, _: Time, _: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         match self.never {}
     }
 

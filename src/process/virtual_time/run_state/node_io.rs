@@ -5,14 +5,14 @@ use crate::base::id::ClientId;
 use crate::base::time::Span;
 use crate::node::service::{Service, parse_request};
 use crate::node::{Call, Context};
-use crate::process::external_node::{Body, ExternalNode, SELF_SEND_LATENCY, Timer};
+use crate::process::external_node::{Body, ExternalNode, PACKET_SENDER, SELF_SEND_LATENCY, Timer};
 use crate::process::host::log_message;
 use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
 use crate::process::open_requests::RequestKind;
 use crate::process::startup::{self, StartupStage};
 use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::Unfit;
-use crate::process::virtual_time::stepped_process::{ProcessFailure, StepOutput, TimerUpdates};
+use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput, StepOutput, TimerUpdates};
 use crate::process::{guard, open_file_limit};
 use crate::watch::descriptions::seconds;
 
@@ -96,10 +96,10 @@ impl ExternalNode {
         let line = match is_lockstep {
             true => Some(shared.format_line(src, me, Some((now, seed)), body)),
             // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
-            false if src == TIMER_SENDER => None,
+            false if src == TIMER_SENDER || src == PACKET_SENDER => None,
             false => Some(shared.format_line(src, me, None, body)),
         };
-        if let Some(line) = &line
+        if let Some(line) = line.as_deref().or((src == PACKET_SENDER).then_some(body))
             && shared.program.wire.received
         {
             log_message(now, "recv", me, line.as_bytes());
@@ -107,12 +107,19 @@ impl ExternalNode {
         if let Some(processor) = &mut shared.processor {
             process.pin_to(processor.cpu());
         }
-        let result = process.step(now, line.as_deref().map(str::as_bytes));
+        let result = process.step(
+            now,
+            match &line {
+                Some(line) => StepInput::Line(line.as_bytes()),
+                None if src == PACKET_SENDER => StepInput::Packet(body),
+                None => StepInput::Time,
+            },
+        );
         if self.startup != StartupStage::Ready {
             shared.partial_lines.insert(me, process.pending_output().to_vec());
         }
         match result {
-            Ok(StepOutput { stray, lines, done, caveats }) => {
+            Ok(StepOutput { stray, lines, packets, done, caveats }) => {
                 if let Some(error) = process.stderr_log().take_error() {
                     shared
                         .errors
@@ -126,6 +133,15 @@ impl ExternalNode {
                     shared.report_violation(me, ctx.host_time(), "prints between steps", text);
                 }
                 lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
+                for (receiver, packet) in packets {
+                    if shared.program.wire.sent {
+                        log_message(now, "send", me, packet.text.as_bytes());
+                    }
+                    // No host answers at an address beyond the cluster.
+                    if receiver.0 < shared.members.count() {
+                        ctx.send(receiver, packet);
+                    }
+                }
                 for caveat in caveats {
                     if shared.caveats.iter().all(|(_, known)| *known != caveat) {
                         shared.caveats.push((me, caveat));

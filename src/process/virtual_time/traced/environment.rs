@@ -43,6 +43,8 @@ pub(super) struct VirtualEnvironment {
     /// Whether the process may be computing a seed: it has asked for random bytes, and since then only for more random bytes, its process
     /// id and its resource usage.
     may_compute_seed: bool,
+    /// Whether the process always sees its invented id. Servers seed their random numbers with it.
+    pub(super) hides_pid: bool,
 }
 
 /// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
@@ -89,6 +91,7 @@ impl VirtualEnvironment {
             salt_bytes: 0,
             is_go: false,
             may_compute_seed: false,
+            hides_pid: false,
         };
         environment.init_program()?;
         Ok(environment)
@@ -195,23 +198,10 @@ impl VirtualEnvironment {
             };
             self.alarms.forget_closed(is_timer);
         }
-        let clock_of = |fd| {
-            let fdinfo = std::fs::read_to_string(format!("/proc/{}/fdinfo/{fd}", self.pid));
-            let fdinfo = fdinfo.unwrap_or_default();
-            let clock = fdinfo.lines().find_map(|line| line.strip_prefix("clockid:"));
-            ClockKind::from_id(clock.and_then(|clock| clock.trim().parse().ok()).unwrap_or_default())
-        };
+        let clock_of = |fd| ClockKind::from_id(file_info(self.pid, fd, "clockid:", 10));
         let call = call.as_alarm_call()?;
         self.clock.charge_reads(&self.memory, 0);
         Some(self.alarms.emulate(&call, &self.memory, &self.clock, clock_of))
-    }
-
-    /// Returns how often a timerfd has expired since the program last read from it.
-    pub(super) fn timerfd_ticks(&self, fd: i32) -> u64 {
-        let fdinfo = std::fs::read_to_string(format!("/proc/{}/fdinfo/{fd}", self.pid));
-        let ticks =
-            fdinfo.as_deref().unwrap_or_default().lines().find_map(|line| line.strip_prefix("ticks:"));
-        ticks.and_then(|ticks| ticks.trim().parse().ok()).unwrap_or_default()
     }
 
     /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
@@ -330,7 +320,7 @@ impl VirtualEnvironment {
             self.clock.charge_reads(&self.memory, 1);
         }
         let result = match request? {
-            EnvironmentRequest::Pid if !self.may_compute_seed => return None,
+            EnvironmentRequest::Pid if !self.may_compute_seed && !self.hides_pid => return None,
             EnvironmentRequest::Pid => Ok(self.virtual_pid().cast_signed()),
             EnvironmentRequest::Random { address, length, is_for_malloc } => {
                 let stream = if is_for_malloc { &mut self.libc_rng } else { &mut self.rng };
@@ -380,6 +370,13 @@ impl VirtualEnvironment {
         const EFAULT: i64 = -14;
         Some(result.unwrap_or(EFAULT))
     }
+}
+
+/// Returns a number that the kernel reports about an open file (proc_pid_fdinfo(5)), or 0.
+pub(super) fn file_info(pid: i32, fd: i32, key: &str, radix: u32) -> u64 {
+    let text = std::fs::read_to_string(format!("/proc/{pid}/fdinfo/{fd}")).unwrap_or_default();
+    let value = text.lines().find_map(|line| line.strip_prefix(key));
+    value.and_then(|value| u64::from_str_radix(value.trim(), radix).ok()).unwrap_or(0)
 }
 
 /// Whether the executable of a process has the ELF note of Go's compiler near its beginning. The note consists of the length of its owner's

@@ -15,6 +15,7 @@ use seccompiler::{
 
 use super::calls::{ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, PID_CALLS};
 use super::environment::FIRST_VIRTUAL_PID;
+use super::sockets::SOCKET_CALLS;
 use crate::process::virtual_time::caveat::Caveat;
 
 /// Makes this process stop for its tracer at system calls that wait, or ask for the time or random numbers, and at the instruction RDTSC.
@@ -42,6 +43,21 @@ fn install_filter() -> Result<(), seccompiler::Error> {
     rules.insert(SYS_write, only_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
     rules.insert(SYS_mmap, only_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
     rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
+    trap(rules)
+}
+
+/// Makes this process stop for its tracer at socket calls. In a process without a tracer these calls fail.
+///
+/// # Errors
+/// If the system refuses the filter. The program must not run then, because its sockets would be real.
+pub(crate) fn trap_socket_calls() -> io::Result<()> {
+    let mut rules = BTreeMap::new();
+    rules.extend(SOCKET_CALLS.iter().map(|number| (*number, Vec::new())));
+    trap(rules).map_err(io::Error::other)
+}
+
+/// Installs a filter for these calls. A call with rules is trapped only if its arguments match one of them.
+fn trap(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), seccompiler::Error> {
     let filter =
         SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64)?;
     apply_filter(&BpfProgram::try_from(filter)?)

@@ -27,6 +27,7 @@ use super::tracer::ForkPoint;
 use crate::base::id::NodeId;
 use crate::process::Program;
 use crate::process::child::spawn_io_thread;
+use crate::process::guard::Launch;
 use crate::process::process_handle::ProcessHandle;
 use crate::process::process_tree::ProcessTimeout;
 use crate::process::virtual_time::Incarnation;
@@ -70,13 +71,10 @@ pub(super) type KeepAlive = Arc<()>;
 
 impl ForkServer {
     /// Starts the fork server for a program. Returns `None` if the system refuses to start a thread.
-    pub(in crate::process::virtual_time) fn start(
-        program: &Program,
-        model_pid: Option<i32>,
-    ) -> Option<ForkServer> {
+    pub(in crate::process::virtual_time) fn start(program: &Program, launch: Launch) -> Option<ForkServer> {
         let (sender, requests) = channel();
         let program = program.clone();
-        spawn_io_thread(move || serve(program, model_pid, &requests)).ok()?;
+        spawn_io_thread(move || serve(program, launch, &requests)).ok()?;
         Some(ForkServer(sender))
     }
 
@@ -101,7 +99,7 @@ struct TemplateEntry {
 
 struct ForkServerState {
     program: Program,
-    model_pid: Option<i32>,
+    launch: Launch,
     templates: BTreeMap<TemplateKey, TemplateEntry>,
     /// Incarnations that have been requested, of programs whose startup depends on the seed.
     requested: BTreeSet<Incarnation>,
@@ -111,10 +109,10 @@ struct ForkServerState {
     request_count: u64,
 }
 
-fn serve(program: Program, model_pid: Option<i32>, requests: &Receiver<ForkRequest>) {
+fn serve(program: Program, launch: Launch, requests: &Receiver<ForkRequest>) {
     let (templates, requested) = (BTreeMap::new(), BTreeSet::new());
     let mut server =
-        ForkServerState { program, model_pid, templates, requested, retired: Vec::new(), request_count: 0 };
+        ForkServerState { program, launch, templates, requested, retired: Vec::new(), request_count: 0 };
     for (incarnation, reply) in requests {
         let _pinned = PinnedCpu::pin();
         server.request_count += 1;
@@ -131,7 +129,7 @@ impl ForkServerState {
         let (shared_key, seed_key) = ((node, number, None), (node, number, Some(seed)));
         if !self.templates.contains_key(&shared_key) && self.make_room() {
             let start = |generators| {
-                let mut process = TracedProcess::spawn(&self.program, self.model_pid, incarnation).ok()?;
+                let mut process = TracedProcess::spawn(&self.program, self.launch, incarnation).ok()?;
                 process.tracer.root().generators = generators;
                 ForkTemplate::start(process, ForkPoint::FOR_ALL_SEEDS)
             };

@@ -7,9 +7,10 @@ use rustix::thread::sched_getcpu;
 use super::TracedProcess;
 use super::environment::VirtualEnvironment;
 use super::fork_server::ForkedProcess;
+use super::sockets::{SocketTable, address_of, duplicate_file};
 use super::tracer::Ptracer;
 use crate::process::Program;
-use crate::process::guard::stopped_at_start;
+use crate::process::guard::{Launch, stopped_at_start};
 use crate::process::process_tree::{ProcessTimeout, state_of};
 use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::lockstep::deterministic_env;
@@ -38,22 +39,37 @@ const VARIABLES: [(&str, &str); 5] = [
 const PTRACE_DENIED: &str = "cannot run in virtual time: the system denies rumormill the right to trace it; set \
                           /proc/sys/kernel/yama/ptrace_scope to 0 or 1, and use no sandbox that forbids ptrace";
 
+/// Error message if the system does not permit pidfd_getfd(2).
+const SOCKETS_DENIED: &str = "cannot have simulated sockets: they need Linux 5.6 or later, and the right to trace a process and copy its files; \
+                              in Docker use --security-opt seccomp=unconfined";
+
 impl TracedProcess {
-    /// Starts the program. If `model_pid` is a process of the program in which a wrapper script has already executed the actual program, starts
-    /// the actual program directly. The process sees virtual time from its first instruction on. All later calls must come from the same
+    /// Starts the program.  The process sees virtual time from its first instruction on. All later calls must come from the same
     /// thread, as ptrace requires.
     ///
     /// # Errors
     /// If the program cannot be started or traced.
     pub(in crate::process::virtual_time) fn spawn(
         program: &Program,
-        model_pid: Option<i32>,
+        launch: Launch,
         incarnation: Incarnation,
     ) -> Result<TracedProcess, Unfit> {
-        let variables = [&deterministic_env()[..], &VARIABLES].concat();
+        let mut variables = [&deterministic_env()[..], &VARIABLES].concat();
+        let (name, address) = (incarnation.node.to_string(), address_of(incarnation.node).to_string());
+        if launch == Launch::WithSockets {
+            variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
+        }
         let process =
-            Process::start(&stopped_at_start(program, model_pid), &variables).map_err(Unfit::NotStarted)?;
-        TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))
+            Process::start(&stopped_at_start(program, launch), &variables).map_err(Unfit::NotStarted)?;
+        let mut traced = TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
+        if launch == Launch::WithSockets {
+            if let Err(error) = duplicate_file(traced.tracer.root().pid, 0) {
+                return Err(Unfit::Unready(format!("{SOCKETS_DENIED} ({error})")));
+            }
+            traced.tracer.root().hides_pid = true;
+            traced.tracer.sockets = Some(SocketTable::new(incarnation));
+        }
+        Ok(traced)
     }
 
     /// Takes over a forked process. All later calls must come from the same thread, as ptrace requires.
@@ -103,7 +119,7 @@ impl TracedProcess {
         })
     }
 
-    /// Runs the program until it looks for its first line. Sleeps before that take no time of the run.
+    /// Runs the program until it looks for its first line, or sends a packet. Sleeps before that take no time of the run.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
@@ -111,8 +127,9 @@ impl TracedProcess {
         let timeout = &mut ProcessTimeout::start(STARTUP_TIMEOUT);
         self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
         for _ in 0..MAX_STARTUP_SLEEPS {
-            let is_reading = self.tracer.scheduler.awaits_input();
-            let Some(deadline) = self.tracer.first_deadline().filter(|_| !is_reading) else { break };
+            let has_sent = self.tracer.sockets.as_ref().is_some_and(|sockets| !sockets.outgoing.is_empty());
+            let needs_cluster = has_sent || self.tracer.scheduler.awaits_input();
+            let Some(deadline) = self.tracer.first_deadline().filter(|_| !needs_cluster) else { break };
             self.tracer.advance_to(deadline);
             self.tracer.expire_next();
             self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;

@@ -167,6 +167,21 @@ impl Tracee {
         }
     }
 
+    /// Leaves the thread as if its system call had blocked and been interrupted. The kernel does not begin the call.
+    pub(super) fn postpone_call(self) {
+        let Some(registers) = self.registers().filter(is_at_entry) else { return };
+        self.set_result(0);
+        self.stop_outside_call(user_regs_struct { rax: RESTART_AFTER_HANDLER.cast_unsigned(), ..registers });
+    }
+
+    /// Moves the thread from a stop in a system call to the only kind of stop from which the kernel restarts calls.
+    fn stop_outside_call(self, registers: user_regs_struct) {
+        self.interrupt();
+        self.resume(0);
+        self.wait();
+        self.set_registers(registers);
+    }
+
     /// Returns an address with `length` free bytes, which can be used as long as the thread is stopped.
     pub(super) fn scratch(self, length: usize) -> u64 {
         self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE - length as u64) & !15)
@@ -206,11 +221,7 @@ impl Tracee {
                 _ => {}
             }
         };
-        // Only from this kind of stop does the kernel restart the thread's own call.
-        self.interrupt();
-        self.resume(0);
-        self.wait();
-        self.set_registers(after);
+        self.stop_outside_call(after);
         deferred_signals.into_iter().for_each(|signal| _ = kill(self.pid(), Signal::try_from(signal).ok()));
         if result < 0 { Err(io::Error::from_raw_os_error(-result as i32)) } else { Ok(result) }
     }

@@ -14,6 +14,7 @@ use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
 use super::filter::sandbox_caveat;
 use super::scheduler::{Action, Scheduler, ThreadId};
+use super::sockets::SocketTable;
 use super::tracee::{TraceStop, Tracee};
 use super::watchdog::Watchdog;
 use crate::process::process_tree::threads;
@@ -45,6 +46,8 @@ pub(super) struct Ptracer {
     /// Whether a seccomp filter stops the threads. Otherwise they are stopped at every system call.
     has_filter: bool,
     watchdog: Watchdog,
+    /// `None` unless sockets are simulated.
+    pub(super) sockets: Option<SocketTable>,
     /// Where the process stops if it is to become a [template](super::fork_server).
     pub(super) fork_point: Option<ForkPoint>,
     /// Reasons why runs may differ or mislead, and how many of them have been reported.
@@ -94,6 +97,7 @@ impl Ptracer {
             may_have_signals: false,
             has_filter: true,
             watchdog,
+            sockets: None,
             fork_point: None,
             caveats: (Vec::new(), 0),
             error: None,

@@ -26,6 +26,17 @@ impl Ptracer {
         })
     }
 
+    /// Records a call whose timeout, in nanoseconds, is not among its arguments.
+    pub(super) fn begin_with_timeout(&mut self, id: ThreadId, call: Syscall, timeout: Option<u64>) {
+        let deadline = timeout.map(|timeout| self.scheduler.now.saturating_add(timeout));
+        self.scheduler.thread(id).pending.get_or_insert(PendingCall {
+            call,
+            deadline,
+            transferred: 0,
+            has_waited: false,
+        });
+    }
+
     pub(super) fn begin_attempt(&mut self, id: ThreadId, call: Syscall) -> Action {
         self.begin_call(id, call);
         Action::Attempt
@@ -87,7 +98,7 @@ impl Ptracer {
     }
 
     /// Ends the pending call of a thread. `result` is that of its last attempt.
-    fn end_call(&mut self, id: ThreadId, result: i64) {
+    pub(super) fn end_call(&mut self, id: ThreadId, result: i64) {
         let thread = self.scheduler.thread(id);
         thread.stops_at_call = false;
         if let Some(pending) = thread.pending.take()
@@ -109,6 +120,10 @@ impl Ptracer {
     /// Ends the wait of a thread at its deadline.
     pub(super) fn time_out(&mut self, id: ThreadId) -> Action {
         let Some(pending) = self.scheduler.thread(id).pending else { return Action::Continue };
+        if pending.transferred > 0 {
+            self.end_call(id, 0);
+            return Action::Continue;
+        }
         if !pending.call.is_sleep() {
             self.write_remaining_time(id, &pending);
         }

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use super::super::alarms::{Expiry, KernelTimer};
 use super::super::calls::Syscall;
+use super::super::environment::file_info;
 use super::super::scheduler::{Action, WaitKind};
+use super::super::sockets::SocketTable;
 use super::Ptracer;
 
 /// Time within which the kernel expires a timer that is due at once.
@@ -24,12 +26,14 @@ impl Ptracer {
         self.advance_to((self.scheduler.now + 1).next_multiple_of(ROUND_TIME));
         self.processes.values_mut().for_each(|process| process.rebase(self.scheduler.now));
         self.scheduler.restart_time();
+        self.sockets.iter_mut().for_each(SocketTable::restart_time);
     }
 
     /// Returns the earliest deadline of a wait or a timer.
     pub(in super::super) fn first_deadline(&self) -> Option<u64> {
         let wait = self.scheduler.first_deadline().map(|(deadline, _)| deadline);
-        wait.into_iter().chain(self.first_alarm().map(|(deadline, ..)| deadline)).min()
+        let retransmission = self.sockets.as_ref().and_then(SocketTable::first_deadline);
+        wait.into_iter().chain(retransmission).chain(self.first_alarm().map(|(deadline, ..)| deadline)).min()
     }
 
     /// Returns the deadline of the next timer, the number and id of its process, and the timer.
@@ -46,8 +50,9 @@ impl Ptracer {
         let Some(due) = self.first_deadline().filter(|due| *due <= self.scheduler.now) else { return false };
         match (self.first_alarm(), self.scheduler.first_deadline()) {
             (Some((deadline, _, pid, timer)), _) if deadline == due => self.fire(pid, timer),
-            (_, Some((_, id))) => self.scheduler.wake(id, Action::TimeOut),
-            (_, None) => unreachable!("the deadline belongs to a timer or to a wait"),
+            (_, Some((deadline, id))) if deadline == due => self.scheduler.wake(id, Action::TimeOut),
+            // A retransmission, which is sent when the node is idle.
+            _ => {}
         }
         true
     }
@@ -67,7 +72,7 @@ impl Ptracer {
                 self.may_have_signals = true;
             }
             Expiry::File(fd) => {
-                let ticks = (process.timerfd_ticks(fd) + 1).to_le_bytes();
+                let ticks = (file_info(pid, fd, "ticks:", 10) + 1).to_le_bytes();
                 if self.inject(id, &ticks, &|ticks| Syscall::expire_timerfd(fd, ticks)).is_err() {
                     // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call. Let the timer expire in real time instead.
                     let one_nanosecond = [0, 0, 0, 1].map(u64::to_le_bytes).concat();

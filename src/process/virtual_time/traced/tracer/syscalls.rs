@@ -8,6 +8,7 @@ use super::super::futex::{Futex, FutexOp, MATCH_ANY};
 use super::super::polling::FORCED_SLEEP;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::super::signals::Signals;
+use super::super::sockets::{Caller, SOCKET_CALLS, SocketOutcome};
 use super::Ptracer;
 use crate::process::virtual_time::caveat::Caveat;
 
@@ -46,6 +47,9 @@ impl Ptracer {
             } else {
                 failure(EFAULT)
             };
+        }
+        if let Some(action) = self.handle_socket_call(id, call) {
+            return action;
         }
         if is_retry {
             return Action::Attempt;
@@ -91,6 +95,33 @@ impl Ptracer {
             }
             _ => self.ask_environment(id, &call),
         }
+    }
+
+    /// Handles a call that concerns simulated sockets. Returns `None` if it is to be treated like any other call.
+    fn handle_socket_call(&mut self, id: ThreadId, call: Syscall) -> Option<Action> {
+        let sockets =
+            self.sockets.as_mut().filter(|_| call.is_read() || SOCKET_CALLS.contains(&call.number))?;
+        let (thread, now) = (&self.scheduler.threads[&id], self.scheduler.now);
+        let (tracee, environment) = (thread.tracee, &self.processes[&thread.pid]);
+        Some(match sockets.handle_call(&Caller { tracee, environment, call, now }) {
+            Ok(SocketOutcome::Returns(result)) => Action::Return(result),
+            Ok(SocketOutcome::Kernel(None)) => return None,
+            Ok(SocketOutcome::Kernel(timeout)) => {
+                self.begin_with_timeout(id, call, timeout);
+                Action::Attempt
+            }
+            Ok(SocketOutcome::Blocks(timeout)) => {
+                self.begin_with_timeout(id, call, timeout);
+                tracee.postpone_call();
+                self.scheduler.wait_in_call(id, WaitKind::Blocked)
+            }
+            Err(error) => {
+                let errno = error.raw_os_error().unwrap_or(EFAULT);
+                tracee.set_result((-errno).into());
+                self.end_call(id, 0);
+                if errno == EAGAIN { self.count_poll(id) } else { Action::Continue }
+            }
+        })
     }
 
     /// Answers a call that concerns the time, timers or random numbers.

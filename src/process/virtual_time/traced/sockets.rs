@@ -1,0 +1,263 @@
+//! The UDP and TCP sockets of one node. Their packets are messages of the simulated network.
+//!
+//! For the kernel, each socket of the program is one end of a pair of Unix sockets, and the simulator holds the other end. So `epoll`,
+//! `close`, `dup`, `fork` and the reads and writes of a stream need no work. The simulator answers the calls that contain an address
+//! (`calls`). Datagrams and new connections wait in queues here; the kernel gets one byte for each, which makes the socket readable.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{Read as _, Write as _};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::unix::net::UnixStream;
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+
+use crate::base::id::NodeId;
+use crate::process::external_node::Body;
+use crate::process::virtual_time::Incarnation;
+
+mod caller;
+mod calls;
+mod content;
+mod datagrams;
+mod names;
+mod packet;
+mod tcp;
+
+pub(super) use caller::{Caller, duplicate_file};
+pub(super) use calls::{SOCKET_CALLS, SocketOutcome};
+pub(super) use names::address_of;
+
+use packet::{Packet, PacketType};
+use tcp::Connection;
+
+/// The ports that sockets get unless they ask for one, as on Linux.
+const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
+
+/// Distance between the first ephemeral ports of two incarnations of a node, so that a restarted node does not reuse old connections.
+const PORTS_PER_INCARNATION: u32 = 2_003;
+
+/// Maximum number of datagrams or connections that wait at one socket. Further ones are dropped.
+const MAX_QUEUED: usize = 4_096;
+
+/// Maximum length of a datagram, and of a segment of a connection, in bytes.
+const MAX_PAYLOAD: usize = 65_507;
+
+const UNBOUND: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0);
+
+/// The index of a socket in [`SocketTable::sockets`].
+type SocketId = usize;
+
+/// The local and the remote address of a connection.
+type Endpoints = (SocketAddrV4, SocketAddrV4);
+
+/// The sockets of all processes of a node.
+#[derive(Debug)]
+pub(super) struct SocketTable {
+    node: NodeId,
+    /// All sockets so far. One whose connection has ended may still be open in the program.
+    sockets: Vec<Socket>,
+    /// Sockets by the name of their file, such as `socket:[7]`.
+    by_name: BTreeMap<String, SocketId>,
+    /// The simulator's ends of the open sockets. That of a TCP connection belongs to the connection.
+    ends: BTreeMap<SocketId, UnixStream>,
+    connections: BTreeMap<Endpoints, Connection>,
+    /// Counter from which ephemeral ports are taken.
+    next_port: u32,
+    /// Packets that have been sent or have arrived, and have not been routed.
+    unrouted: VecDeque<Packet>,
+    /// Messages to other nodes.
+    pub(super) outgoing: Vec<(NodeId, Body)>,
+}
+
+#[derive(Debug)]
+struct Socket {
+    role: SocketRole,
+    local: SocketAddrV4,
+    remote: Option<SocketAddrV4>,
+    /// Datagrams that have arrived, or for a listener the packets that completed new connections.
+    queue: VecDeque<Packet>,
+    /// The error that the next call reports.
+    error: Option<i32>,
+    /// What the program has set with setsockopt(2): the level, the name and the value.
+    options: Vec<(i32, i32, Vec<u8>)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum SocketRole {
+    Udp,
+    /// A TCP socket that neither listens nor has a connection.
+    Unconnected,
+    Listening,
+    Connecting,
+    /// The connection is established, and no call of connect(2) has reported this yet.
+    JustConnected,
+    Connected,
+}
+
+impl SocketTable {
+    pub(super) fn new(incarnation: Incarnation) -> SocketTable {
+        SocketTable {
+            node: incarnation.node,
+            sockets: Vec::new(),
+            by_name: BTreeMap::new(),
+            ends: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            next_port: incarnation.number.wrapping_mul(PORTS_PER_INCARNATION),
+            unrouted: VecDeque::new(),
+            outgoing: Vec::new(),
+        }
+    }
+
+    /// Takes a message from the network. The program sees it after the next [`exchange`](SocketTable::exchange).
+    pub(super) fn receive(&mut self, body: &str) {
+        self.unrouted.extend(Packet::parse(body));
+    }
+
+    /// Moves data between the program's sockets and the network, and retransmits what is due. Returns whether the program may see a change.
+    pub(super) fn exchange(&mut self, now: u64) -> bool {
+        let mut has_changed = self.read_ends();
+        loop {
+            while let Some(packet) = self.unrouted.pop_front() {
+                has_changed |= self.route(packet, now);
+            }
+            self.connections.retain(|_, connection| {
+                has_changed |= connection.exchange(now, &mut self.unrouted);
+                if let Some(socket) = connection.socket.map(|id| &mut self.sockets[id]) {
+                    socket.update(connection);
+                }
+                has_changed |= connection.has_ended;
+                !connection.has_ended
+            });
+            if self.unrouted.is_empty() {
+                return has_changed;
+            }
+        }
+    }
+
+    /// Returns the time of the next retransmission.
+    pub(super) fn first_deadline(&self) -> Option<u64> {
+        self.connections.values().filter_map(|connection| connection.retransmit_at).min()
+    }
+
+    /// Adapts the timers after virtual time has been reset to 0.
+    pub(super) fn restart_time(&mut self) {
+        self.connections.values_mut().for_each(|connection| connection.restart_timer(0));
+    }
+
+    /// Sends the datagrams that the program has written with write(2), and releases the sockets that it has closed. Returns whether there
+    /// were datagrams.
+    fn read_ends(&mut self) -> bool {
+        let count_before = self.unrouted.len();
+        self.ends.retain(|id, end| {
+            let (socket, events) = (&mut self.sockets[*id], poll_now(end));
+            if let Some(remote) = socket.remote.filter(|_| events.contains(PollFlags::IN)) {
+                let mut buffer = vec![0; MAX_PAYLOAD];
+                // If the program has closed the socket with unread datagrams, the first read would only report that.
+                _ = end.take_error();
+                while let Ok(length @ 1..) = end.read(&mut buffer) {
+                    self.unrouted.push_back(Packet::datagram(
+                        socket.local,
+                        remote,
+                        buffer[..length].to_vec(),
+                    ));
+                }
+            }
+            let is_closed = events.contains(PollFlags::HUP);
+            if is_closed {
+                for packet in
+                    std::mem::take(&mut socket.queue).iter().filter(|packet| packet.kind != PacketType::Udp)
+                {
+                    self.connections.remove(&(packet.to, packet.from));
+                    self.unrouted.push_back(packet.reply(PacketType::Reset));
+                }
+            }
+            !is_closed
+        });
+        self.unrouted.len() > count_before
+    }
+
+    /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether it was for this node.
+    fn route(&mut self, packet: Packet, now: u64) -> bool {
+        if packet.kind == PacketType::Udp && packet.to.port() == names::DNS_PORT {
+            let answer = names::answer(&packet.data);
+            self.unrouted.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
+            return false;
+        }
+        if !self.is_local(*packet.to.ip()) {
+            self.outgoing.extend(names::node_at(*packet.to.ip()).map(|node| (node, packet.to_body())));
+            return false;
+        }
+        let endpoints = (packet.to, packet.from);
+        let role = if packet.kind == PacketType::Udp { SocketRole::Udp } else { SocketRole::Listening };
+        let receiver = self.ends.keys().copied().find(|id| {
+            let socket = &self.sockets[*id];
+            socket.role == role
+                && overlap(socket.local, packet.to)
+                && socket.remote.is_none_or(|remote| remote == packet.from)
+                && socket.queue.len() < MAX_QUEUED
+        });
+        match (packet.kind, self.connections.get_mut(&endpoints), receiver) {
+            (PacketType::Udp, _, Some(id)) => self.enqueue(id, packet),
+            (PacketType::Udp, _, None) | (PacketType::Ack | PacketType::Reset, None, _) => {}
+            (_, Some(connection), _) => {
+                let (was_established, header) =
+                    (connection.is_established, Packet { data: Vec::new(), ..packet });
+                connection.receive(packet, now, &mut self.unrouted);
+                if connection.socket.is_none() && connection.is_established && !was_established {
+                    match receiver {
+                        Some(id) => self.enqueue(id, header),
+                        None => connection.reset(&mut self.unrouted),
+                    }
+                }
+            }
+            (PacketType::Open, None, Some(_)) => {
+                self.connections.insert(endpoints, Connection::answer(endpoints, now, &mut self.unrouted));
+            }
+            // This side has closed first, and has nothing left to send.
+            (PacketType::Close, None, _) => self.unrouted.push_back(packet.reply(PacketType::Ack)),
+            (PacketType::Open | PacketType::Accept | PacketType::Data, None, _) => {
+                self.unrouted.push_back(packet.reply(PacketType::Reset))
+            }
+        }
+        true
+    }
+
+    /// Queues a packet at a socket, and makes the socket readable.
+    fn enqueue(&mut self, id: SocketId, packet: Packet) {
+        self.sockets[id].queue.push_back(packet);
+        // If the buffer is full, the socket is readable already.
+        _ = (&self.ends[&id]).write(&[0]);
+    }
+
+    fn is_local(&self, ip: Ipv4Addr) -> bool {
+        ip.is_loopback() || ip == address_of(self.node)
+    }
+}
+
+impl Socket {
+    /// Takes over the state of the socket's connection.
+    fn update(&mut self, connection: &Connection) {
+        self.error = connection.error;
+        if self.role == SocketRole::Connecting && connection.is_established {
+            self.role = SocketRole::JustConnected;
+        } else if self.role == SocketRole::Connecting && connection.has_ended {
+            (self.role, self.remote) = (SocketRole::Unconnected, None);
+        }
+    }
+
+    fn option(&self, level: i32, name: i32) -> Option<&[u8]> {
+        self.options.iter().find(|option| (option.0, option.1) == (level, name)).map(|(.., value)| &value[..])
+    }
+}
+
+/// Returns whether two local addresses are the same, where 0.0.0.0 stands for every address.
+fn overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
+    a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
+}
+
+/// Returns whether a socket is readable, writable, or closed at its other end.
+fn poll_now(end: &UnixStream) -> PollFlags {
+    let mut files = [PollFd::new(end, PollFlags::IN | PollFlags::OUT)];
+    _ = poll(&mut files, Some(&Timespec::default()));
+    files[0].revents()
+}

@@ -1,0 +1,112 @@
+//! The thread that makes a socket call: the addresses in its memory, and the files of its process.
+
+use std::io;
+use std::net::SocketAddrV4;
+use std::os::unix::net::UnixStream;
+
+use nix::libc;
+use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
+
+use super::super::calls::Syscall;
+use super::super::environment::{VirtualEnvironment, file_info};
+use super::super::tracee::Tracee;
+
+/// A thread that is stopped at the entry of a socket call.
+pub(in super::super) struct Caller<'a> {
+    pub(in super::super) tracee: Tracee,
+    pub(in super::super) environment: &'a VirtualEnvironment,
+    pub(in super::super) call: Syscall,
+    /// The node's time, in nanoseconds.
+    pub(in super::super) now: u64,
+}
+
+/// Returns the result of a system call that fails.
+pub(super) fn fail<T>(errno: i32) -> io::Result<T> {
+    Err(io::Error::from_raw_os_error(errno))
+}
+
+impl Caller<'_> {
+    pub(super) fn read(&self, address: u64, length: usize) -> io::Result<Vec<u8>> {
+        self.environment.memory.read(address, length).or(fail(libc::EFAULT))
+    }
+
+    pub(super) fn write(&self, address: u64, bytes: &[u8]) -> io::Result<()> {
+        self.environment.memory.write(address, bytes).or(fail(libc::EFAULT))
+    }
+
+    /// Reads a `struct sockaddr_in`. Returns `None` for the family AF_UNSPEC.
+    pub(super) fn read_address(&self, address: u64) -> io::Result<Option<SocketAddrV4>> {
+        let bytes = self.read(address, 8)?;
+        let (port, ip) = (u16::from_be_bytes([bytes[2], bytes[3]]), [bytes[4], bytes[5], bytes[6], bytes[7]]);
+        match i32::from(bytes[0]) {
+            libc::AF_UNSPEC => Ok(None),
+            libc::AF_INET => Ok(Some(SocketAddrV4::new(ip.into(), port))),
+            _ => fail(libc::EAFNOSUPPORT),
+        }
+    }
+
+    /// Writes a `struct sockaddr_in` with [`write_sized`](Caller::write_sized).
+    pub(super) fn write_address(&self, buffer: u64, length: u64, address: SocketAddrV4) -> io::Result<()> {
+        let bytes =
+            [&[libc::AF_INET as u8, 0][..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]]
+                .concat();
+        self.write_sized(buffer, length, &bytes)
+    }
+
+    /// Writes a value to `buffer`, unless that is null. `length` points to the size of the buffer, and gets the size of the value.
+    pub(super) fn write_sized(&self, buffer: u64, length: u64, value: &[u8]) -> io::Result<()> {
+        if buffer == 0 {
+            return Ok(());
+        }
+        let Some(capacity) = self.environment.memory.read_u32(length) else { return fail(libc::EFAULT) };
+        self.write(buffer, &value[..value.len().min(capacity as usize)])?;
+        self.write(length, &(value.len() as u32).to_le_bytes())
+    }
+
+    /// Opens a pair of Unix sockets. Returns the descriptor of one end in the program, and the other end.
+    pub(super) fn open_pair(&self, type_and_flags: i32) -> io::Result<(u64, UnixStream)> {
+        let address = self.tracee.scratch(8);
+        self.tracee.inject(&Syscall::new(
+            libc::SYS_socketpair,
+            &[libc::AF_UNIX as u64, type_and_flags as u64, 0, address],
+        ))?;
+        let pair = self.environment.memory.read_words(address, 1)?[0];
+        let (first, second) = (pair & 0xffff_ffff, pair >> 32);
+        let end = duplicate_file(self.environment.pid, second);
+        self.tracee.inject(&Syscall::new(libc::SYS_close, &[second]))?;
+        let end = end?;
+        end.set_nonblocking(true)?;
+        Ok((first, end))
+    }
+
+    /// Replaces the socket that the call is for by one of a new pair, with the same descriptor and flags. Returns the other end.
+    pub(super) fn replace_socket(&self) -> io::Result<UnixStream> {
+        let flags = self.file_flags();
+        let (fd, end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
+        self.tracee.inject(&Syscall::new(
+            libc::SYS_dup3,
+            &[fd, self.call.arguments[0], (flags & libc::O_CLOEXEC) as u64],
+        ))?;
+        self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| end)
+    }
+
+    /// Returns the program's end of the socket that the call is for. Keeping it would hide that the program closes the socket.
+    pub(super) fn program_end(&self) -> io::Result<UnixStream> {
+        duplicate_file(self.environment.pid, self.call.arguments[0])
+    }
+
+    /// Returns whether the socket that the call is for blocks.
+    pub(super) fn is_blocking(&self) -> bool {
+        self.file_flags() & libc::O_NONBLOCK == 0
+    }
+
+    fn file_flags(&self) -> i32 {
+        file_info(self.environment.pid, self.call.arguments[0] as i32, "flags:", 8) as i32
+    }
+}
+
+/// Returns a copy of a file descriptor of another process.
+pub(in super::super) fn duplicate_file(pid: i32, fd: u64) -> io::Result<UnixStream> {
+    let process = pidfd_open(Pid::from_raw(pid).ok_or(io::ErrorKind::NotFound)?, PidfdFlags::empty())?;
+    Ok(pidfd_getfd(process, fd as i32, PidfdGetfdFlags::empty())?.into())
+}

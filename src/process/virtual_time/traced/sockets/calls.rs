@@ -1,0 +1,352 @@
+//! The socket calls of a program, with the results and errors that Linux gives.
+
+use std::io::{self, Read as _, Write as _};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::unix::net::UnixStream;
+
+use nix::libc;
+use rustix::event::PollFlags;
+use rustix::io::ioctl_fionread;
+
+use super::caller::{Caller, fail};
+use super::packet::Packet;
+use super::tcp::Connection;
+use super::{
+    EPHEMERAL_PORTS, Socket, SocketId, SocketRole, SocketTable, UNBOUND, address_of, names, overlap, poll_now,
+};
+
+/// The calls that are trapped if sockets are simulated. Reads are always trapped.
+#[rustfmt::skip]
+pub(in super::super) const SOCKET_CALLS: &[i64] = &[
+    libc::SYS_socket, libc::SYS_bind, libc::SYS_listen, libc::SYS_connect, libc::SYS_accept, libc::SYS_accept4,
+    libc::SYS_getsockname, libc::SYS_getpeername, libc::SYS_getsockopt, libc::SYS_setsockopt, libc::SYS_sendto,
+    libc::SYS_sendmsg, libc::SYS_sendmmsg, libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg,
+    libc::SYS_uname, libc::SYS_io_uring_setup,
+];
+
+const SOCKET_FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
+
+/// What happens to a socket call that does not fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in super::super) enum SocketOutcome {
+    Returns(i64),
+    /// The kernel carries the call out, and it waits for at most this many nanoseconds.
+    Kernel(Option<u64>),
+    /// The thread waits for at most this many nanoseconds, and repeats the call when something has changed.
+    Blocks(Option<u64>),
+}
+
+use SocketOutcome::{Blocks, Kernel, Returns};
+
+impl SocketTable {
+    /// Handles a read or one of the [`SOCKET_CALLS`].
+    ///
+    /// # Errors
+    /// The error that the program gets.
+    pub(in super::super) fn handle_call(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [fd, address, length, ..] = caller.call.arguments;
+        let number = caller.call.number;
+        match number {
+            libc::SYS_socket => return self.open(caller),
+            libc::SYS_uname => return self.uname(caller),
+            // Its operations open sockets without a system call.
+            libc::SYS_io_uring_setup => return fail(libc::ENOSYS),
+            _ => {}
+        }
+        let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.by_name.get(&name)) else {
+            return if number == libc::SYS_connect && is_system_daemon(caller)? {
+                fail(libc::ENOENT)
+            } else {
+                Ok(Kernel(None))
+            };
+        };
+        let socket = &mut self.sockets[id];
+        let is_send = matches!(number, libc::SYS_sendto | libc::SYS_sendmsg | libc::SYS_sendmmsg);
+        match (number, socket.role) {
+            (libc::SYS_bind, _) => self.bind(id, caller.read_address(address)?.unwrap_or(UNBOUND))?,
+            (libc::SYS_listen | libc::SYS_accept | libc::SYS_accept4, SocketRole::Udp) => {
+                return fail(libc::EOPNOTSUPP);
+            }
+            (libc::SYS_listen, SocketRole::Unconnected | SocketRole::Listening) => {
+                socket.role = SocketRole::Listening;
+                self.ensure_bound(id)?;
+            }
+            (libc::SYS_accept | libc::SYS_accept4, SocketRole::Listening) => return self.accept(id, caller),
+            (libc::SYS_listen | libc::SYS_accept | libc::SYS_accept4, _) => return fail(libc::EINVAL),
+            (libc::SYS_connect, _) => return self.connect(id, caller),
+            (libc::SYS_getsockname, _) => caller.write_address(address, length, socket.local)?,
+            (libc::SYS_getpeername, role) => match socket.remote.filter(|_| role != SocketRole::Connecting) {
+                Some(remote) => caller.write_address(address, length, remote)?,
+                None => return fail(libc::ENOTCONN),
+            },
+            (libc::SYS_getsockopt, _) => return socket.read_option(caller),
+            (libc::SYS_setsockopt, _) => socket.set_option(caller)?,
+            (_, SocketRole::Udp) if is_send => return self.send_datagrams(id, caller),
+            (_, SocketRole::Udp) => return self.receive_datagrams(id, caller),
+            (_, SocketRole::Unconnected | SocketRole::Listening) => {
+                return fail(socket.error.take().unwrap_or(if is_send {
+                    libc::EPIPE
+                } else {
+                    libc::ENOTCONN
+                }));
+            }
+            _ => {
+                let timeout = socket.timeout(if is_send { libc::SO_SNDTIMEO } else { libc::SO_RCVTIMEO });
+                return socket.error.take().map_or(Ok(Kernel(timeout)), fail);
+            }
+        }
+        Ok(Returns(0))
+    }
+
+    fn open(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [family, kind, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
+        let (role, unix_type) = match (family, kind & !SOCKET_FLAGS, protocol) {
+            (libc::AF_UNIX, ..) => return Ok(Kernel(None)),
+            (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => {
+                (SocketRole::Unconnected, libc::SOCK_STREAM)
+            }
+            // Unlike SOCK_DGRAM, this type shows when its other end is closed.
+            (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
+                (SocketRole::Udp, libc::SOCK_SEQPACKET)
+            }
+            (libc::AF_INET, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return fail(libc::EPERM),
+            (libc::AF_INET, ..) => return fail(libc::EPROTONOSUPPORT),
+            _ => return fail(libc::EAFNOSUPPORT),
+        };
+        let (fd, id, end) = self.add_socket(caller, role, unix_type | (kind & SOCKET_FLAGS))?;
+        self.ends.insert(id, end);
+        Ok(Returns(fd))
+    }
+
+    /// Opens a socket in the program. Returns its descriptor there, its id, and the simulator's end.
+    fn add_socket(
+        &mut self,
+        caller: &Caller<'_>,
+        role: SocketRole,
+        type_and_flags: i32,
+    ) -> io::Result<(i64, SocketId, UnixStream)> {
+        let ((fd, end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
+        self.by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
+        self.sockets.push(Socket {
+            role,
+            local: UNBOUND,
+            remote: None,
+            queue: [].into(),
+            error: None,
+            options: Vec::new(),
+        });
+        Ok((fd.cast_signed(), id, end))
+    }
+
+    /// Answers uname(2) with the node's name as the name of the host.
+    fn uname(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        caller.tracee.inject(&caller.call)?;
+        let address = caller.call.arguments[0] + std::mem::offset_of!(libc::utsname, nodename) as u64;
+        caller.write(address, format!("{:\0<65}", self.node.to_string()).as_bytes()).map(|()| Returns(0))
+    }
+
+    fn bind(&mut self, id: SocketId, mut address: SocketAddrV4) -> io::Result<()> {
+        if self.sockets[id].local.port() != 0 {
+            return fail(libc::EINVAL);
+        }
+        if !address.ip().is_unspecified() && !self.is_local(*address.ip()) {
+            return fail(libc::EADDRNOTAVAIL);
+        }
+        // Closed sockets release their ports.
+        self.read_ends();
+        if address.port() == 0 {
+            for _ in EPHEMERAL_PORTS {
+                address
+                    .set_port((EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32) as u16);
+                self.next_port = self.next_port.wrapping_add(1);
+                if !self.is_in_use(id, address)
+                    && self.connections.keys().all(|(local, _)| local.port() != address.port())
+                {
+                    break;
+                }
+            }
+        }
+        if self.is_in_use(id, address) {
+            return fail(libc::EADDRINUSE);
+        }
+        self.sockets[id].local = address;
+        Ok(())
+    }
+
+    /// Returns whether another socket keeps this one from binding to an address.
+    fn is_in_use(&self, id: SocketId, address: SocketAddrV4) -> bool {
+        let is_udp = |socket: &Socket| socket.role == SocketRole::Udp;
+        let shares = |socket: &Socket| {
+            socket.option(libc::SOL_SOCKET, libc::SO_REUSEPORT).is_some_and(|value| value != [0; 4])
+        };
+        let socket = &self.sockets[id];
+        let mut others = self.ends.keys().map(|other| &self.sockets[*other]);
+        others.any(|other| {
+            is_udp(other) == is_udp(socket)
+                && overlap(other.local, address)
+                && !(shares(other) && shares(socket))
+        })
+    }
+
+    fn ensure_bound(&mut self, id: SocketId) -> io::Result<()> {
+        if self.sockets[id].local.port() == 0 { self.bind(id, UNBOUND) } else { Ok(()) }
+    }
+
+    /// Returns the source and the destination of a socket's packets to `remote`.
+    pub(super) fn find_route(
+        &mut self,
+        id: SocketId,
+        mut remote: SocketAddrV4,
+    ) -> io::Result<super::Endpoints> {
+        if remote.ip().is_unspecified() {
+            remote.set_ip(Ipv4Addr::LOCALHOST);
+        }
+        self.ensure_bound(id)?;
+        let Socket { mut local, role, .. } = self.sockets[id];
+        let is_query = role == SocketRole::Udp && remote.port() == names::DNS_PORT;
+        let reaches_node = names::node_at(*remote.ip()).is_some() && !local.ip().is_loopback();
+        if !self.is_local(*remote.ip()) && !reaches_node && !is_query {
+            return fail(libc::ENETUNREACH);
+        }
+        if local.ip().is_unspecified() {
+            local.set_ip(if remote.ip().is_loopback() { Ipv4Addr::LOCALHOST } else { address_of(self.node) });
+        }
+        Ok((local, remote))
+    }
+
+    fn connect(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let socket = &mut self.sockets[id];
+        socket.error.take().map_or(Ok(()), fail)?;
+        let in_progress = |errno| if caller.is_blocking() { Ok(Blocks(None)) } else { fail(errno) };
+        match (socket.role, caller.read_address(caller.call.arguments[1])?) {
+            (SocketRole::Connecting, _) => return in_progress(libc::EALREADY),
+            (SocketRole::JustConnected, _) => socket.role = SocketRole::Connected,
+            (SocketRole::Connected | SocketRole::Listening, _) => return fail(libc::EISCONN),
+            (SocketRole::Udp | SocketRole::Unconnected, None) => socket.remote = None,
+            (role, Some(remote)) => {
+                let endpoints = self.find_route(id, remote)?;
+                (self.sockets[id].local, self.sockets[id].remote) = (endpoints.0, Some(endpoints.1));
+                if role != SocketRole::Udp {
+                    self.begin_handshake(id, endpoints, caller)?;
+                    return in_progress(libc::EINPROGRESS);
+                }
+            }
+        }
+        Ok(Returns(0))
+    }
+
+    fn begin_handshake(
+        &mut self,
+        id: SocketId,
+        endpoints: super::Endpoints,
+        caller: &Caller<'_>,
+    ) -> io::Result<()> {
+        if self.connections.contains_key(&endpoints) {
+            return fail(libc::EADDRNOTAVAIL);
+        }
+        let end = self.ends.remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
+        let mut connection = Connection::open(endpoints, caller.now, &mut self.unrouted);
+        (connection.socket, connection.end) = (Some(id), Some(end));
+        // A Unix socket is not writable once a quarter of its buffer is in use.
+        let mut program_end = caller.program_end()?;
+        while poll_now(&program_end).contains(PollFlags::OUT) {
+            connection.filler += program_end.write(&[0; 1 << 14])?;
+        }
+        self.sockets[id].role = SocketRole::Connecting;
+        self.connections.insert(endpoints, connection);
+        Ok(())
+    }
+
+    /// Gives a socket a new pair of Unix sockets, because a failed connection has closed the old one. Returns the simulator's end.
+    fn reopen(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<UnixStream> {
+        let end = caller.replace_socket()?;
+        self.by_name.extend(caller.environment.file_name(caller.call.arguments[0]).map(|name| (name, id)));
+        Ok(end)
+    }
+
+    fn accept(&mut self, listener: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [_, address, length, flags, ..] = caller.call.arguments;
+        let flags = if caller.call.number == libc::SYS_accept4 { flags as i32 & SOCKET_FLAGS } else { 0 };
+        let Some(Packet { from, to, .. }) = self.sockets[listener].dequeue(caller)? else {
+            // The program has shut the listener down.
+            let is_open = self.ends.get(&listener).is_some_and(|end| !poll_now(end).contains(PollFlags::HUP));
+            return if is_open { self.sockets[listener].wait_for_queue(caller) } else { fail(libc::EINVAL) };
+        };
+        let (fd, id, end) = self.add_socket(caller, SocketRole::Connected, libc::SOCK_STREAM | flags)?;
+        (self.sockets[id].local, self.sockets[id].remote) = (to, Some(from));
+        match self.connections.get_mut(&(to, from)) {
+            Some(connection) => (connection.socket, connection.end) = (Some(id), Some(end)),
+            None => self.sockets[id].error = Some(libc::ECONNRESET),
+        }
+        caller.write_address(address, length, from).map(|()| Returns(fd))
+    }
+}
+
+impl Socket {
+    /// Takes the oldest packet from the queue. After the last one the socket is no longer readable.
+    pub(super) fn dequeue(&mut self, caller: &Caller<'_>) -> io::Result<Option<Packet>> {
+        if self.queue.len() == 1 {
+            let mut end = caller.program_end()?;
+            while ioctl_fionread(&end)? > 0 && end.read(&mut [0; 64])? > 0 {}
+        }
+        Ok(self.queue.pop_front())
+    }
+
+    /// Returns the outcome of a call that finds the queue empty.
+    pub(super) fn wait_for_queue(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        if caller.is_blocking() { Ok(Blocks(self.timeout(libc::SO_RCVTIMEO))) } else { fail(libc::EAGAIN) }
+    }
+
+    /// Returns the timeout that an option sets, in nanoseconds.
+    fn timeout(&self, name: i32) -> Option<u64> {
+        let ([seconds, micros], _) = self.option(libc::SOL_SOCKET, name)?.as_chunks::<8>() else {
+            return None;
+        };
+        let micros = u64::from_le_bytes(*seconds)
+            .saturating_mul(1_000_000)
+            .saturating_add(u64::from_le_bytes(*micros));
+        (micros > 0).then_some(micros.saturating_mul(1_000))
+    }
+
+    /// Stores an option. Only timeouts and SO_REUSEPORT have an effect.
+    fn set_option(&mut self, caller: &Caller<'_>) -> io::Result<()> {
+        const MAX_OPTION_BYTES: u32 = 256;
+        let [_, level, name, value, length, _] = caller.call.arguments;
+        let (level, name) = (level as i32, name as i32);
+        // With these options a program would send several datagrams as one.
+        if level == libc::IPPROTO_UDP {
+            return fail(libc::ENOPROTOOPT);
+        }
+        self.options.retain(|option| (option.0, option.1) != (level, name));
+        self.options.push((level, name, caller.read(value, (length as u32).min(MAX_OPTION_BYTES) as usize)?));
+        Ok(())
+    }
+
+    fn read_option(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [_, level, name, buffer, length, _] = caller.call.arguments;
+        let is_udp = self.role == SocketRole::Udp;
+        if let Some(value) = self.option(level as i32, name as i32) {
+            return caller.write_sized(buffer, length, value).map(|()| Returns(0));
+        }
+        let value = match (level as i32, name as i32) {
+            (libc::SOL_SOCKET, libc::SO_ERROR) => self.error.take().unwrap_or(0),
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
+            (libc::SOL_SOCKET, libc::SO_TYPE) if is_udp => libc::SOCK_DGRAM,
+            (libc::SOL_SOCKET, libc::SO_PROTOCOL) if is_udp => libc::IPPROTO_UDP,
+            (libc::SOL_SOCKET, libc::SO_PROTOCOL) => libc::IPPROTO_TCP,
+            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => (self.role == SocketRole::Listening).into(),
+            (libc::SOL_SOCKET, _) => return Ok(Kernel(None)),
+            (libc::IPPROTO_UDP, _) => return fail(libc::ENOPROTOOPT),
+            _ => 0,
+        };
+        caller.write_sized(buffer, length, &value.to_le_bytes()).map(|()| Returns(0))
+    }
+}
+
+/// Returns whether a Unix socket connects to a service of this machine. Those that resolve names would ask real name servers.
+fn is_system_daemon(caller: &Caller<'_>) -> io::Result<bool> {
+    let [_, address, length, ..] = caller.call.arguments;
+    let address = caller.read(address, (length as u32 as usize).min(size_of::<libc::sockaddr_un>()))?;
+    let path = address.get(size_of::<libc::sa_family_t>()..).unwrap_or_default();
+    Ok(path.starts_with(b"/run/") || path.starts_with(b"/var/run/"))
+}

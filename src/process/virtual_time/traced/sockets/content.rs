@@ -1,0 +1,177 @@
+//! Guesses what the data of a packet mean, so that reports can show which values it carries. Programs never see the result.
+
+use std::io::Read as _;
+
+use flate2::read::{GzDecoder, ZlibDecoder};
+use serde_json::{Map, Value as Json};
+
+/// Maximum length of data that are decoded, in bytes.
+const MAX_DECODED_BYTES: usize = 16 << 10;
+
+/// Maximum depth of binary formats, and the number of brackets at which no JSON begins after which the search ends.
+const MAX_DEPTH: u32 = 8;
+const MAX_FALSE_STARTS: u32 = 32;
+
+/// Returns the data if they are readable text of a moderate length.
+pub(super) fn as_text(data: &[u8]) -> Option<&str> {
+    let is_readable = (1..=MAX_DECODED_BYTES).contains(&data.len())
+        && data.iter().all(|byte| *byte >= b' ' || byte.is_ascii_whitespace());
+    str::from_utf8(data).ok().filter(|_| is_readable)
+}
+
+/// Decodes JSON anywhere in the data, words of a text, MessagePack or Protocol Buffers, also if gzip or zlib has compressed them.
+pub(super) fn decode(data: &[u8]) -> Option<Json> {
+    let (mut inflated, limit) = (Vec::new(), MAX_DECODED_BYTES as u64 + 1);
+    let is_compressed = match data {
+        [0x1f, 0x8b, ..] => GzDecoder::new(data).take(limit).read_to_end(&mut inflated).is_ok(),
+        [0x78, 0x01 | 0x5e | 0x9c | 0xda, ..] => {
+            ZlibDecoder::new(data).take(limit).read_to_end(&mut inflated).is_ok()
+        }
+        _ => false,
+    };
+    let data = if is_compressed { &inflated } else { data };
+    if data.is_empty() || data.len() > MAX_DECODED_BYTES {
+        return None;
+    }
+    embedded_json(data).or_else(|| match as_text(data) {
+        Some(text) => words(text),
+        None => {
+            let mut rest = data;
+            let document = message_pack(&mut rest, 0)
+                .filter(|document| rest.is_empty() && (document.is_array() || document.is_object()));
+            document.or_else(|| protobuf(data, 0))
+        }
+    })
+}
+
+/// Returns the JSON objects and arrays in the data, whatever surrounds them.
+fn embedded_json(mut data: &[u8]) -> Option<Json> {
+    let (mut documents, mut false_starts) = (Vec::new(), 0);
+    while false_starts < MAX_FALSE_STARTS
+        && let Some(start) = memchr::memchr2(b'{', b'[', data)
+    {
+        let mut stream = serde_json::Deserializer::from_slice(&data[start..]).into_iter::<Json>();
+        match stream.next() {
+            Some(Ok(document)) => documents.push(document),
+            Some(Err(_)) | None => false_starts += 1,
+        }
+        data = &data[start + stream.byte_offset().max(1)..];
+    }
+    if documents.len() > 1 { Some(documents.into()) } else { documents.pop() }
+}
+
+/// Returns the words and numbers of a text, without the headers of HTTP and the lengths of Redis' protocol.
+fn words(text: &str) -> Option<Json> {
+    let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
+    let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
+    let words = text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c));
+    let words = words.filter(|word| !word.is_empty() && !word.starts_with(['*', '$']));
+    let words: Vec<Json> =
+        words.map(|word| word.parse::<i64>().map_or_else(|_| word.into(), Json::from)).collect();
+    // Numbers get a position of their own, because reports trust only positions that hold nothing but values.
+    let (numbers, others): (Vec<Json>, Vec<Json>) = words.into_iter().partition(Json::is_number);
+    (!numbers.is_empty() || !others.is_empty())
+        .then(|| serde_json::json!({ "numbers": numbers, "words": others }))
+}
+
+/// Reads one value of MessagePack from the start of `data`. Floats become null, and extensions are not read.
+fn message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
+    let marker = *data.split_off_first().filter(|_| depth < MAX_DEPTH)?;
+    let width = match marker {
+        0xc4 | 0xcc | 0xd0 | 0xd9 => 1,
+        0xc5 | 0xcd | 0xd1 | 0xda | 0xdc | 0xde => 2,
+        0xc6 | 0xca | 0xce | 0xd2 | 0xdb | 0xdd | 0xdf => 4,
+        0xcb | 0xcf | 0xd3 => 8,
+        _ => 0,
+    };
+    // The value of an integer, or a length.
+    let number = match marker {
+        0x80..=0x9f => u64::from(marker & 0x0f),
+        0xa0..=0xbf => u64::from(marker & 0x1f),
+        _ => data.split_off(..width)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)),
+    };
+    match marker {
+        ..=0x7f | 0xe0.. => Some(marker.cast_signed().into()),
+        0xcc..=0xcf => Some(number.into()),
+        0xd0..=0xd3 => Some(((number << (64 - 8 * width)).cast_signed() >> (64 - 8 * width)).into()),
+        0xc0 | 0xca | 0xcb => Some(Json::Null),
+        0xc2 | 0xc3 => Some((marker == 0xc3).into()),
+        0xa0..=0xbf | 0xc4..=0xc6 | 0xd9..=0xdb => {
+            Some(String::from_utf8_lossy(data.split_off(..number as usize)?).into())
+        }
+        0x90..=0x9f | 0xdc | 0xdd => (0..number).map(|_| message_pack(data, depth + 1)).collect(),
+        0x80..=0x8f | 0xde | 0xdf => {
+            let mut fields = Map::new();
+            for _ in 0..number {
+                let key = message_pack(data, depth + 1)?;
+                fields.insert(
+                    key.as_str().map_or_else(|| key.to_string(), str::to_owned),
+                    message_pack(data, depth + 1)?,
+                );
+            }
+            Some(fields.into())
+        }
+        _ => None,
+    }
+}
+
+/// Reads a message of Protocol Buffers without its schema: the values of each field, by its number.
+fn protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
+    const MAX_FIELD: u64 = 64;
+    let mut fields = Map::new();
+    while !data.is_empty() {
+        let tag =
+            varint(&mut data).filter(|tag| depth < MAX_DEPTH && (1..MAX_FIELD).contains(&(tag >> 3)))?;
+        let value = match tag & 7 {
+            0 => varint(&mut data)?.into(),
+            1 => u64::from_le_bytes(data.split_off(..8)?.try_into().ok()?).into(),
+            5 => u32::from_le_bytes(data.split_off(..4)?.try_into().ok()?).into(),
+            2 => {
+                let length = varint(&mut data)? as usize;
+                let mut bytes = data.split_off(..length)?;
+                let nested = as_text(bytes).map(Json::from).or_else(|| protobuf(bytes, depth + 1));
+                nested.unwrap_or_else(|| std::iter::from_fn(|| varint(&mut bytes)).collect())
+            }
+            _ => return None,
+        };
+        fields.entry((tag >> 3).to_string()).or_insert(Json::Array(Vec::new())).as_array_mut()?.push(value);
+    }
+    Some(fields.into())
+}
+
+fn varint(data: &mut &[u8]) -> Option<u64> {
+    let last = data.iter().take(10).position(|byte| *byte < 0x80)?;
+    Some(data.split_off(..=last)?.iter().rev().fold(0, |number, byte| number << 7 | u64::from(byte & 0x7f)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_found_in_common_encodings() {
+        let mut zipped = Vec::new();
+        flate2::read::GzEncoder::new(&b"[300]"[..], flate2::Compression::fast())
+            .read_to_end(&mut zipped)
+            .unwrap();
+        for (data, content) in [
+            (&b"\x07\x02{\0[300]\x08[4]"[..], "[[300],[4]]"),
+            (b"POST / HTTP/1.1\r\nContent-Length: 3\r\n\r\n300", r#"{"numbers":[300],"words":[]}"#),
+            (b"*2\r\n$4\r\nSADD\r\n$3\r\n300\r\n", r#"{"numbers":[300],"words":["SADD"]}"#),
+            (b"\x81\xa1v\x92\xcd\x01\x2c\xd0\x9c", r#"{"v":[300,-100]}"#),
+            (b"\x08\xac\x02\x12\x02\x08\x01", r#"{"1":[300],"2":[{"1":[1]}]}"#),
+            (&zipped, "[300]"),
+            (b"\x17\x03\x03\0\x01\xff", "null"),
+        ] {
+            assert_eq!(decode(data).unwrap_or_default().to_string(), content);
+        }
+    }
+
+    proptest::proptest! {
+        #![proptest_config(proptest::test_runner::Config { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..Default::default() })]
+        #[test]
+        fn no_data_make_the_decoder_panic(data in proptest::collection::vec(0..=255_u8, 0..24)) {
+            decode(&data);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The calls that send and receive datagrams. The simulator copies the data from and to the program's memory.
+
+use std::io;
+use std::mem::offset_of;
+
+use nix::libc::{self, mmsghdr, msghdr};
+
+use super::caller::{Caller, fail};
+use super::packet::Packet;
+use super::{MAX_PAYLOAD, SocketId, SocketOutcome, SocketTable};
+
+/// Maximum number of datagrams in one call, as on Linux.
+const MAX_BATCH: u32 = 1_024;
+
+/// Where a call has one datagram in memory. An address of 0 means that there is no such part.
+struct DatagramLayout {
+    /// The address and the length of each buffer.
+    buffers: Vec<[u64; 2]>,
+    /// The addresses of the peer's `struct sockaddr`, and of its length.
+    peer: u64,
+    peer_length: u64,
+    /// The address of the `struct msghdr`.
+    header: u64,
+}
+
+impl SocketTable {
+    pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let mut result = 0;
+        for index in 0..caller.batch_size() {
+            let layout = caller.layout(index)?;
+            let named = if layout.peer == 0 { None } else { caller.read_address(layout.peer)? };
+            let Some(remote) = named.or(self.sockets[id].remote) else { return fail(libc::EDESTADDRREQ) };
+            let mut data = Vec::new();
+            for [address, length] in &layout.buffers {
+                if *length as usize > MAX_PAYLOAD - data.len() {
+                    return fail(libc::EMSGSIZE);
+                }
+                data.extend(caller.read(*address, *length as usize)?);
+            }
+            let (from, to) = self.find_route(id, remote)?;
+            result = caller.report_length(index, &layout, data.len())?;
+            self.unrouted.push_back(Packet::datagram(from, to, data));
+        }
+        Ok(SocketOutcome::Returns(result))
+    }
+
+    pub(super) fn receive_datagrams(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+    ) -> io::Result<SocketOutcome> {
+        let (socket, flags) = (&mut self.sockets[id], caller.receive_flags());
+        if flags & libc::MSG_ERRQUEUE != 0 || (flags & libc::MSG_DONTWAIT != 0 && socket.queue.is_empty()) {
+            return fail(libc::EAGAIN);
+        }
+        let mut result = None;
+        for index in 0..caller.batch_size() {
+            let packet = if flags & libc::MSG_PEEK == 0 {
+                socket.dequeue(caller)?
+            } else {
+                socket.queue.front().cloned()
+            };
+            let Some(Packet { from, data, .. }) = packet else { break };
+            let (layout, mut rest) = (caller.layout(index)?, &data[..]);
+            for [address, capacity] in &layout.buffers {
+                let part;
+                (part, rest) = rest.split_at(rest.len().min(*capacity as usize));
+                caller.write(*address, part)?;
+            }
+            caller.write_address(layout.peer, layout.peer_length, from)?;
+            if layout.header != 0 {
+                let result_flags = if rest.is_empty() { 0 } else { libc::MSG_TRUNC };
+                caller.write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &[0; 8])?;
+                caller.write(
+                    layout.header + offset_of!(msghdr, msg_flags) as u64,
+                    &result_flags.to_le_bytes(),
+                )?;
+            }
+            let length = if flags & libc::MSG_TRUNC == 0 { data.len() - rest.len() } else { data.len() };
+            result = Some(caller.report_length(index, &layout, length)?);
+        }
+        result.map_or_else(|| socket.wait_for_queue(caller), |result| Ok(SocketOutcome::Returns(result)))
+    }
+}
+
+impl Caller<'_> {
+    fn is_batch(&self) -> bool {
+        matches!(self.call.number, libc::SYS_sendmmsg | libc::SYS_recvmmsg)
+    }
+
+    fn batch_size(&self) -> u64 {
+        if self.is_batch() { (self.call.arguments[2] as u32).min(MAX_BATCH).into() } else { 1 }
+    }
+
+    fn receive_flags(&self) -> i32 {
+        match self.call.number {
+            libc::SYS_recvmsg => self.call.arguments[2] as i32,
+            libc::SYS_recvfrom | libc::SYS_recvmmsg => self.call.arguments[3] as i32,
+            _ => 0,
+        }
+    }
+
+    /// Returns where the datagram with this index is.
+    fn layout(&self, index: u64) -> io::Result<DatagramLayout> {
+        let (memory, [_, address, length, _, peer, peer_length]) =
+            (&self.environment.memory, self.call.arguments);
+        let plain = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
+        match self.call.number {
+            libc::SYS_read => Ok(plain),
+            libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..plain }),
+            libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..plain }),
+            _ if self.call.is_read() => fail(libc::ESPIPE),
+            _ => {
+                let header = address + index * size_of::<mmsghdr>() as u64;
+                let [peer, _, buffers, count] = memory.read_words(header, 4)?[..] else {
+                    return fail(libc::EFAULT);
+                };
+                let peer_length = header + offset_of!(msghdr, msg_namelen) as u64;
+                Ok(DatagramLayout {
+                    buffers: memory.read_buffers(buffers, count)?,
+                    peer,
+                    peer_length,
+                    header,
+                })
+            }
+        }
+    }
+
+    /// Reports the length of a datagram. Returns the result of the call, if this datagram is its last.
+    fn report_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
+        if !self.is_batch() {
+            return Ok(length as i64);
+        }
+        self.write(layout.header + offset_of!(mmsghdr, msg_len) as u64, &(length as u32).to_le_bytes())?;
+        Ok(index.cast_signed() + 1)
+    }
+}

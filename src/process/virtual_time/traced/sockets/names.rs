@@ -1,0 +1,43 @@
+//! The addresses of nodes, and a name server that knows nothing else (RFC 1035).
+
+use std::net::Ipv4Addr;
+
+use crate::base::id::NodeId;
+
+pub(super) const DNS_PORT: u16 = 53;
+
+/// Returns the address of a node: n3 is 10.0.3.1, and n256 is 10.1.0.1.
+pub(in super::super) fn address_of(node: NodeId) -> Ipv4Addr {
+    let [.., high, low] = node.0.to_be_bytes();
+    Ipv4Addr::new(10, high, low, 1)
+}
+
+/// Returns the node that an address belongs to.
+pub(super) fn node_at(address: Ipv4Addr) -> Option<NodeId> {
+    let [10, high, low, 1] = address.octets() else { return None };
+    Some(NodeId(u16::from_be_bytes([high, low]).into()))
+}
+
+/// Returns the response to a query. The name of a node is found in every domain. `None` if the query is malformed.
+pub(super) fn answer(query: &[u8]) -> Option<Vec<u8>> {
+    const HEADER_BYTES: usize = 12;
+    const TYPE_A: [u8; 2] = [0, 1];
+    const NO_SUCH_NAME: u8 = 3;
+    let name = query.get(HEADER_BYTES..)?;
+    let name_length = name.iter().position(|byte| *byte == 0)? + 1;
+    let question = name.get(..name_length + 4)?;
+    let first_label = str::from_utf8(name.get(1..=usize::from(name[0]))?).ok()?;
+    let node = first_label.to_ascii_lowercase().parse::<NodeId>().ok();
+    let address = node.filter(|_| question[name_length..].starts_with(&TYPE_A)).map(address_of);
+    let code = if node.is_some() { 0 } else { NO_SUCH_NAME };
+    // The id; flags of an authoritative response; the numbers of questions, answers and other records.
+    let mut response =
+        vec![query[0], query[1], 0x85, 0x80 | code, 0, 1, 0, address.is_some().into(), 0, 0, 0, 0];
+    response.extend(question);
+    if let Some(address) = address {
+        // A pointer to the name in the question; type A; class IN; a lifetime of an hour; the length of the address.
+        response.extend([0xc0, 12, 0, 1, 0, 1, 0, 0, 0x0e, 0x10, 0, 4]);
+        response.extend(address.octets());
+    }
+    Some(response)
+}

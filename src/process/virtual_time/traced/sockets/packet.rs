@@ -1,0 +1,127 @@
+//! Packets, and their form as messages between nodes.
+
+use std::net::SocketAddrV4;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde::{Deserialize, Serialize};
+
+use super::content;
+use crate::process::external_node::{Body, PACKET_SENDER};
+
+/// A datagram, or a segment of a connection.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Packet {
+    pub(super) kind: PacketType,
+    pub(super) from: SocketAddrV4,
+    pub(super) to: SocketAddrV4,
+    /// The number of this segment, and that of the next one that its sender expects.
+    pub(super) seq: u64,
+    pub(super) ack: u64,
+    pub(super) data: Vec<u8>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum PacketType {
+    Udp,
+    Open,
+    Accept,
+    Data,
+    Ack,
+    Close,
+    Reset,
+}
+
+/// The name of each type, in the order of the variants.
+const TYPE_NAMES: [(PacketType, &str); 7] = [
+    (PacketType::Udp, "udp"),
+    (PacketType::Open, "tcp_open"),
+    (PacketType::Accept, "tcp_accept"),
+    (PacketType::Data, "tcp"),
+    (PacketType::Ack, "tcp_ack"),
+    (PacketType::Close, "tcp_close"),
+    (PacketType::Reset, "tcp_reset"),
+];
+
+/// Length of the headers of IPv4 with UDP, and with TCP, in bytes.
+const UDP_HEADER_BYTES: u32 = 28;
+const TCP_HEADER_BYTES: u32 = 40;
+
+/// The body of a packet's message.
+#[derive(Serialize, Deserialize)]
+struct PacketBody {
+    /// The type with the lower of the two ports, which is usually that of the service: `udp:7946`.
+    #[serde(rename = "type")]
+    name: String,
+    /// The decoded data, in which reports look for values.
+    #[serde(skip_serializing_if = "Option::is_none", skip_deserializing)]
+    content: Option<serde_json::Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    base64: Option<String>,
+    /// Addresses and numbers. They are one text, so that no number is mistaken for a value.
+    packet_header: String,
+}
+
+impl Packet {
+    pub(super) fn datagram(from: SocketAddrV4, to: SocketAddrV4, data: Vec<u8>) -> Packet {
+        Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
+    }
+
+    /// Returns the reply of a node that has no connection for this packet.
+    pub(super) fn reply(&self, kind: PacketType) -> Packet {
+        Packet { kind, from: self.to, to: self.from, seq: 0, ack: self.seq + 1, data: Vec::new() }
+    }
+
+    pub(super) fn to_body(&self) -> Body {
+        let Packet { kind, from, to, seq, ack, data } = self;
+        let (packet_header, header_bytes) = match *kind == PacketType::Udp {
+            true => (format!("{from} > {to}"), UDP_HEADER_BYTES),
+            false => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
+        };
+        let text = content::as_text(data);
+        let body = PacketBody {
+            name: format!("{}:{}", TYPE_NAMES[*kind as usize].1, from.port().min(to.port())),
+            content: content::decode(data),
+            base64: (text.is_none() && !data.is_empty()).then(|| STANDARD.encode(data)),
+            text: text.map(str::to_owned),
+            packet_header,
+        };
+        let text = serde_json::to_string(&body).expect("a packet can be written as JSON");
+        Body {
+            text,
+            sender: Some(PACKET_SENDER.to_owned()),
+            line_length: Some(header_bytes + data.len() as u32),
+        }
+    }
+
+    /// Reads what [`to_body`](Packet::to_body) has written.
+    pub(super) fn parse(body: &str) -> Option<Packet> {
+        let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
+        let (name, _) = name.split_once(':')?;
+        let (kind, _) = *TYPE_NAMES.iter().find(|(_, other)| *other == name)?;
+        let mut fields = packet_header.split(' ').step_by(2);
+        let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
+        let [seq, ack] = [(); 2].map(|()| fields.next().and_then(|number| number.parse().ok()).unwrap_or(0));
+        let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
+        Some(Packet { kind, from, to, seq, ack, data })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_packet_survives_its_form_as_a_message() {
+        let (from, to) = ("10.0.0.1:40000".parse().unwrap(), "10.0.1.1:80".parse().unwrap());
+        for (kind, _) in TYPE_NAMES {
+            for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {
+                let (seq, ack) = if kind == PacketType::Udp { (0, 0) } else { (3, 5) };
+                let packet = Packet { kind, from, to, seq, ack, data: data.to_vec() };
+                assert_eq!(Packet::parse(&packet.to_body().text), Some(packet));
+            }
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! One side of a TCP connection: numbered segments, acknowledgements and retransmissions. There is no congestion control.
+//!
+//! Segment 0 of each side is the handshake. A segment is acknowledged once the program's socket has taken it, so a peer that does not read
+//! slows the sender down.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{ErrorKind, Read as _, Write as _};
+use std::net::Shutdown;
+use std::os::unix::net::UnixStream;
+
+use nix::libc::{ECONNREFUSED, ECONNRESET, ETIMEDOUT};
+use rustix::event::PollFlags;
+
+use super::packet::{Packet, PacketType};
+use super::{Endpoints, MAX_PAYLOAD, SocketId, poll_now};
+
+const SECOND: u64 = 1_000_000_000;
+
+/// Time until the first retransmission, in nanoseconds. It doubles up to the maximum, which is short, so that connections recover while a
+/// cluster settles.
+const FIRST_TIMEOUT: u64 = SECOND * 2 / 5;
+const MAX_TIMEOUT: u64 = 8 * FIRST_TIMEOUT;
+
+/// Time without an answer after which a handshake fails, and an established connection, as on Linux. In nanoseconds.
+const CONNECT_TIMEOUT: u64 = 127 * SECOND;
+const DATA_TIMEOUT: u64 = 925 * SECOND;
+
+/// Maximum number of unacknowledged bytes, and of unacknowledged segments.
+const WINDOW_BYTES: usize = 1 << 20;
+const WINDOW_SEGMENTS: usize = 1_024;
+
+#[derive(Debug)]
+pub(super) struct Connection {
+    endpoints: Endpoints,
+    /// The program's socket, and the simulator's end of it. `None` until the program accepts the connection.
+    pub(super) socket: Option<SocketId>,
+    pub(super) end: Option<UnixStream>,
+    /// Number of bytes that keep the program's socket from being writable until the connection is established.
+    pub(super) filler: usize,
+    pub(super) is_established: bool,
+    pub(super) has_ended: bool,
+    pub(super) error: Option<i32>,
+
+    next_seq: u64,
+    unacked: VecDeque<Packet>,
+    has_sent_close: bool,
+    pub(super) retransmit_at: Option<u64>,
+    timeout: u64,
+    /// Time that has passed in timeouts since the last packet of the peer.
+    silence: u64,
+
+    /// The number of the next segment for the program, and the segments from there on that have arrived.
+    expected: u64,
+    received: BTreeMap<u64, Packet>,
+    has_received_close: bool,
+    owes_ack: bool,
+}
+
+impl Connection {
+    /// Begins a handshake.
+    pub(super) fn open(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
+        let mut connection = Connection::new(endpoints, 0);
+        connection.send(PacketType::Open, Vec::new(), now, network);
+        connection
+    }
+
+    /// Answers a handshake.
+    pub(super) fn answer(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
+        let mut connection = Connection::new(endpoints, 1);
+        connection.send(PacketType::Accept, Vec::new(), now, network);
+        connection
+    }
+
+    fn new(endpoints: Endpoints, expected: u64) -> Connection {
+        Connection {
+            endpoints,
+            socket: None,
+            end: None,
+            filler: 0,
+            is_established: false,
+            has_ended: false,
+            error: None,
+            next_seq: 0,
+            unacked: VecDeque::new(),
+            has_sent_close: false,
+            retransmit_at: None,
+            timeout: FIRST_TIMEOUT,
+            silence: 0,
+            expected,
+            received: BTreeMap::new(),
+            has_received_close: false,
+            owes_ack: false,
+        }
+    }
+
+    /// Handles a packet of the peer.
+    pub(super) fn receive(&mut self, packet: Packet, now: u64, network: &mut VecDeque<Packet>) {
+        self.silence = 0;
+        if packet.kind == PacketType::Reset {
+            let error = if self.is_established { ECONNRESET } else { ECONNREFUSED };
+            (self.has_ended, self.error) = (true, (!self.has_received_close).then_some(error));
+            return;
+        }
+        if self.unacked.front().is_some_and(|first| first.seq < packet.ack)
+            && (self.expected > 0 || packet.kind == PacketType::Accept)
+        {
+            self.unacked.retain(|segment| segment.seq >= packet.ack);
+            self.is_established = true;
+            if self.timeout > FIRST_TIMEOUT {
+                // The link works again, and the later segments were probably lost as well.
+                network.extend(self.unacked.iter().cloned());
+            }
+            self.restart_timer(now);
+        }
+        if packet.kind != PacketType::Ack {
+            self.owes_ack = true;
+            if packet.seq >= self.expected {
+                self.received.entry(packet.seq).or_insert(packet);
+            }
+        }
+    }
+
+    /// Moves data from and to the program, and sends what is due. Returns whether the program may see a change.
+    pub(super) fn exchange(&mut self, now: u64, network: &mut VecDeque<Packet>) -> bool {
+        let mut has_changed = false;
+        if !self.has_ended
+            && let Some(end) = self.end.take()
+        {
+            let events = poll_now(&end);
+            if self.is_established {
+                has_changed = self.deliver(&end, network);
+                has_changed |= events.contains(PollFlags::IN) && self.send_written(&end, now, network);
+            }
+            let has_more_to_send = self.is_established && !(self.has_sent_close && self.unacked.is_empty());
+            self.has_ended |= events.contains(PollFlags::HUP) && !has_more_to_send;
+            self.end = Some(end);
+        }
+        if std::mem::take(&mut self.owes_ack) {
+            network.push_back(self.packet(PacketType::Ack, Vec::new()));
+        }
+        if !self.has_ended && self.retransmit_at.is_some_and(|deadline| deadline <= now) {
+            self.retransmit(now, network);
+        }
+        has_changed
+    }
+
+    /// Passes the segments that are next in order to the program, as far as its socket has room. Returns whether it passed any data.
+    fn deliver(&mut self, mut end: &UnixStream, network: &mut VecDeque<Packet>) -> bool {
+        let mut has_delivered = false;
+        while let Some(segment) = self.received.get_mut(&self.expected) {
+            if segment.kind == PacketType::Close {
+                self.has_received_close = true;
+                _ = end.shutdown(Shutdown::Write);
+            } else if !segment.data.is_empty() {
+                match end.write(&segment.data) {
+                    Ok(count) => _ = segment.data.drain(..count),
+                    Err(error) if error.kind() == ErrorKind::WouldBlock => break,
+                    // The program has closed its socket. What it has sent before still arrives, and only then the reset.
+                    Err(_) => {
+                        if self.has_sent_close && self.unacked.is_empty() {
+                            self.reset(network);
+                        }
+                        break;
+                    }
+                }
+            }
+            has_delivered = true;
+            if segment.data.is_empty() {
+                self.received.remove(&self.expected);
+                (self.expected, self.owes_ack) = (self.expected + 1, true);
+            }
+        }
+        has_delivered
+    }
+
+    /// Sends what the program has written, as far as the window has room. Returns whether it took anything from the socket.
+    fn send_written(&mut self, mut end: &UnixStream, now: u64, network: &mut VecDeque<Packet>) -> bool {
+        let (mut buffer, mut has_read) = (vec![0; MAX_PAYLOAD], false);
+        while !self.has_sent_close && !self.is_window_full() {
+            match end.read(&mut buffer) {
+                Err(error) if error.kind() == ErrorKind::WouldBlock => break,
+                Ok(0) | Err(_) => {
+                    self.has_sent_close = true;
+                    self.send(PacketType::Close, Vec::new(), now, network);
+                }
+                Ok(count) if count <= self.filler => self.filler -= count,
+                Ok(count) => {
+                    let data = buffer[std::mem::take(&mut self.filler)..count].to_vec();
+                    self.send(PacketType::Data, data, now, network);
+                }
+            }
+            has_read = true;
+        }
+        has_read
+    }
+
+    fn is_window_full(&self) -> bool {
+        self.unacked.len() >= WINDOW_SEGMENTS
+            || self.unacked.iter().map(|segment| segment.data.len()).sum::<usize>() >= WINDOW_BYTES
+    }
+
+    /// Sends the oldest unacknowledged segment again, or gives the connection up.
+    fn retransmit(&mut self, now: u64, network: &mut VecDeque<Packet>) {
+        self.silence += self.timeout;
+        if self.silence >= if self.is_established { DATA_TIMEOUT } else { CONNECT_TIMEOUT } {
+            (self.has_ended, self.error) = (true, Some(ETIMEDOUT));
+            return;
+        }
+        network.extend(self.unacked.front().cloned());
+        self.timeout = (2 * self.timeout).min(MAX_TIMEOUT);
+        self.retransmit_at = Some(now + self.timeout);
+    }
+
+    pub(super) fn restart_timer(&mut self, now: u64) {
+        self.timeout = FIRST_TIMEOUT;
+        self.retransmit_at = (!self.unacked.is_empty()).then_some(now + FIRST_TIMEOUT);
+    }
+
+    /// Aborts the connection.
+    pub(super) fn reset(&mut self, network: &mut VecDeque<Packet>) {
+        network.push_back(self.packet(PacketType::Reset, Vec::new()));
+        (self.has_ended, self.owes_ack) = (true, false);
+    }
+
+    /// Sends the next segment.
+    fn send(&mut self, kind: PacketType, data: Vec<u8>, now: u64, network: &mut VecDeque<Packet>) {
+        let segment = self.packet(kind, data);
+        (self.next_seq, self.owes_ack) = (self.next_seq + 1, false);
+        self.retransmit_at.get_or_insert(now + self.timeout);
+        self.unacked.push_back(segment.clone());
+        network.push_back(segment);
+    }
+
+    fn packet(&self, kind: PacketType, data: Vec<u8>) -> Packet {
+        let (from, to) = self.endpoints;
+        Packet { kind, from, to, seq: self.next_seq, ack: self.expected, data }
+    }
+}
