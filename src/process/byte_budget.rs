@@ -75,20 +75,16 @@ mod tests {
     fn a_line_above_the_limit_blocks_or_is_refused() {
         let budget = ByteBudget::default();
         let first = budget.reserve(3 * MAX_QUEUED_BYTES);
-        assert!(
-            budget.try_reserve(0).is_none(),
-            "an empty queue accepts a line above the limit, and is full after that"
-        );
+        let is_full = budget.try_reserve(0).is_none();
+        assert!(is_full, "an empty queue accepts a line above the limit, and is full after that");
         std::thread::scope(|scope| {
             let second = scope.spawn(|| budget.reserve(MAX_QUEUED_BYTES / 2));
             std::thread::sleep(Duration::from_millis(20));
             assert!(!second.is_finished());
             drop(first);
             let second = second.join().unwrap();
-            assert!(
-                budget.try_reserve(MAX_QUEUED_BYTES / 2).is_none()
-                    && budget.try_reserve(MAX_QUEUED_BYTES / 4).is_some()
-            );
+            assert!(budget.try_reserve(MAX_QUEUED_BYTES / 2).is_none());
+            assert!(budget.try_reserve(MAX_QUEUED_BYTES / 4).is_some());
             drop(second);
         });
         assert!(budget.try_reserve(MAX_QUEUED_BYTES - LINE_OVERHEAD).is_some());

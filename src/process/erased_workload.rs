@@ -84,10 +84,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             phase: operation.phase,
         };
         let operations = operations.into_iter().map(serialize).collect();
-        let setup = scenario.setup_for::<ExternalNode>(
-            SharedRunState::default(),
-            ClientSchedule { operations, when_busy, storm_end },
-        );
+        let schedule = ClientSchedule { operations, when_busy, storm_end };
+        let setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
         // If the clients send no final requests, the run can end with the storm: the cluster needs no time to settle.
         let end = if W::final_request().is_some() { setup.end } else { setup.storm_end };
         Setup { end, memory: body_sessions::<W>, ..setup }
@@ -218,11 +216,9 @@ mod tests {
     #[test]
     fn clients_wait_after_a_timeout_as_in_maelstrom() {
         fn waits<W: Workload>() -> (&'static str, [bool; 2]) {
-            (
-                W::NAME,
-                [ReadOrWrite::Reads, ReadOrWrite::Changes]
-                    .map(|timed_out| judge_of::<W>().waits_on(timed_out)),
-            )
+            let waits = [ReadOrWrite::Reads, ReadOrWrite::Changes]
+                .map(|timed_out| judge_of::<W>().waits_on(timed_out));
+            (W::NAME, waits)
         }
         let expected = [
             ("unique-ids", [true, true]),

@@ -132,11 +132,8 @@ impl Runner<'_> {
             StdoutEvent::NoNewline(text) => self.hosts[node.index()].partial_line = Some(text),
             StdoutEvent::TooLong => {
                 self.hosts[node.index()].partial_line = None;
-                self.report_violation(
-                    node,
-                    "too long",
-                    "printed a line of more than 4 MiB, which was skipped; send smaller messages".to_owned(),
-                );
+                let text = "printed a line of more than 4 MiB, which was skipped; send smaller messages";
+                self.report_violation(node, "too long", text.to_owned());
             }
             StdoutEvent::Line(line) => {
                 self.hosts[node.index()].partial_line = None;
@@ -285,10 +282,8 @@ impl Runner<'_> {
         if let Address::Client(client) = src
             && !self.open_requests.is_connected(client)
         {
-            let text = format!(
-                "sends a message with src {client}, but there is no such client: {}",
-                shorten_line(line)
-            );
+            let excerpt = shorten_line(line);
+            let text = format!("sends a message with src {client}, but there is no such client: {excerpt}");
             return self.report_violation(node, "wrong src", text);
         }
         match (src, dest) {

@@ -84,10 +84,8 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         return Err(("further key", text));
     }
     if fields.get("id").is_some_and(|id| as_integer(id.get()).is_none()) {
-        return Err((
-            "further key",
-            format!("printed a message whose id is not an integer: {excerpt}; omit the id"),
-        ));
+        let text = format!("printed a message whose id is not an integer: {excerpt}; omit the id");
+        return Err(("further key", text));
     }
     let string_field = |key: &str| {
         let value = fields.get(key).map(|value| serde_json::from_str::<String>(value.get()));
@@ -106,10 +104,8 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         warnings.push(("more on a line", text));
     }
     let src = parse_address(&src, members).ok_or_else(|| {
-        let text = format!(
-            "sends a message with src {:?}: {excerpt}; src must be the node_id from init",
-            shorten(&src)
-        );
+        let src = shorten(&src);
+        let text = format!("sends a message with src {src:?}: {excerpt}; src must be the node_id from init");
         ("wrong src", text)
     })?;
     if let Address::Node(other) = src
@@ -164,10 +160,9 @@ pub(super) fn parse_response(
     let excerpt = shorten_line(body.as_bytes());
     // The body was split off from its line without parsing its values, so it may still contain invalid JSON.
     if let Err(error) = serde_json::from_str::<serde_json::Value>(body) {
-        return Err((
-            "wrong shape",
-            format!("sends a response that is not valid JSON ({}): {excerpt}", describe_json_error(&error)),
-        ));
+        let text =
+            format!("sends a response that is not valid JSON ({}): {excerpt}", describe_json_error(&error));
+        return Err(("wrong shape", text));
     }
     let tag = type_tag(body);
     if tag == "error" {
@@ -175,11 +170,8 @@ pub(super) fn parse_response(
     }
     let normalized = judge.response(&tag, body).map_err(|error| match error {
         DecodeError::Unknown(allowed) => {
-            let text = format!(
-                "sends a response of type {:?}: {excerpt}; allowed here: {}",
-                shorten(&tag),
-                allowed.join(", ")
-            );
+            let (tag, allowed) = (shorten(&tag), allowed.join(", "));
+            let text = format!("sends a response of type {tag:?}: {excerpt}; allowed here: {allowed}");
             ("wrong type", text)
         }
         DecodeError::Malformed(reason) => {
@@ -356,14 +348,10 @@ mod tests {
     fn answers_are_read_strictly() {
         let parse = |body: &str| parse_response(judge_of::<Echo>(), body).map_err(|(kind, _)| kind);
         let rejection = |code, text: &str| Ok(Err(Rejection { code, text: text.to_owned() }));
-        assert_eq!(
-            parse(r#"{"type": "error", "code": 14, "text": "no"}"#),
-            rejection(ErrorCode::Abort, "no")
-        );
-        assert_eq!(
-            parse(r#"{"type": "error", "code": 1001, "text": "no"}"#),
-            rejection(ErrorCode::Crash, "error 1001: no")
-        );
+        let parsed = parse(r#"{"type": "error", "code": 14, "text": "no"}"#);
+        assert_eq!(parsed, rejection(ErrorCode::Abort, "no"));
+        let parsed = parse(r#"{"type": "error", "code": 1001, "text": "no"}"#);
+        assert_eq!(parsed, rejection(ErrorCode::Crash, "error 1001: no"));
         for unknown in [r#"{"type": "error"}"#, r#"{"type": "error", "code": "x"}"#] {
             assert_eq!(parse(unknown), rejection(ErrorCode::Crash, ""), "{unknown}");
         }
@@ -371,28 +359,19 @@ mod tests {
         assert!(parse(&format!("{echo}}}")).is_ok_and(|answer| answer.is_ok()));
         assert_eq!(parse(&format!(r#"{echo}, "more": 1}}"#)), Err("extra key"));
         assert_eq!(parse(&echo.replace("\"x\"", "1e400}")), Err("wrong shape"));
-        assert_eq!(
-            parse(&format!("{}}}", echo.replace("\"msg_id\": 1", "\"msg_id\": null"))),
-            Err("wrong shape")
-        );
+        let null_id = format!("{}}}", echo.replace("\"msg_id\": 1", "\"msg_id\": null"));
+        assert_eq!(parse(&null_id), Err("wrong shape"));
         assert_eq!(parse(r#"{"type": "read_ok"}"#), Err("wrong type"));
-        assert_eq!(
-            (
-                in_reply_to(r#"{"in_reply_to": 3}"#),
-                in_reply_to(r#"{"in_reply_to": 3.0}"#),
-                in_reply_to(r#"{"in_reply_to": "3"}"#)
-            ),
-            (Some(3), None, None)
-        );
+        assert_eq!(in_reply_to(r#"{"in_reply_to": 3}"#), Some(3));
+        assert_eq!(in_reply_to(r#"{"in_reply_to": 3.0}"#), None);
+        assert_eq!(in_reply_to(r#"{"in_reply_to": "3"}"#), None);
     }
 
     /// Go serializes a nil slice as null, so a response may have null in place of an empty list.
     #[test]
     fn null_is_an_empty_list() {
-        let read = super::parse_response(
-            judge_of::<Broadcast>(),
-            r#"{"type": "read_ok", "messages": null, "in_reply_to": 1}"#,
-        );
+        let null_messages = r#"{"type": "read_ok", "messages": null, "in_reply_to": 1}"#;
+        let read = super::parse_response(judge_of::<Broadcast>(), null_messages);
         assert_eq!(read, Ok(Ok(Body::new(r#"{"type": "read_ok", "messages": []}"#.to_owned()))));
     }
 }

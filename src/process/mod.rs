@@ -377,17 +377,10 @@ impl Runner<'_> {
         let Clients { late, stand_ins, .. } = self.clients;
         let counters = Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters };
         let history = self.clients.history().to_vec();
-        let seen = Observed {
-            history,
-            counters,
-            ended: now,
-            members: self.members,
-            cut_by: self.cut_by,
-            faults: self.faults,
-            wipes: self.wipes,
-            observations: Observations::default(),
-            crashes: self.crashes,
-        };
+        let observations = Observations::default();
+        let Self { members, cut_by, faults, wipes, crashes, .. } = self;
+        let seen =
+            Observed { history, counters, ended: now, members, cut_by, faults, wipes, observations, crashes };
         let (problems, warnings) = (self.violations.problems(), self.violations.warnings());
         let ended = Ended { seen, problems, warnings, last_words: self.stderr_tails, too_busy, interrupted };
         (ended, errors.texts())

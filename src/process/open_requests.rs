@@ -187,10 +187,8 @@ mod tests {
         assert_eq!(requests.match_reply(a, Some(2)), ReplyMatch::Unmatched(UnmatchedReply::Answered));
         assert_eq!(requests.match_reply(a, Some(3)), ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest));
         assert_eq!(requests.match_reply(a, None), ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest));
-        assert_eq!(
-            requests.match_reply(ClientId(9), Some(1)),
-            ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient)
-        );
+        let matched = requests.match_reply(ClientId(9), Some(1));
+        assert_eq!(matched, ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient));
         requests.disconnect(a);
         assert_eq!(requests.match_reply(a, Some(1)), ReplyMatch::Matched(request(0)));
         assert_eq!(requests.match_reply(a, Some(1)), ReplyMatch::Unmatched(UnmatchedReply::Disconnected));

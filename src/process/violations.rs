@@ -149,10 +149,8 @@ impl ViolationLog {
 
 impl ViolationGroup {
     fn is_warning(&self) -> bool {
-        matches!(
-            maelstrom_behaviour(self.kind),
-            MaelstromBehaviour::Ignores | MaelstromBehaviour::MayMute | MaelstromBehaviour::NoViolation
-        )
+        use MaelstromBehaviour::{Ignores, MayMute, NoViolation};
+        matches!(maelstrom_behaviour(self.kind), Ignores | MayMute | NoViolation)
     }
 
     fn describe(&self) -> String {

@@ -169,13 +169,8 @@ mod tests {
 
     #[test]
     fn golden_hashes_hold_on_every_machine() {
-        let golden = [
-            hash_of(&0_u64),
-            hash_of(&1_u32),
-            hash_of(&-1_i8),
-            hash_of("rumour"),
-            hash_of(&(1_u8, [2_u64, 3])),
-        ];
+        let tuple = (1_u8, [2_u64, 3]);
+        let golden = [hash_of(&0_u64), hash_of(&1_u32), hash_of(&-1_i8), hash_of("rumour"), hash_of(&tuple)];
         expect_test::expect![
             "[ce08772110085e0c, 54a1d0a3d3dbd27e, 33e10187baea3250, 51cb872ab90c0287, f8ee55bd0b1361b3]"
         ]

@@ -81,11 +81,8 @@ impl Topology {
                 return drawn::links(self, count).swap_remove(node.index());
             }
         };
-        peers
-            .into_iter()
-            .filter(|other| *other < u64::from(count))
-            .map(|other| NodeId(other as u32))
-            .collect()
+        let in_cluster = peers.into_iter().filter(|other| *other < u64::from(count));
+        in_cluster.map(|other| NodeId(other as u32)).collect()
     }
 }
 
@@ -241,10 +238,8 @@ mod tests {
             for count in 1..=30 {
                 for node in (0..count).map(NodeId) {
                     for other in topology.neighbours(node, count) {
-                        assert!(
-                            other != node && topology.neighbours(other, count).contains(&node),
-                            "{topology:?} {count}"
-                        );
+                        let is_mutual = topology.neighbours(other, count).contains(&node);
+                        assert!(other != node && is_mutual, "{topology:?} {count}");
                     }
                 }
             }

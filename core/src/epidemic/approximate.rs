@@ -135,10 +135,8 @@ mod tests {
         assert_eq!((a.p50, a.p90, a.p99), (b.p50, b.p90, b.p99), "{setting:?}");
         assert_eq!(approximate.rounds.len() > rounds_of(setting), exact.rounds.len() > rounds_of(setting));
         let relative = |a: f64, b: f64| (a / b - 1.0).abs();
-        (
-            relative(approximate.per_node_miss, exact.per_node_miss),
-            relative(approximate.p_not_all, exact.p_not_all),
-        )
+        let per_node_error = relative(approximate.per_node_miss, exact.per_node_miss);
+        (per_node_error, relative(approximate.p_not_all, exact.p_not_all))
     }
 
     fn rounds_of(setting: &Setting) -> usize {

@@ -114,10 +114,7 @@ mod tests {
         moments.add(7);
         assert_eq!(moments.estimate(), Some(Estimate::certain(7.0)));
         assert_eq!(Estimate::certain(7.0).z(6.0), None);
-        assert_eq!(
-            Estimate::certain(1e6).part(-1.0, 999_999.0),
-            Estimate::certain(1.0),
-            "a complete share is exactly 1"
-        );
+        let share = Estimate::certain(1e6).part(-1.0, 999_999.0);
+        assert_eq!(share, Estimate::certain(1.0), "a complete share is exactly 1");
     }
 }

@@ -229,10 +229,8 @@ mod tests {
             for criterion in [Criterion::PerNode, Criterion::Atomic] {
                 let result = search(mode, 12, 4, 0.1, 0.95, criterion).unwrap();
                 let below = result.below.unwrap();
-                assert!(
-                    criterion.failure(&result.at) <= 0.05 && criterion.failure(&below) > 0.05,
-                    "{mode:?}"
-                );
+                let meets_target = criterion.failure(&result.at) <= 0.05;
+                assert!(meets_target && criterion.failure(&below) > 0.05, "{mode:?}");
             }
         }
     }
@@ -297,12 +295,8 @@ mod tests {
         assert_eq!((result.fanout, matches!(result.at.method, Method::Approximate { .. })), (30, true));
         let huge = search(Mode::Push, 1_000_000_000_000, 20, 0.1, 0.99, Criterion::PerNode).unwrap();
         assert_eq!(huge.fanout, 4);
-        let over_budget = min_fanout_within(
-            &huge_push(),
-            Chance::new(0.99).unwrap(),
-            Criterion::PerNode,
-            Work::new(1_000_000),
-        );
+        let target = Chance::new(0.99).unwrap();
+        let over_budget = min_fanout_within(&huge_push(), target, Criterion::PerNode, Work::new(1_000_000));
         assert_eq!(over_budget.err(), Some(NoAnswer::TooLarge));
         assert_eq!(fanouts(Mode::Pull, 1_000_000_000_000, 20, 0.1, 0.99), [Err(NoAnswer::TooLarge); 2]);
     }

@@ -327,11 +327,8 @@ mod tests {
             for fanout in [24, 25, u64::MAX] {
                 let result = trials(&setting(mode, 25, fanout, Some(1), 0.0), 10, 7).unwrap();
                 let reaches_four = mode == Mode::Limited { copies: 4 };
-                assert_eq!(
-                    result.informed,
-                    Estimate::certain(if reaches_four { 5.0 } else { 25.0 }),
-                    "{mode:?}"
-                );
+                let expected = Estimate::certain(if reaches_four { 5.0 } else { 25.0 });
+                assert_eq!(result.informed, expected, "{mode:?}");
             }
             let two = trials(&setting(mode, 2, 1, Some(1), 0.0), 10, 7).unwrap();
             assert_eq!((two.delivery_rate.mean, two.rounds_to_all.map(|rounds| rounds.p50)), (1.0, Some(1)));
@@ -373,10 +370,8 @@ mod tests {
             for (nodes, fanout, loss) in [(25, 3, 0.0), (130, 2, 0.1), (65, 40, 0.97)] {
                 let result = trials(&setting(mode, nodes, fanout, Some(4), loss), 50, 9).unwrap();
                 let digest = crate::base::hash::hash_of(&result.histogram);
-                golden += &format!(
-                    "{mode:?} {nodes}: {} {} {digest:016x}\n",
-                    result.informed.mean, result.messages.mean
-                );
+                let (informed, messages) = (result.informed.mean, result.messages.mean);
+                golden += &format!("{mode:?} {nodes}: {informed} {messages} {digest:016x}\n");
             }
         }
         expect![[r#"

@@ -88,11 +88,9 @@ impl Mongering {
         });
         let sums = thread_sums.into_iter().fold(MongeringSums::default(), MongeringSums::merge);
         let sites = f64::from(self.sites.max(1));
-        Some(Mongered {
-            residue: sums.unreached.estimate()?.part(0.0, sites),
-            traffic: sums.sent.estimate()?.part(0.0, sites),
-            last: sums.last_cycle.estimate()?,
-        })
+        let residue = sums.unreached.estimate()?.part(0.0, sites);
+        let traffic = sums.sent.estimate()?.part(0.0, sites);
+        Some(Mongered { residue, traffic, last: sums.last_cycle.estimate()? })
     }
 }
 

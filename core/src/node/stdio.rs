@@ -93,14 +93,8 @@ impl Stdio {
 
     fn from_node(node: Box<dyn ErasedNode>) -> Stdio {
         let state = InitState::Waiting { lines: VecDeque::new(), bytes: 0 };
-        Stdio {
-            node,
-            extra_requests: None,
-            writer: Writer::default(),
-            state,
-            line_number: 0,
-            wire_error: None,
-        }
+        let writer = Writer::default();
+        Stdio { node, extra_requests: None, writer, state, line_number: 0, wire_error: None }
     }
 
     /// Adds a handler for requests that the host answers without the node.
@@ -175,12 +169,8 @@ impl Stdio {
                     InitState::Waiting { .. } => line.dest.as_ref(),
                     InitState::Running(running) => running.name(),
                 };
-                return self.writer.send_error(
-                    src,
-                    &caller,
-                    ErrorCode::MalformedRequest,
-                    (*error).to_owned(),
-                );
+                let text = (*error).to_owned();
+                return self.writer.send_error(src, &caller, ErrorCode::MalformedRequest, text);
             }
         };
         match &mut self.state {
@@ -189,22 +179,17 @@ impl Stdio {
                 self.handle_init(&line, &caller, now)
             }
             InitState::Waiting { .. } if text.len() > MAX_QUEUED_BYTES => {
-                self.writer.skip(&format!(
-                    "line {}: arrived before `init` and is too long to be queued",
-                    self.line_number
-                ));
+                let text =
+                    format!("line {}: arrived before `init` and is too long to be queued", self.line_number);
+                self.writer.skip(&text);
             }
             InitState::Waiting { lines, bytes } => {
                 let is_request = self.node.is_request(tag, line.body)
                     || self.extra_requests.is_some_and(|handler| handler.knows(tag));
                 if is_request && !line.is_reply {
                     let text = "not initialised yet: send `init` first".to_owned();
-                    return self.writer.send_error(
-                        &line.dest,
-                        &caller,
-                        ErrorCode::TemporarilyUnavailable,
-                        text,
-                    );
+                    let code = ErrorCode::TemporarilyUnavailable;
+                    return self.writer.send_error(&line.dest, &caller, code, text);
                 }
                 lines.push_back(text.to_owned());
                 *bytes += text.len();
@@ -380,9 +365,7 @@ fn parse_init(body: &str) -> Result<(NodeId, Vec<String>), String> {
     if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
         return Err(format!("node_ids names {:?} twice", pair[0]));
     }
-    let me = names
-        .iter()
-        .position(|name| *name == node_id)
-        .ok_or_else(|| format!("node_ids lacks node_id {node_id:?}"))?;
+    let position = names.iter().position(|name| *name == node_id);
+    let me = position.ok_or_else(|| format!("node_ids lacks node_id {node_id:?}"))?;
     Ok((NodeId(me as u32), names))
 }

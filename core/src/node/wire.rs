@@ -411,15 +411,11 @@ mod tests {
 
     #[test]
     fn unknown_types_and_malformed_fields_are_different_errors() {
-        assert_eq!(
-            decode::<Sample>("nonsense", "{}"),
-            Err(DecodeError::Unknown(&["read", "read_ok", "wrapped"]))
-        );
+        let unknown = DecodeError::Unknown(&["read", "read_ok", "wrapped"]);
+        assert_eq!(decode::<Sample>("nonsense", "{}"), Err(unknown));
         let malformed = decode::<Sample>("read_ok", r#"{"messages": 5}"#).unwrap_err();
-        assert!(
-            matches!(&malformed, DecodeError::Malformed(text) if text.contains("sequence")),
-            "{malformed}"
-        );
+        let names_type = matches!(&malformed, DecodeError::Malformed(text) if text.contains("sequence"));
+        assert!(names_type, "{malformed}");
         let nested = decode::<Sample>("read_ok", r#"{"messages": [], "ratio": "x"}"#).unwrap_err();
         assert!(matches!(nested, DecodeError::Malformed(_)));
     }

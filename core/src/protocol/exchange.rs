@@ -167,10 +167,8 @@ mod tests {
         assert!(differ.have.len() > 10_000 && differ.have.len() <= MAX_FINGERPRINTS);
         let repair = repair(&mut complete, differ).unwrap();
         assert!(repair.messages.len() > 1_000 && repair.want.is_empty());
-        assert!(
-            repair.messages.iter().all(|value| partial.learn(value).1),
-            "the peer has this value already"
-        );
+        let all_are_new = repair.messages.iter().all(|value| partial.learn(value).1);
+        assert!(all_are_new, "the peer has this value already");
     }
 
     #[test]

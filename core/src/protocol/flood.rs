@@ -68,13 +68,8 @@ pub struct Config {
 
 impl Default for Config {
     fn default() -> Config {
-        Config {
-            retry: Some(Span::from_secs(1)),
-            batch: Span::ZERO,
-            hub_batch: None,
-            overlay: Overlay::Given,
-            without: None,
-        }
+        let retry = Some(Span::from_secs(1));
+        Config { retry, batch: Span::ZERO, hub_batch: None, overlay: Overlay::Given, without: None }
     }
 }
 

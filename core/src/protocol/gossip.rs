@@ -159,10 +159,9 @@ mod tests {
     fn a_lone_node_sends_nothing_and_keeps_its_timer() {
         let mut node = Solo::<Gossip>::new(Config::default(), NodeId(0), 1, 7);
         for (_, effects) in node.elapse(Span::from_secs(3)) {
-            assert!(
-                matches!(effects[..], [crate::node::Effect::SetTimer(Timer::AntiEntropy, _)]),
-                "{effects:?}"
-            );
+            let only_sets_timer =
+                matches!(effects[..], [crate::node::Effect::SetTimer(Timer::AntiEntropy, _)]);
+            assert!(only_sets_timer, "{effects:?}");
         }
     }
 }

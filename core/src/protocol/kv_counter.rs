@@ -266,12 +266,8 @@ mod tests {
         fn new(nodes: u32, seed: u64) -> KvCluster {
             let node = |me| Solo::new((), NodeId(me), nodes, seed);
             let rng = Key::new(seed, "test").stream();
-            KvCluster {
-                nodes: (0..nodes).map(node).collect(),
-                store: Services::default(),
-                rng,
-                kv_requests: 0,
-            }
+            let nodes = (0..nodes).map(node).collect();
+            KvCluster { nodes, store: Services::default(), rng, kv_requests: 0 }
         }
 
         fn answer(&mut self, node: usize, ask: &Ask) -> Result<Answer, Rejection> {
@@ -317,11 +313,8 @@ mod tests {
             for node in [2, 0, 1] {
                 assert_eq!(cluster.request(node, Request::Read), [Response::ReadOk { value: 820 - 40 }]);
             }
-            assert_eq!(
-                cluster.kv_requests,
-                80 + 9,
-                "an add needs one request to seq-kv, a read one for each node"
-            );
+            let requests = cluster.kv_requests;
+            assert_eq!(requests, 80 + 9, "an add needs one request to seq-kv, a read one for each node");
         }
     }
 
@@ -364,10 +357,8 @@ mod tests {
             [Effect::Reject(_, rejection)] => rejection.clone(),
             other => panic!("{other:?}"),
         };
-        assert_eq!(
-            rejection(node.request(add(-1))).text,
-            "a g-counter cannot add -1, because it only grows; add 0 or more"
-        );
+        let rejected = rejection(node.request(add(-1)));
+        assert_eq!(rejected.text, "a g-counter cannot add -1, because it only grows; add 0 or more");
         node.request(add(1));
         let busy = Rejection { code: ErrorCode::TemporarilyUnavailable, text: "later".to_owned() };
         assert_eq!(rejection(node.answer(UPDATE, Err(busy.clone()))), busy);

@@ -43,11 +43,8 @@ pub struct Config {
 
 impl Default for Config {
     fn default() -> Config {
-        Config {
-            graft_after: Span::from_millis(500),
-            anti_entropy: Some(Span::from_secs(1)),
-            hyparview: None,
-        }
+        let graft_after = Span::from_millis(500);
+        Config { graft_after, anti_entropy: Some(Span::from_secs(1)), hyparview: None }
     }
 }
 
@@ -124,14 +121,9 @@ impl Node for Plumtree {
 
     fn start(config: &Config, seen: ValueSet, ctx: &mut Context<'_, Self>) -> Self {
         let (eager, lazy) = (BTreeSet::new(), BTreeSet::new());
-        let mut node = Plumtree {
-            seen,
-            eager,
-            lazy,
-            missing: BTreeMap::new(),
-            view: PartialView::default(),
-            repaired_early: BTreeSet::new(),
-        };
+        let missing = BTreeMap::new();
+        let view = PartialView::default();
+        let mut node = Plumtree { seen, eager, lazy, missing, view, repaired_early: BTreeSet::new() };
         if let Some(interval) = config.anti_entropy {
             let delay = ctx.rng().span(Span::from_nanos(1), interval);
             ctx.set_timer(Timer::AntiEntropy, delay);

@@ -221,11 +221,8 @@ mod tests {
         assert_eq!(repaired, 40, "each node lacked 20 values");
         assert!(nodes.iter().all(|node| node.node().durable().len() == 200));
         let digest = Message::Digest { sums: rumors(&nodes[0]).seen.sums(16).into() };
-        assert_eq!(
-            nodes[1].message(NodeId(0), digest),
-            [],
-            "a node does not reply to a digest of an equal set"
-        );
+        let effects = nodes[1].message(NodeId(0), digest);
+        assert_eq!(effects, [], "a node does not reply to a digest of an equal set");
     }
 
     #[test]

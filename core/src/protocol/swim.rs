@@ -124,10 +124,8 @@ impl Node for Swim {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Members if self.disk.has_left => {
-                ctx.reply(
-                    call,
-                    Response::MembersOk { alive: Default::default(), suspect: Default::default() },
-                );
+                let (alive, suspect) = Default::default();
+                ctx.reply(call, Response::MembersOk { alive, suspect });
             }
             Request::Members => {
                 let alive = self.table.alive(ctx.me()).collect();
@@ -179,10 +177,8 @@ impl Node for Swim {
                 if let Some((requester, their_seq)) = self.forwarded.remove(number) {
                     ctx.cancel_timer(Timer::NoAnswerFor(number));
                     let news = self.news_for(requester, ctx);
-                    ctx.send(
-                        requester,
-                        Message::Ack { number: their_seq, incarnation: self.disk.incarnation, news },
-                    );
+                    let ack = Message::Ack { number: their_seq, incarnation: self.disk.incarnation, news };
+                    ctx.send(requester, ack);
                 } else if let Some(probe) = self.probe.as_mut().filter(|probe| probe.number == number) {
                     probe.is_answered = true;
                 }

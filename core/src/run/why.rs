@@ -307,13 +307,9 @@ mod tests {
     #[test]
     fn neighbouring_instants_stay_within_the_run() {
         let instants = Instants((0..10).map(at_secs).collect());
-        assert_eq!(
-            (instants.beside(at_secs(5), -2), instants.beside(at_secs(5), 2)),
-            (at_secs(3), at_secs(7))
-        );
-        assert_eq!(
-            (instants.beside(at_secs(1), -2), instants.beside(Time::MAX, 2)),
-            (at_secs(0), at_secs(9))
-        );
+        let neighbours = (instants.beside(at_secs(5), -2), instants.beside(at_secs(5), 2));
+        assert_eq!(neighbours, (at_secs(3), at_secs(7)));
+        let neighbours = (instants.beside(at_secs(1), -2), instants.beside(Time::MAX, 2));
+        assert_eq!(neighbours, (at_secs(0), at_secs(9)));
     }
 }

@@ -90,19 +90,15 @@ impl Document {
             let line_start: usize =
                 json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
             let offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
-            let cause = lenient::diagnose(
-                json,
-                if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) },
-            );
+            let end = if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) };
+            let cause = lenient::diagnose(json, end);
             let (offset, cause) = cause.map_or_else(
                 || (offset, json_error_message(&error)),
                 |(offset, text)| (offset, text.to_owned()),
             );
             let (line, column) = line_and_column(text, offset);
-            ScenarioError {
-                place: format!("{name}:{line}:{column}"),
-                ..ScenarioError::new(format!("not JSON: {cause}"))
-            }
+            let place = format!("{name}:{line}:{column}");
+            ScenarioError { place, ..ScenarioError::new(format!("not JSON: {cause}")) }
         })?;
         let parser = ItemParser { text: json };
         match parser.parse_item(raw, 0) {
@@ -193,10 +189,8 @@ impl Document {
     pub fn find_place(&self, mut error: ScenarioError) -> ScenarioError {
         let keys: Vec<&str> = error.path.split('.').collect();
         let nearest = (0..=keys.len()).rev().find_map(|depth| self.root.find(&keys[..depth].join(".")));
-        let origin = error
-            .at
-            .clone()
-            .unwrap_or_else(|| nearest.map_or(ItemOrigin::Text(0), |item| item.origin.clone()));
+        let nearest_origin = || nearest.map_or(ItemOrigin::Text(0), |item| item.origin.clone());
+        let origin = error.at.clone().unwrap_or_else(nearest_origin);
         if error.place.is_empty() {
             error.place = match origin {
                 ItemOrigin::Set(assignment) => format!("--set {}", cut_short(&assignment, 200)),
@@ -279,10 +273,8 @@ impl Item {
                     fields.push(((*key).to_owned(), Item { origin, kind: ItemKind::Object(Vec::new()) }));
                 }
                 let child = fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item);
-                child
-                    .expect("the key exists or was just added")
-                    .put(rest, value)
-                    .map_err(|error| error.below(key))
+                let child = child.expect("the key exists or was just added");
+                child.put(rest, value).map_err(|error| error.below(key))
             }
             ItemKind::List(items) => {
                 let count = items.len();

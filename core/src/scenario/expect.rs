@@ -294,10 +294,8 @@ mod tests {
     #[test]
     fn bounds_compare_counts_numbers_and_durations() {
         let holds = |bound: &str, metric| bound.parse::<Bound>().unwrap().holds(metric);
-        assert!(
-            holds("<600ms", Metric::Span(Span::from_millis(599)))
-                && !holds("<600ms", Metric::Span(Span::from_millis(600)))
-        );
+        assert!(holds("<600ms", Metric::Span(Span::from_millis(599))));
+        assert!(!holds("<600ms", Metric::Span(Span::from_millis(600))));
         assert!(holds("<=5", Metric::Count(5)) && !holds("<5", Metric::Count(5)));
         assert!(holds(">=0.5", Metric::Number(0.5)) && !holds(">0.5", Metric::Number(0.5)));
         assert!(

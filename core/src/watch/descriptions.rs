@@ -171,10 +171,8 @@ mod tests {
             brief(&tell(vec![entry(Some(1))], Some(receipt)), 80),
             "tell messages [{message 3, hops 1}], receipt {disk 12, numbers [1, 2]}"
         );
-        assert_eq!(
-            brief(&Event::Delivered { value: Value::from(3), hops: 1 }, 80),
-            "delivered value 3, hops 1"
-        );
+        let delivered = Event::Delivered { value: Value::from(3), hops: 1 };
+        assert_eq!(brief(&delivered, 80), "delivered value 3, hops 1");
         assert_eq!(brief(&vec![1, 2, 3], 80), "[1, 2, 3]");
         assert_eq!(brief(&(0..100).collect::<Vec<_>>(), 12), "[0, 1, 2, ..");
         assert_eq!(kind_of(&tell(vec![entry(None)], None)), "tell");

@@ -167,11 +167,8 @@ impl ValueHistory<'_> {
         let drops = self.last_drops();
         for dropped in drops.iter().rev().take(MAX_LISTED_LOSSES) {
             let Envelope { src, dst, sent } = dropped.envelope;
-            lines.push(format!(
-                "  last message dropped: {src} to {dst}, sent at {}: {}",
-                seconds(sent),
-                dropped.explain(faults)
-            ));
+            let (sent, reason) = (seconds(sent), dropped.explain(faults));
+            lines.push(format!("  last message dropped: {src} to {dst}, sent at {sent}: {reason}"));
         }
         if drops.len() > MAX_LISTED_LOSSES {
             let more = counted((drops.len() - MAX_LISTED_LOSSES) as u64, "more node");
@@ -180,10 +177,8 @@ impl ValueHistory<'_> {
         let unsent: Vec<NodeId> =
             self.unreached_nodes().filter(|node| self.state(*node).last_drop.is_none()).collect();
         if self.may_be_hidden {
-            lines.push(
-                "  messages can contain values without showing them, so others may have carried it"
-                    .to_owned(),
-            );
+            let caveat = "  messages can contain values without showing them, so others may have carried it";
+            lines.push(caveat.to_owned());
         } else if !unsent.is_empty() {
             lines.push(format!("  no message with it was ever sent to {}", abbreviate_nodes(&unsent)));
         }
@@ -204,10 +199,8 @@ impl ValueAtNode {
                 format!("received it only at {}, after its final read was sent", seconds(time))
             }
             (Some((time, DiskAfterCrash::Kept)), ..) => {
-                format!(
-                    "{verb}, crashed at {}, and has not shown it since: was it written to disk?",
-                    seconds(time)
-                )
+                let time = seconds(time);
+                format!("{verb}, crashed at {time}, and has not shown it since: was it written to disk?")
             }
             (Some((time, DiskAfterCrash::Lost)), ..) => {
                 format!("{verb}, lost its disk at {}, and has not shown it since", seconds(time))
@@ -325,17 +318,11 @@ mod tests {
         history.record_arrival(NodeId(0), at_secs(1), Evidence::Shown);
         history.record_crash(NodeId(0), at_secs(2), DiskAfterCrash::Lost);
         history.record_crash(NodeId(0), at_secs(3), DiskAfterCrash::Kept);
-        assert!(
-            history.explain(&[]).ends_with("n0 had it, lost its disk at 2.000s, and has not shown it since"),
-            "{}",
-            history.explain(&[])
-        );
+        let text = history.explain(&[]);
+        assert!(text.ends_with("n0 had it, lost its disk at 2.000s, and has not shown it since"), "{text}");
         history.record_arrival(NodeId(0), at_secs(4), Evidence::Shown);
-        assert!(
-            history.explain(&[]).ends_with("n0 had it, but its final read lacks it"),
-            "{}",
-            history.explain(&[])
-        );
+        let text = history.explain(&[]);
+        assert!(text.ends_with("n0 had it, but its final read lacks it"), "{text}");
         history.record_crash(NodeId(0), at_secs(5), DiskAfterCrash::Kept);
         assert!(history.explain(&[]).contains("n0 had it, crashed at 5.000s"), "{}", history.explain(&[]));
     }

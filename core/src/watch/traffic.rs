@@ -51,14 +51,8 @@ impl<'a> Traffic<'a> {
         next: Option<&'a mut dyn Observer>,
     ) -> Traffic<'a> {
         let nodes = vec![(0, 0); nodes as usize];
-        Traffic {
-            next,
-            regions,
-            nodes,
-            kinds: IndexMap::default(),
-            between_regions: BTreeMap::new(),
-            body: Vec::new(),
-        }
+        let kinds = IndexMap::default();
+        Traffic { next, regions, nodes, kinds, between_regions: BTreeMap::new(), body: Vec::new() }
     }
 
     fn count(&mut self, Envelope { src, dst, .. }: Envelope, message: &dyn Payload, is_delivered: bool) {

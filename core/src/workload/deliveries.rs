@@ -350,10 +350,8 @@ impl PropagationLog {
 
     /// Describes how values spread in each region, if the cluster has regions.
     pub fn by_region(&self) -> Vec<String> {
-        self.regions
-            .as_ref()
-            .filter(|_| self.revealed_by_read.is_empty())
-            .map_or_else(Vec::new, |regions| regions.rows())
+        let regions = self.regions.as_ref().filter(|_| self.revealed_by_read.is_empty());
+        regions.map_or_else(Vec::new, |regions| regions.rows())
     }
 
     /// Returns the number of first deliveries from node to node: over at least one hop, or by repair.

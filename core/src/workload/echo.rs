@@ -238,13 +238,12 @@ mod tests {
 
     #[test]
     fn correct_echoes_pass() {
-        let judged = judge(
-            "10ms n0 7 ok 12ms 7
-             11ms n1 \"x\" ok 13ms \"x\"
-             12ms n2 [1,2] ok 13ms [1,2]
-             13ms n2 7 info 5.013s
-             15ms n2 9 open 15ms",
-        );
+        let story = "10ms n0 7 ok 12ms 7
+                     11ms n1 \"x\" ok 13ms \"x\"
+                     12ms n2 [1,2] ok 13ms [1,2]
+                     13ms n2 7 info 5.013s
+                     15ms n2 9 open 15ms";
+        let judged = judge(story);
         assert_eq!((judged.maelstrom, judged.strict), (Verdict::Pass, Verdict::Pass));
         assert_eq!(judged.problems, []);
     }
@@ -276,22 +275,19 @@ mod tests {
         let judged = judge("10ms n0 7 ok 12ms 7\n 11ms n1 8 fail 12ms\n 12ms n1 9 info 5.012s");
         assert_eq!((judged.maelstrom, judged.strict), (Verdict::Fail, Verdict::Pass));
         assert_eq!(judged.problems, []);
-        assert_eq!(
-            judged.rows[0].1,
-            "3 sent, 1 answered, 0 wrong, 1 rejected (which Maelstrom counts as wrong)"
-        );
+        let expected = "3 sent, 1 answered, 0 wrong, 1 rejected (which Maelstrom counts as wrong)";
+        assert_eq!(judged.rows[0].1, expected);
         expect![[r#"{"valid":false,"errors":[{"expected":8,"node":1}],"strict":{"attempt_count":3,"acknowledged_count":1}}"#]]
         .assert_eq(&serde_json::to_string(&judged.figures).unwrap());
     }
 
     #[test]
     fn the_report_lists_every_wrong_echo() {
-        let judged = judge(
-            "10ms n0 7 ok 12ms 7
-             11ms n1 8 ok 13ms 9
-             12ms n2 \"x\" ok 5.011s \"y\"
-             13ms n2 7 info 5.013s",
-        );
+        let story = "10ms n0 7 ok 12ms 7
+                     11ms n1 8 ok 13ms 9
+                     12ms n2 \"x\" ok 5.011s \"y\"
+                     13ms n2 7 info 5.013s";
+        let judged = judge(story);
         let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, Echo::METRICS.iter().map(|figure| figure.name).collect::<Vec<_>>());
         let metrics = judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}"));

@@ -159,10 +159,8 @@ pub(super) fn build_report(
     to_all: ToAll,
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
-    let summary = LatencySummary {
-        stable: set_full.stable_latencies(),
-        shares: std::array::from_fn(|share| log.share_latency(share)),
-    };
+    let shares = std::array::from_fn(|share| log.share_latency(share));
+    let summary = LatencySummary { stable: set_full.stable_latencies(), shares };
     Judged {
         strict: strict.verdict(set_full.acknowledged),
         maelstrom: set_full.verdict(),
@@ -361,12 +359,9 @@ fn rows(
     if !rows.is_empty() {
         rows.insert(0, head());
     }
-    let mut values = format!(
-        "{} sent, {} acknowledged, {} lost",
-        set_full.attempts,
-        set_full.acknowledged,
-        strict.lost.len()
-    );
+    let lost = strict.lost.len();
+    let mut values =
+        format!("{} sent, {} acknowledged, {lost} lost", set_full.attempts, set_full.acknowledged);
     for (index, region) in log.by_region().into_iter().enumerate() {
         rows.push((if index == 0 { "regions" } else { "" }, region));
     }

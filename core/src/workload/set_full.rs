@@ -285,14 +285,10 @@ impl<'a> SetHistory<'a> {
         adds: &'a [Add<'a>],
         reads: &'a [Read<'a>],
     ) -> SetHistory<'a> {
-        let mut history = SetHistory {
-            scope,
-            reads,
-            elements: IndexMap::with_capacity_and_hasher(adds.len(), BuildWordHasher::default()),
-            small_ints: SmallIntIndex::default(),
-            duplicated: IndexMap::default(),
-            invented: IndexMap::default(),
-        };
+        let elements = IndexMap::with_capacity_and_hasher(adds.len(), BuildWordHasher::default());
+        let small_ints = SmallIntIndex::default();
+        let (duplicated, invented) = (IndexMap::default(), IndexMap::default());
+        let mut history = SetHistory { scope, reads, elements, small_ints, duplicated, invented };
         for add in adds {
             let new = || Element {
                 value: add.value,

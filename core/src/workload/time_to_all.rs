@@ -222,10 +222,8 @@ impl ToAll {
             (Basis::Announced, _) => format!("{}  ms, over {values}", cells(times)),
             (Basis::Observed, 0) => format!("{}  ms, over {values}, as messages show it", cells(times)),
             (Basis::Observed, unknown) => {
-                format!(
-                    "{}  ms, over {values}; not known for {unknown} of them, which only reads show",
-                    cells(times)
-                )
+                let cells = cells(times);
+                format!("{cells}  ms, over {values}; not known for {unknown} of them, which only reads show")
             }
         };
         (times.count() > 0).then_some((LABEL, text))
@@ -307,11 +305,8 @@ mod tests {
         assert_eq!(value.to_all(at(5_030), 3), Some(Span::from_millis(10)), "the acknowledgement came late");
         uptimes.rise(at(5), NodeId(3));
         value.reach(at(7_000), uptimes.of(NodeId(3)));
-        assert_eq!(
-            value.to_all(at(12), 4),
-            Some(Span::from_millis(6_988)),
-            "n3 ran again before the first node had the value"
-        );
+        let expected = Some(Span::from_millis(6_988));
+        assert_eq!(value.to_all(at(12), 4), expected, "n3 ran again before the first node had the value");
     }
 
     #[test]

@@ -354,10 +354,8 @@ mod tests {
     #[test]
     fn duplicates_are_ordered_by_completion_not_invocation() {
         let text = "10ms n0 ok 90ms 7\n 11ms n1 ok 13ms 7";
-        assert_eq!(
-            problem_texts(text),
-            ["id 7 was given twice, first by n1 at 0.013s and again by n0 at 0.090s"]
-        );
+        let expected = ["id 7 was given twice, first by n1 at 0.013s and again by n0 at 0.090s"];
+        assert_eq!(problem_texts(text), expected);
     }
 
     #[test]
@@ -374,17 +372,16 @@ mod tests {
 
     #[test]
     fn problems_are_listed_worst_first_and_figures_use_jepsens_names() {
-        let judged = judge(
-            "10ms n0 ok 12ms 12
-             11ms n1 ok 13ms 7
-             12ms n2 ok 14ms \"x\"
-             13ms n0 ok 15ms 9
-             14ms n1 ok 16ms 7
-             15ms n2 ok 17ms 12
-             16ms n0 ok 18ms 9
-             17ms n0 ok 19ms 9
-             18ms n1 info 5.018s",
-        );
+        let story = "10ms n0 ok 12ms 12
+                     11ms n1 ok 13ms 7
+                     12ms n2 ok 14ms \"x\"
+                     13ms n0 ok 15ms 9
+                     14ms n1 ok 16ms 7
+                     15ms n2 ok 17ms 12
+                     16ms n0 ok 18ms 9
+                     17ms n0 ok 19ms 9
+                     18ms n1 info 5.018s";
+        let judged = judge(story);
         let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, UniqueIds::METRICS.iter().map(|figure| figure.name).collect::<Vec<_>>());
         let metrics = judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}"));

@@ -27,10 +27,8 @@ fn read_events(chunks: &[&[u8]]) -> Vec<String> {
 
 #[test]
 fn stdout_is_split_into_lines() {
-    assert_eq!(
-        read_events(&[b"a\n\nb", b"c\n{}"]),
-        ["line a", "line ", "begins b", "line bc", "begins {}", "begins {}", "end"]
-    );
+    let expected = ["line a", "line ", "begins b", "line bc", "begins {}", "begins {}", "end"];
+    assert_eq!(read_events(&[b"a\n\nb", b"c\n{}"]), expected);
     assert_eq!(read_events(&[b"half"]), ["begins half", "begins half", "end"]);
     assert_eq!(read_events(&[b"\0cannot be started: 2\n"]), ["not started: NotFound", "end"]);
 }

@@ -214,10 +214,8 @@ fn descendants() -> Vec<Pid> {
 fn exit_with_status(status: WaitStatus) -> u8 {
     if let Some(signal) = status.terminating_signal() {
         // The supervisor writes no core dump, because only the node's core dump is useful.
-        _ = process::setrlimit(
-            process::Resource::Core,
-            process::Rlimit { current: Some(0), maximum: Some(0) },
-        );
+        let no_core_dumps = process::Rlimit { current: Some(0), maximum: Some(0) };
+        _ = process::setrlimit(process::Resource::Core, no_core_dumps);
         _ = low_level::emulate_default_handler(signal);
     }
     status.exit_status().and_then(|code| u8::try_from(code).ok()).unwrap_or(EXIT_NO_NODE)

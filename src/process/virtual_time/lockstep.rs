@@ -231,10 +231,8 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
             let excerpt = shorten_line(body.get().as_bytes());
             let advice =
                 "\"timers\": [[7, 500]] sets timer 7 for 500 ms from now, \"cancel\": [7] cancels it";
-            TimerUpdates {
-                error: Some(format!("sent an invalid \"done\" message {excerpt}: {reason}; {advice}")),
-                ..TimerUpdates::default()
-            }
+            let error = Some(format!("sent an invalid \"done\" message {excerpt}: {reason}; {advice}"));
+            TimerUpdates { error, ..TimerUpdates::default() }
         };
         match serde_json::from_str(body.get()) {
             Ok(Body { timers, cancel, .. }) => match timers.iter().find(|(_, millis)| *millis < 0.0) {

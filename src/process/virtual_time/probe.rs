@@ -31,10 +31,9 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
     let is_small = std::fs::metadata(&path).is_ok_and(|metadata| metadata.len() <= MAX_EXECUTABLE_BYTES);
     let code = if is_small { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
     // Three bytes also occur by chance. Real code tests the carry flag next, with a jump, a conditional move or a set.
-    let tests_carry = |rest: &[u8]| {
-        matches!(rest, [0x72 | 0x73, ..])
-            || rest.windows(2).take(16).any(|bytes| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]))
-    };
+    let uses_carry = |bytes: &[u8]| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]);
+    let tests_carry =
+        |rest: &[u8]| matches!(rest, [0x72 | 0x73, ..]) || rest.windows(2).take(16).any(uses_carry);
     memmem::find_iter(&code, b"\x0f\xc7")
         .any(|offset| matches!(&code[offset + 2..], [0xf0..=0xff, rest @ ..] if tests_carry(rest)))
 }

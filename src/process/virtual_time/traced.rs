@@ -129,13 +129,8 @@ impl TracedProcess {
             None => done.cancel.push(0),
         }
         let packets = self.tracer.sockets.iter_mut().flat_map(|sockets| sockets.outgoing.drain(..)).collect();
-        Ok(StepOutput {
-            stray: None,
-            packets,
-            lines: self.take_lines()?,
-            done,
-            caveats: self.tracer.take_caveats(),
-        })
+        let lines = self.take_lines()?;
+        Ok(StepOutput { stray: None, packets, lines, done, caveats: self.tracer.take_caveats() })
     }
 
     /// Ends the waits and fires the timers that are due, one at a time.

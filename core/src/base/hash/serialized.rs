@@ -280,12 +280,8 @@ mod tests {
     /// One value of each kind that a message may contain.
     #[test]
     fn golden_hashes_hold_in_every_version() {
-        let messages = [
-            Message::Ack,
-            tell("rumour", 0),
-            Message::Pair(Box::new((-1, true)), [(1, 'a'), (2, 'b')].into()),
-            Message::Ratio(0.5),
-        ];
+        let pair = Message::Pair(Box::new((-1, true)), [(1, 'a'), (2, 'b')].into());
+        let messages = [Message::Ack, tell("rumour", 0), pair, Message::Ratio(0.5)];
         expect_test::expect!["[ce08772110085e0c, dd05af59bebabb93, dd8d97db3d37a403, 2c47db69e216a6f9]"]
             .assert_eq(&format!("{:016x?}", messages.map(|message| stable_hash(&message))));
     }

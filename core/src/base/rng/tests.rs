@@ -12,11 +12,8 @@ fn golden_vectors_pin_the_key_scheme() {
     let mut stream = Key::new(0, "node").stream();
     expect!["[7, 96, 10784276650080142953]"]
         .assert_eq(&format!("{:?}", [10, 1_000, u64::MAX].map(|bound| stream.below(bound))));
-    let spans = [
-        stream.span(Span::from_millis(1), Span::from_millis(100)),
-        stream.exponential(Span::from_millis(20)),
-        stream.lognormal(Span::from_millis(20), 0.5),
-    ];
+    let ms = Span::from_millis;
+    let spans = [stream.span(ms(1), ms(100)), stream.exponential(ms(20)), stream.lognormal(ms(20), 0.5)];
     expect!["[8.789667ms, 39.451124ms, 6.268616ms]"].assert_eq(&format!("{spans:?}"));
     let mut order = [0, 1, 2, 3, 4, 5, 6, 7];
     stream.shuffle(&mut order);

@@ -122,14 +122,10 @@ mod tests {
         let text = "{\"name\": \"été 🙂\"}\r\n";
         let utf16 = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
         let (little, big) = (utf16(u16::to_le_bytes), utf16(u16::to_be_bytes));
-        let files = [
-            text.as_bytes().to_vec(),
-            [&[0xEF, 0xBB, 0xBF], text.as_bytes()].concat(),
-            [&[0xFF, 0xFE], &little[..]].concat(),
-            [&[0xFE, 0xFF], &big[..]].concat(),
-            little,
-            big,
-        ];
+        let utf8_with_bom = [&[0xEF, 0xBB, 0xBF], text.as_bytes()].concat();
+        let little_with_bom = [&[0xFF, 0xFE], &little[..]].concat();
+        let big_with_bom = [&[0xFE, 0xFF], &big[..]].concat();
+        let files = [text.as_bytes().to_vec(), utf8_with_bom, little_with_bom, big_with_bom, little, big];
         for bytes in files {
             assert_eq!(to_utf8(bytes.clone()), text.as_bytes(), "{bytes:?}");
             let mut decoded = String::new();

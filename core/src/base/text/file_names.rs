@@ -43,10 +43,8 @@ pub fn to_path(text: &str) -> PathBuf {
 
 /// Returns the byte that a private character stands for.
 pub(super) fn raw_byte(c: char) -> Option<u8> {
-    u32::from(c)
-        .checked_sub(PRIVATE_CHAR_BASE)
-        .and_then(|byte| u8::try_from(byte).ok())
-        .filter(|byte| *byte >= 0x80)
+    let offset = u32::from(c).checked_sub(PRIVATE_CHAR_BASE);
+    offset.and_then(|byte| u8::try_from(byte).ok()).filter(|byte| *byte >= 0x80)
 }
 
 #[cfg(all(test, unix))]

@@ -150,10 +150,8 @@ impl Index {
             && len <= COSTS.0 * chains + COSTS.1 * expected
         {
             let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
-            buckets
-                .iter()
-                .filter(|bucket| **bucket < modulus)
-                .for_each(|bucket| wanted[*bucket as usize] = 1);
+            let in_range = buckets.iter().filter(|bucket| **bucket < modulus);
+            in_range.for_each(|bucket| wanted[*bucket as usize] = 1);
             let is_wanted = |hash: u64| u64::from(wanted[(hash & (modulus - 1)) as usize % MAX_SCAN_BUCKETS]);
             for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
                 *word = pack_bits(hashes, is_wanted);
@@ -282,10 +280,8 @@ mod tests {
             let in_buckets: Vec<u32> =
                 entries().filter(|(_, hash)| buckets.contains(&(*hash % modulus))).map(|(pos, _)| pos).collect();
             prop_assert_eq!(index.positions_in(modulus, &buckets), in_buckets.clone());
-            prop_assert_eq!(
-                index.fingerprints_in(modulus, &buckets),
-                Vec::from_iter(in_buckets.iter().map(|pos| hashes[*pos as usize]))
-            );
+            let expected = Vec::from_iter(in_buckets.iter().map(|pos| hashes[*pos as usize]));
+            prop_assert_eq!(index.fingerprints_in(modulus, &buckets), expected);
             let mut sample: Vec<u64> = hashes.iter().copied().step_by(7).collect();
             sample.extend([sample.first().copied().unwrap_or(3), 3]);
             let in_sample: Vec<u32> =

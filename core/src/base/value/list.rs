@@ -53,10 +53,8 @@ impl FullBlocks {
     fn hash_state(&self) -> &WordHasher {
         self.hash_state.get_or_init(|| {
             let (count, mut hasher) = self.checkpoint.clone();
-            self.blocks[count..]
-                .iter()
-                .flat_map(|block| &**block)
-                .for_each(|value| absorb(value, &mut hasher));
+            let values = self.blocks[count..].iter().flat_map(|block| &**block);
+            values.for_each(|value| absorb(value, &mut hasher));
             hasher
         })
     }

@@ -38,10 +38,8 @@ fn values_are_equal_when_every_library_reads_the_same() {
         (r#"{"a":1,"b":2}"#, r#"{"b":2,"a":1}"#),
     ] {
         let (a, b) = (value(a), value(b));
-        assert!(
-            a == b && a.cmp(&b).is_eq() && stable_hash(&a) == stable_hash(&b) && !a.looks_like(&b),
-            "{a} {b}"
-        );
+        assert!(a == b && a.cmp(&b).is_eq() && stable_hash(&a) == stable_hash(&b), "{a} {b}");
+        assert!(!a.looks_like(&b), "{a} {b}");
         assert_eq!([&a, &b].into_iter().cloned().collect::<ValueSet>().len(), 1);
     }
     for (a, b) in [("1", "1.0"), ("\"1\"", "1"), ("0", "0.0")] {
@@ -90,9 +88,6 @@ fn mentions_finds_values_nested_in_a_message() {
     }
     let message = Message { hops: 3, values: vec![Value::from(7), Value::parse("\"x\"").unwrap()] };
     assert!(mentions(&message, &Value::from(7)) && mentions(&message, &Value::parse("\"x\"").unwrap()));
-    assert!(
-        !mentions(&message, &Value::from(3)),
-        "the integer in the field `hops` ({}) is not a `Value`",
-        message.hops
-    );
+    let is_mentioned = mentions(&message, &Value::from(3));
+    assert!(!is_mentioned, "the integer in the field `hops` ({}) is not a `Value`", message.hops);
 }

@@ -36,14 +36,10 @@ impl PushModel {
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (others * others * (others - 1.0)),
         };
         let all_hit = contacts * p_arrive >= others;
-        PushModel {
-            ln_p_miss: libm::log1p(-(contacts * p_arrive / others).min(1.0)),
-            ln_pair_ratio: if all_hit {
-                0.0
-            } else {
-                libm::log1p((covariance / (p_miss * p_miss)).max(-1.0))
-            },
-        }
+        let ln_p_miss = libm::log1p(-(contacts * p_arrive / others).min(1.0));
+        let ln_pair_ratio =
+            if all_hit { 0.0 } else { libm::log1p((covariance / (p_miss * p_miss)).max(-1.0)) };
+        PushModel { ln_p_miss, ln_pair_ratio }
     }
 
     /// Returns the probability that a given node is missed by this number of senders.
@@ -60,11 +56,8 @@ impl PushModel {
         let mean_missed = missed * libm::exp(ln_miss_one);
         let single_term = missed * (libm::expm1(ln_miss_one) - libm::expm1(ln_miss_two));
         let pair_term = mean_missed * mean_missed * libm::expm1(informed * self.ln_pair_ratio);
-        RoundMoments {
-            missed: mean_missed,
-            informed: -missed * libm::expm1(ln_miss_one),
-            variance: (single_term + pair_term).max(0.0),
-        }
+        let informed = -missed * libm::expm1(ln_miss_one);
+        RoundMoments { missed: mean_missed, informed, variance: (single_term + pair_term).max(0.0) }
     }
 }
 
@@ -96,13 +89,9 @@ mod tests {
 
     #[test]
     fn huge_clusters_keep_their_digits() {
-        let setting = Setting {
-            nodes: 1_000_000_000_000,
-            fanout: 3,
-            rounds: Some(1),
-            loss: Chance::new(0.25).unwrap(),
-            mode: Mode::Push,
-        };
+        let loss = Chance::new(0.25).unwrap();
+        let setting =
+            Setting { nodes: 1_000_000_000_000, fanout: 3, rounds: Some(1), loss, mode: Mode::Push };
         let RoundMoments { informed, variance, .. } =
             PushModel::new(&setting).after_round(400.0, 1e12 - 400.0);
         assert!((informed - 900.0).abs() < 1e-5 && (variance - 225.0).abs() < 1e-3, "{informed} {variance}");

@@ -52,15 +52,8 @@ impl EpidemicState {
         // 5 times the mean is enough: the binomial distributions are cut off before 4 times their mean.
         let late = Mass::empty(5 * MAX_LATE_MISSED as usize, 0);
         let next_late = late.clone();
-        Ok(EpidemicState {
-            nodes: setting.nodes as f64,
-            model: PushModel::new(setting),
-            early,
-            middle,
-            next_middle,
-            late,
-            next_late,
-        })
+        let model = PushModel::new(setting);
+        Ok(EpidemicState { nodes: setting.nodes as f64, model, early, middle, next_middle, late, next_late })
     }
 
     pub(super) fn step(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
@@ -105,12 +98,9 @@ impl EpidemicState {
             (mass, informed, missed) = (mass + p, informed + p * count, missed + p * (self.nodes - count));
         }
         let (late, late_missed) = (self.late.p_not_all(), self.late.mean());
-        SpreadState {
-            informed: informed + (late + self.late.at(0)) * self.nodes - late_missed,
-            missed: missed + late_missed,
-            p_not_all: (mass + late).min(1.0),
-            p_all: self.late.at(0).min(1.0),
-        }
+        let informed = informed + (late + self.late.at(0)) * self.nodes - late_missed;
+        let p_all = self.late.at(0).min(1.0);
+        SpreadState { informed, missed: missed + late_missed, p_not_all: (mass + late).min(1.0), p_all }
     }
 
     /// Returns the mean squared distance of the number of informed nodes from `informed`.

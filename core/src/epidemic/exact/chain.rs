@@ -174,10 +174,8 @@ impl MarkovChain<'_> {
             (true, true) => {
                 let pairs: f64 =
                     self.current.window().map(|u| u as f64 * (nodes - u as f64) * self.current.at(u)).sum();
-                RoundTraffic {
-                    messages: contacts * nodes,
-                    answers: contacts * p_arrive * pairs / (nodes - 1.0),
-                }
+                let answers = contacts * p_arrive * pairs / (nodes - 1.0);
+                RoundTraffic { messages: contacts * nodes, answers }
             }
         }
     }

@@ -29,11 +29,8 @@ impl SpreadState {
     }
 
     pub(in crate::epidemic) fn to_round(self, nodes: u64) -> Round {
-        Round {
-            share_informed: self.informed / nodes as f64,
-            per_node_miss: (self.missed / (nodes - 1) as f64).min(1.0),
-            p_not_all: self.p_not_all,
-        }
+        let per_node_miss = (self.missed / (nodes - 1) as f64).min(1.0);
+        Round { share_informed: self.informed / nodes as f64, per_node_miss, p_not_all: self.p_not_all }
     }
 }
 

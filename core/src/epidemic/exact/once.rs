@@ -47,14 +47,8 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Re
         mass.dropped = chain.mass.dropped;
         let relative_error = chain.batches.relative_error() * (nodes * states.len()) as f64;
         let messages = super::expected_messages(setting, rounds, &states);
-        return Ok(Trajectory {
-            states,
-            end: mass,
-            messages,
-            answers: 0.0,
-            relative_error,
-            rounds_to_all: None,
-        });
+        let end = mass;
+        return Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None });
     }
     Ok(Trajectory {
         states,
@@ -71,13 +65,8 @@ impl PushOnceChain {
         let nodes = setting.nodes as usize;
         let batches = Batches::new(setting)?;
         let mass = Mass::empty(nodes, batches.padding());
-        Ok(PushOnceChain {
-            nodes,
-            batches,
-            active: vec![0.0; nodes * nodes],
-            silent: Mass::empty(nodes, 0),
-            mass,
-        })
+        let active = vec![0.0; nodes * nodes];
+        Ok(PushOnceChain { nodes, batches, active, silent: Mass::empty(nodes, 0), mass })
     }
 
     /// Computes the first round, in which only the source pushes.

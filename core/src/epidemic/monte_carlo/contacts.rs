@@ -65,12 +65,9 @@ impl SplitChance {
 impl Contacts {
     /// Creates the parameters for `fanout` contacts among `candidates` candidates, or for all candidates if there are fewer.
     pub(super) fn new(fanout: u64, candidates: u32, loss: Chance) -> Contacts {
-        Contacts {
-            fanout: fanout.min(candidates.into()) as usize,
-            candidates,
-            threshold: candidates.wrapping_neg().checked_rem(candidates).unwrap_or(0),
-            loss: SplitChance::new(loss),
-        }
+        let fanout = fanout.min(candidates.into()) as usize;
+        let threshold = candidates.wrapping_neg().checked_rem(candidates).unwrap_or(0);
+        Contacts { fanout, candidates, threshold, loss: SplitChance::new(loss) }
     }
 
     /// Returns the number of nodes whose contacts are drawn as a block.
@@ -298,18 +295,15 @@ mod tests {
     fn contacts_are_lost_independently() {
         for fanout in [1, 3, 5] {
             let counts = count_draws(fanout, None, 0.3, 20_000);
-            let lost: usize = counts
-                .iter()
-                .map(|(set, c)| set.iter().filter(|node| **node == 2).count() * *c as usize)
-                .sum();
+            let losses =
+                counts.iter().map(|(set, c)| set.iter().filter(|node| **node == 2).count() * *c as usize);
+            let lost: usize = losses.sum();
             let total = 20_000.0 * fanout as f64;
             assert!((lost as f64 - 0.3 * total).abs() < 4.5 * (0.21 * total).sqrt(), "{lost} of {total}");
             let all_lost = counts.get([2].repeat(fanout as usize).as_slice()).copied().unwrap_or(0);
             let share = 0.3_f64.powi(fanout as i32);
-            assert!(
-                (f64::from(all_lost) - share * 20_000.0).abs() < 4.5 * (share * 20_000.0).sqrt(),
-                "{all_lost}"
-            );
+            let tolerance = 4.5 * (share * 20_000.0).sqrt();
+            assert!((f64::from(all_lost) - share * 20_000.0).abs() < tolerance, "{all_lost}");
         }
     }
 
@@ -325,10 +319,8 @@ mod tests {
         let hits = (0..10_000).filter(|_| SplitChance::new(half_a_step).happens(3, &mut stream)).count();
         assert!((4_700..5_300).contains(&hits), "{hits}");
         assert!(SplitChance::new(Chance::ALWAYS).happens(u32::MAX, &mut stream));
-        assert!(
-            SplitChance::new(Chance::NEVER).is_zero()
-                && !SplitChance::new(Chance::NEVER).happens(0, &mut stream)
-        );
+        let never = SplitChance::new(Chance::NEVER);
+        assert!(never.is_zero() && !never.happens(0, &mut stream));
     }
 
     #[test]

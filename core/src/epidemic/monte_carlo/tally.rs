@@ -1,6 +1,7 @@
 //! Results of trials: integer sums while the trials run, means and quantiles at the end.
 
 use std::collections::BTreeMap;
+use std::ops::AddAssign;
 
 use crate::epidemic::estimate::{Estimate, Moments};
 
@@ -85,15 +86,9 @@ impl TrialSums {
     }
 
     pub(super) fn merge(&mut self, other: TrialSums) {
-        other.informed.into_iter().for_each(|(key, count)| *self.informed.entry(key).or_default() += count);
-        other
-            .rounds_to_all
-            .into_iter()
-            .for_each(|(key, count)| *self.rounds_to_all.entry(key).or_default() += count);
-        other
-            .newly_informed
-            .into_iter()
-            .for_each(|(key, count)| *self.newly_informed.entry(key).or_default() += count);
+        add_counts(&mut self.informed, other.informed);
+        add_counts(&mut self.rounds_to_all, other.rounds_to_all);
+        add_counts(&mut self.newly_informed, other.newly_informed);
         self.messages.merge(other.messages);
     }
 
@@ -144,11 +139,13 @@ fn rounds_to_all(counts: &BTreeMap<u32, u64>) -> Option<RoundsToAll> {
             cumulative >= rank
         })
     };
-    Some(RoundsToAll {
-        mean: moments(counts).estimate()?,
-        p50: *percentile(50)?.0,
-        p90: *percentile(90)?.0,
-        p99: *percentile(99)?.0,
-        max: *counts.last_key_value()?.0,
-    })
+    let mean = moments(counts).estimate()?;
+    let (p50, p90, p99) = (*percentile(50)?.0, *percentile(90)?.0, *percentile(99)?.0);
+    Some(RoundsToAll { mean, p50, p90, p99, max: *counts.last_key_value()?.0 })
+}
+
+fn add_counts<K: Ord, V: Default + AddAssign>(totals: &mut BTreeMap<K, V>, counts: BTreeMap<K, V>) {
+    for (key, count) in counts {
+        *totals.entry(key).or_default() += count;
+    }
 }

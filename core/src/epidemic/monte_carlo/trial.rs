@@ -80,13 +80,9 @@ impl ContactPlan {
         // A pull fails if its request or its response is lost.
         let loss = setting.loss.as_f64();
         let pull_loss = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
-        ContactPlan {
-            source: full,
-            relay,
-            full_rounds: rounds,
-            last: Contacts::new(copies, others, setting.loss),
-            pull: Contacts::new(fanout, others, pull_loss),
-        }
+        let last = Contacts::new(copies, others, setting.loss);
+        let pull = Contacts::new(fanout, others, pull_loss);
+        ContactPlan { source: full, relay, full_rounds: rounds, last, pull }
     }
 }
 

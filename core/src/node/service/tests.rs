@@ -88,19 +88,15 @@ fn the_sequential_store_returns_old_states_but_never_goes_back() {
                 .parse::<u64>();
             // The first reads may return the empty initial state.
             let value = value.unwrap_or(0);
-            assert!(
-                value >= last && value + 32 > newest,
-                "read {value} after {last}; the newest value is {newest}"
-            );
+            let is_recent = value >= last && value + 32 > newest;
+            assert!(is_recent, "read {value} after {last}; the newest value is {newest}");
             stale_reads += u32::from(value < newest);
             last = value;
         }
         // After a write that changes the state, the caller that wrote reads the newest state.
         services.ask(Service::SeqKv, 1, r#"{"type": "write", "key": "sync", "value": "new"}"#);
-        assert_eq!(
-            services.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#),
-            r#"{"type": "read_ok", "value": 80}"#
-        );
+        let response = services.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#);
+        assert_eq!(response, r#"{"type": "read_ok", "value": 80}"#);
     }
     assert!(stale_reads > 40, "{stale_reads} of 80 reads returned an old value");
 }
@@ -114,15 +110,10 @@ fn in_the_eventual_store_the_last_write_wins() {
         let first_read = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#);
         misses += u32::from(first_read.contains("20"));
         (0..40).for_each(|_| _ = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#));
-        assert_eq!(
-            services.ask(Service::LwwKv, 2, r#"{"type": "read", "key": 1}"#),
-            r#"{"type": "read_ok", "value": "a"}"#
-        );
-        let response = services.ask(
-            Service::LwwKv,
-            0,
-            r#"{"type": "cas", "key": 9, "from": 0, "to": 1, "create_if_not_exists": true}"#,
-        );
+        let response = services.ask(Service::LwwKv, 2, r#"{"type": "read", "key": 1}"#);
+        assert_eq!(response, r#"{"type": "read_ok", "value": "a"}"#);
+        let cas = r#"{"type": "cas", "key": 9, "from": 0, "to": 1, "create_if_not_exists": true}"#;
+        let response = services.ask(Service::LwwKv, 0, cas);
         assert!(response.contains("20"), "{response}");
         let unquoted = services.ask(Service::LwwKv, 0, r#"{"type": "cas", "key": 1, "from": "b", "to": 1}"#);
         assert!(unquoted.contains(r#"current value \"a\" is not b"#), "{unquoted}");

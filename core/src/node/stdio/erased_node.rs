@@ -157,12 +157,8 @@ impl<N: Node> HostedNode<N> {
 impl<N: Node> ErasedNode for HostedNode<N> {
     fn start(&mut self, me: NodeId, members: Members, now: Time) {
         let mut outbox = Outbox::new();
-        let rng = RngScope {
-            run: &self.keys,
-            incarnation: 0,
-            source: Source::Start,
-            earlier: EarlierInputs::Known(0),
-        };
+        let earlier = EarlierInputs::Known(0);
+        let rng = RngScope { run: &self.keys, incarnation: 0, source: Source::Start, earlier };
         let env = HandlerEnv { me, at: now, now, members: &members, adjacency: &self.adjacency, rng };
         self.node = Some(node::start(&self.config, N::Durable::default(), env, &mut outbox));
         (self.me, self.members, self.start_effects) = (me, members, outbox.effects());

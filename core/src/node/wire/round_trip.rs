@@ -101,11 +101,8 @@ impl RoundTripCheck<'_> {
         };
         // If the body passes without the line's own keys, a field of the payload has the name of such a key.
         let passes_alone = (self.parse)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);
-        Err(if passes_alone && !reason.starts_with("it rejects") {
-            RESERVED_FIELD_HINT.to_owned()
-        } else {
-            reason
-        })
+        let needs_hint = passes_alone && !reason.starts_with("it rejects");
+        Err(if needs_hint { RESERVED_FIELD_HINT.to_owned() } else { reason })
     }
 }
 
@@ -257,10 +254,8 @@ mod tests {
 
     /// Returns the text of the error for a payload. Names of types are shortened: the path of this module is removed.
     fn error_text<T: Data>(payload: &T) -> String {
-        check_round_trip(payload)
-            .expect_err("the payload does not survive the round trip")
-            .to_string()
-            .replace(concat!(module_path!(), "::"), "")
+        let error = check_round_trip(payload).expect_err("the payload does not survive the round trip");
+        error.to_string().replace(concat!(module_path!(), "::"), "")
     }
 
     #[test]
@@ -321,10 +316,8 @@ mod tests {
         let payloads = [Valid::Ping, Valid::Tell { value: 1 }, Valid::Ping, Valid::Tell { value: 2 }];
         assert_eq!(payloads.map(|payload| seen.is_first(&payload)), [true, true, false, false]);
         let mut seen = CheckedVariants::default();
-        assert_eq!(
-            [Wide::One, Wide::Two, Wide::One].map(|payload| seen.is_first(&payload)),
-            [true, true, false]
-        );
+        let is_first = [Wide::One, Wide::Two, Wide::One].map(|payload| seen.is_first(&payload));
+        assert_eq!(is_first, [true, true, false]);
         assert!(!CheckedVariants::ALL.clone().is_first(&Valid::Ping));
     }
 }

@@ -48,10 +48,8 @@ impl Acceptor {
     fn slot(&mut self, key: &Value) -> &mut AcceptorSlot {
         let index = self.0.binary_search_by(|slot| slot.key.cmp(key)).unwrap_or_else(|index| {
             let (promised, accepted) = (Ballot::NONE, Ballot::NONE);
-            self.0.insert(
-                index,
-                AcceptorSlot { key: key.clone(), promised, accepted, register: Register::default() },
-            );
+            let slot = AcceptorSlot { key: key.clone(), promised, accepted, register: Register::default() };
+            self.0.insert(index, slot);
             index
         });
         &mut self.0[index]

@@ -118,22 +118,13 @@ mod tests {
     fn a_batch_is_served_once_and_in_order() {
         let [one, two] = [1, 2].map(Value::from);
         let mut register = Register::default();
-        let asks = vec![
-            Ask::Read,
-            Ask::Write(one.clone()),
-            Ask::Cas(two.clone(), one.clone()),
-            Ask::Cas(one.clone(), two.clone()),
-            Ask::Read,
-        ];
+        let cas = |from: &Value, to: &Value| Ask::Cas(from.clone(), to.clone());
+        let asks = vec![Ask::Read, Ask::Write(one.clone()), cas(&two, &one), cas(&one, &two), Ask::Read];
         let first = batch(7, 1, asks);
         register.serve(&first);
-        let answers = [
-            Answer::Holds(null()),
-            Answer::Changed,
-            Answer::Differs(one.clone()),
-            Answer::Changed,
-            Answer::Holds(two.clone()),
-        ];
+        let differs = Answer::Differs(one.clone());
+        let answers =
+            [Answer::Holds(null()), Answer::Changed, differs, Answer::Changed, Answer::Holds(two.clone())];
         assert_eq!(register.answers((NodeId(1), 7, 1)), Some(&answers[..]));
         let before = register.clone();
         register.serve(&first);

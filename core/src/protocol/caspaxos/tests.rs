@@ -73,11 +73,8 @@ fn a_write_is_prepared_accepted_and_acknowledged() {
     expect![[r#"
         Accept(Proposed { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 }, register: Register { value: 1, served: [Served { node: n0, life: 7591801269723121, number: 1, answers: [Changed] }] } })
     "#]].assert_eq(&render(&node.message(N1, promise(ballot, Ballot::NONE, &Register::default()))));
-    assert_eq!(
-        render(&node.message(N2, promise(ballot, Ballot::NONE, &Register::default()))),
-        "",
-        "a promise after the majority causes no message"
-    );
+    let effects = node.message(N2, promise(ballot, Ballot::NONE, &Register::default()));
+    assert_eq!(render(&effects), "", "a promise after the majority causes no message");
     expect![[r#"
         Reply(Call(0), WriteOk)
     "#]]
@@ -94,11 +91,8 @@ fn requests_during_a_proposal_form_the_next_batch() {
     node.message(N1, promise(first, Ballot::NONE, &Register::default()));
     let next = node.message(N1, Message::Accepted { key: key(), ballot: first });
     let second = ballot(&next);
-    assert_eq!(
-        second,
-        Ballot { step: 1, ..first },
-        "the promises for the first proposal also cover the second"
-    );
+    let next_step = Ballot { step: 1, ..first };
+    assert_eq!(second, next_step, "the promises for the first proposal also cover the second");
     expect![[r#"
         Reply(Call(1), CasOk)
         Reject(Call(2), Rejection { code: PreconditionFailed, text: "the key holds 2" })
@@ -118,19 +112,14 @@ fn a_batch_proposed_twice_is_applied_once() {
     let mut newer = accepted;
     newer.serve(&Batch { node: N2, life: 3, number: 1, asks: vec![Ask::Write(Value::from(9))] });
     for peer in [N1, N2] {
-        assert_eq!(
-            render(&node.message(peer, Message::Refused { key: key(), ballot: first, promised: rival })),
-            ""
-        );
+        let refused = Message::Refused { key: key(), ballot: first, promised: rival };
+        assert_eq!(render(&node.message(peer, refused)), "");
     }
     let retry = node.elapse(Span::from_secs(1)).remove(0).1;
     let second = ballot(&retry);
     assert!(second.round > rival.round);
-    assert_eq!(
-        proposed(&node.message(N2, promise(second, rival, &newer))),
-        newer,
-        "the batch is not applied a second time"
-    );
+    let effects = node.message(N2, promise(second, rival, &newer));
+    assert_eq!(proposed(&effects), newer, "the batch is not applied a second time");
     expect![[r#"
         Reply(Call(0), WriteOk)
     "#]]

@@ -32,10 +32,8 @@ fn payload(value: i64) -> InlineList<Told> {
 }
 
 fn tell_from_disk(disk: u64, value: i64) -> Message {
-    Message::Tell {
-        messages: payload(value),
-        receipt: Some(Receipt { disk, numbers: InlineList::one(value as u64) }),
-    }
+    let receipt = Some(Receipt { disk, numbers: InlineList::one(value as u64) });
+    Message::Tell { messages: payload(value), receipt }
 }
 
 fn check(expected: &Expect, effects: &[crate::node::EffectOf<Flood>]) {
@@ -56,29 +54,23 @@ fn sent_seqs(effects: &[crate::node::EffectOf<Flood>]) -> Vec<(NodeId, InlineLis
 #[test]
 fn an_unreliable_flood_sends_once_to_all_neighbours_but_the_sender() {
     let mut node = middle_node(unreliable());
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Reply(Call(0), BroadcastOk)
         Emit(Delivered { value: 1, hops: 0 })
         Send(n0, Tell { messages: [Told { message: 1, hops: Some(1) }], receipt: None })
         Send(n2, Tell { messages: [Told { message: 1, hops: Some(1) }], receipt: None })
-    "#]],
-        &node.request(broadcast(1)),
-    );
+    "#]];
+    check(&expected, &node.request(broadcast(1)));
     let tell = || Message::Tell { messages: payload(2), receipt: None };
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Emit(Delivered { value: 2, hops: 3 })
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: None })
-    "#]],
-        &node.message(NodeId(2), tell()),
-    );
-    check(
-        &expect![[r#"
+    "#]];
+    check(&expected, &node.message(NodeId(2), tell()));
+    let expected = expect![[r#"
         Emit(Redundant { value: 2 })
-    "#]],
-        &node.message(NodeId(0), tell()),
-    );
+    "#]];
+    check(&expected, &node.message(NodeId(0), tell()));
     assert_eq!(node.elapse(Span::from_secs(9)), []);
 }
 
@@ -87,33 +79,27 @@ fn a_tell_is_acknowledged_and_forwarded_with_retries() {
     let mut node = middle_node(Config::default());
     assert_eq!(node.started(), [], "a start at time zero sends no messages");
     let effects = node.message(NodeId(2), tell_from_disk(5, 2));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Emit(Delivered { value: 2, hops: 3 })
         Send(n2, Ack { numbers: [2] })
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190967] }) })
-    "#]],
-        &effects,
-    );
+    "#]];
+    check(&expected, &effects);
     let (peer, numbers) = sent_seqs(&effects).remove(0);
     let [(Timer::Retry(NodeId(0)), retry)] = &node.elapse(Span::from_millis(1_500))[..] else {
         panic!("one retry");
     };
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190967] }) })
-    "#]],
-        retry,
-    );
+    "#]];
+    check(&expected, retry);
     check(&expect![[""]], &node.message(peer, Message::Ack { numbers: InlineList::one(numbers[0] + 1) }));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         CancelTimer(Retry(n0))
-    "#]],
-        &node.message(peer, Message::Ack { numbers }),
-    );
+    "#]];
+    check(&expected, &node.message(peer, Message::Ack { numbers }));
     assert_eq!(node.elapse(Span::from_secs(9)), []);
 }
 
@@ -156,13 +142,11 @@ fn values_are_batched_and_the_hub_has_its_own_batch_time() {
     let mut node = middle_node(batching(100, None));
     node.request(broadcast(1));
     node.message(NodeId(2), Message::Tell { messages: payload(2), receipt: None });
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Send(n0, Tell { messages: [Told { message: 1, hops: Some(1) }, Told { message: 2, hops: Some(4) }], receipt: None })
         Send(n2, Tell { messages: [Told { message: 1, hops: Some(1) }], receipt: None })
-    "#]],
-        &node.elapse(Span::from_secs(1)).remove(0).1,
-    );
+    "#]];
+    check(&expected, &node.elapse(Span::from_secs(1)).remove(0).1);
 }
 
 #[test]
@@ -183,61 +167,49 @@ fn a_restarted_node_sends_all_values_to_all_neighbours() {
     node.request(broadcast(1));
     node.message(NodeId(2), tell_from_disk(5, 2));
     node.elapse(Span::from_millis(10));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         SetTimer(Flush, 0s)
-    "#]],
-        node.crash_and_restart(),
-    );
-    check(
-        &expect![[r#"
+    "#]];
+    check(&expected, node.crash_and_restart());
+    let expected = expect![[r#"
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 1, hops: None }, Told { message: 2, hops: None }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [687485145507678] }) })
         SetTimer(Retry(n2), 1s)
         Send(n2, Tell { messages: [Told { message: 1, hops: None }, Told { message: 2, hops: None }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [687485145507679] }) })
-    "#]],
-        &node.elapse(Span::ZERO).remove(0).1,
-    );
+    "#]];
+    check(&expected, &node.elapse(Span::ZERO).remove(0).1);
 }
 
 #[test]
 fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
     let mut node = middle_node(Config::default());
     node.elapse(Span::from_millis(10));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         SetTimer(Hello, 0s)
-    "#]],
-        node.wipe_and_restart(),
-    );
-    check(
-        &expect![[r#"
+    "#]];
+    check(&expected, node.wipe_and_restart());
+    let expected = expect![[r#"
         Send(n0, Hello { disk: 7497804697808739 })
         Send(n2, Hello { disk: 7497804697808739 })
         SetTimer(Hello, 1s)
-    "#]],
-        &node.elapse(Span::ZERO).remove(0).1,
-    );
+    "#]];
+    check(&expected, &node.elapse(Span::ZERO).remove(0).1);
     let Disk::Asking(disk) = node.node().durable.disk else { panic!("it asks") };
     node.message(NodeId(0), Message::Welcome { disk: disk ^ 1 });
     node.message(NodeId(2), Message::Welcome { disk });
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Send(n0, Hello { disk: 7497804697808739 })
         SetTimer(Hello, 1s)
-    "#]],
-        &node.elapse(Span::from_secs(1)).remove(0).1,
-    );
+    "#]];
+    check(&expected, &node.elapse(Span::from_secs(1)).remove(0).1);
     node.crash_and_restart();
     assert_eq!(node.node().durable.disk, Disk::Asking(disk), "the node still sends Hello after a crash");
     assert_eq!(node.elapse(Span::ZERO).len(), 1);
     node.message(NodeId(0), Message::Welcome { disk });
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         CancelTimer(Hello)
-    "#]],
-        &node.message(NodeId(2), Message::Welcome { disk }),
-    );
+    "#]];
+    check(&expected, &node.message(NodeId(2), Message::Welcome { disk }));
     assert_eq!(node.node().durable.disk, Disk::Whole(disk));
     assert_eq!(node.elapse(Span::from_secs(9)), []);
 }
@@ -246,25 +218,19 @@ fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
 fn a_hello_is_answered_and_invalidates_earlier_acks() {
     let mut node = middle_node(Config::default());
     let first = sent_seqs(&node.request(broadcast(1)));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Send(n2, Welcome { disk: 9 })
         CancelTimer(Retry(n2))
         SetTimer(Flush, 0s)
-    "#]],
-        &node.message(NodeId(2), Message::Hello { disk: 9 }),
-    );
-    check(
-        &expect![[r#"
+    "#]];
+    check(&expected, &node.message(NodeId(2), Message::Hello { disk: 9 }));
+    let expected = expect![[r#"
         SetTimer(Retry(n2), 1s)
         Send(n2, Tell { messages: [Told { message: 1, hops: None }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190969] }) })
-    "#]],
-        &node.elapse(Span::ZERO).remove(0).1,
-    );
-    check(
-        &expect![["Send(n2, Welcome { disk: 9 })\n"]],
-        &node.message(NodeId(2), Message::Hello { disk: 9 }),
-    );
+    "#]];
+    check(&expected, &node.elapse(Span::ZERO).remove(0).1);
+    let expected = expect![["Send(n2, Welcome { disk: 9 })\n"]];
+    check(&expected, &node.message(NodeId(2), Message::Hello { disk: 9 }));
     for (peer, numbers) in first {
         node.message(peer, Message::Ack { numbers });
     }
@@ -288,12 +254,10 @@ fn statistics_count_tells_for_each_broadcast() {
     let mut node = middle_node(Config::default());
     node.request(broadcast(1));
     node.elapse(Span::from_secs(1));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Reply(Call(1), GossipStatsOk { broadcasts_received: 1, gossip_messages_sent: 4, messages_per_op: 4, unique_messages: 1 })
-    "#]],
-        &node.request(Request::GossipStats),
-    );
+    "#]];
+    check(&expected, &node.request(Request::GossipStats));
 }
 
 #[test]
@@ -310,10 +274,8 @@ fn overlay_neighbours_follow_from_node_ids() {
     assert_eq!(neighbours(Overlay::Star, 0), [1, 2, 3, 4, 5, 6, 7, 8]);
     assert_eq!(neighbours(Overlay::Star, 3), [0]);
     let tree = Overlay::Tree(NonZeroU32::new(3).unwrap());
-    assert_eq!(
-        (neighbours(tree, 0), neighbours(tree, 2), neighbours(tree, 8)),
-        (vec![1, 2, 3], vec![0, 7, 8], vec![2])
-    );
+    let actual = (neighbours(tree, 0), neighbours(tree, 2), neighbours(tree, 8));
+    assert_eq!(actual, (vec![1, 2, 3], vec![0, 7, 8], vec![2]));
 }
 
 #[test]
@@ -326,11 +288,8 @@ fn large_batches_are_split_at_the_size_limit() {
     let tells = |fired: Vec<(Timer, Vec<_>)>| {
         fired.iter().map(|(_, effects)| sent_seqs(effects).len()).collect::<Vec<_>>()
     };
-    assert_eq!(
-        tells(node.elapse(Span::from_secs(1))),
-        [3, 3],
-        "each retry needs three messages to each neighbour"
-    );
+    let retries = tells(node.elapse(Span::from_secs(1)));
+    assert_eq!(retries, [3, 3], "each retry needs three messages to each neighbour");
     node.crash_and_restart();
     assert_eq!(tells(node.elapse(Span::ZERO)), [6], "after a crash, all values are sent again");
 }

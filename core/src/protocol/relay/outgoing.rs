@@ -223,11 +223,8 @@ impl Relay {
         for node in self.served_nodes(ctx) {
             let peer = self.peers.entry(node).or_default();
             if peer.is_behind(self.durable.lengths()) || peer.needs_acknowledgement(self.durable.lengths()) {
-                self.send_message(
-                    node,
-                    SendPlan { flush: Some(self.config.period), ..SendPlan::new(Include::All) },
-                    ctx,
-                );
+                let plan = SendPlan { flush: Some(self.config.period), ..SendPlan::new(Include::All) };
+                self.send_message(node, plan, ctx);
                 self.is_within_period = true;
                 // If some values did not fit into the message, the next flush sends them.
                 self.needs_flush |=
@@ -256,11 +253,8 @@ impl Relay {
     pub(super) fn follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
         for node in self.served_nodes(ctx) {
             if self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths())) {
-                self.send_message(
-                    node,
-                    SendPlan { flush: Some(FOLLOW_UP_FLUSH), ..SendPlan::new(Include::All) },
-                    ctx,
-                );
+                let plan = SendPlan { flush: Some(FOLLOW_UP_FLUSH), ..SendPlan::new(Include::All) };
+                self.send_message(node, plan, ctx);
             }
         }
     }

@@ -145,20 +145,11 @@ impl Relay {
         let include = if self.is_root(ctx) { Include::All } else { Include::Forwarded };
         for node in receivers {
             self.peers.entry(node).or_default().sent.join(&self.disseminated);
-            self.send_message(
-                node,
-                SendPlan {
-                    is_query: true,
-                    flush: self.is_root(ctx).then_some(self.config.period),
-                    ..SendPlan::new(include)
-                },
-                ctx,
-            );
+            let flush = self.is_root(ctx).then_some(self.config.period);
+            self.send_message(node, SendPlan { is_query: true, flush, ..SendPlan::new(include) }, ctx);
         }
-        let unprobed = self
-            .peers
-            .iter()
-            .filter(|(_, peer)| matches!(peer.status, PeerStatus::Suspect { probed: false, .. }));
+        let is_unprobed = |status: &PeerStatus| matches!(status, PeerStatus::Suspect { probed: false, .. });
+        let unprobed = self.peers.iter().filter(|(_, peer)| is_unprobed(&peer.status));
         let unprobed: Vec<NodeId> = unprobed.map(|(node, _)| *node).collect();
         unprobed.into_iter().for_each(|node| self.probe(node, ctx));
     }

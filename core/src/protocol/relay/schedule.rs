@@ -128,24 +128,15 @@ mod tests {
     fn a_message_is_timed_to_arrive_one_margin_before_the_next_flush() {
         let schedule = after_flush(440, Some(200));
         assert_eq!([1_000, 1_100, 1_210].map(|now| delay_ms(&schedule, now)), [210, 110, 0]);
-        assert_eq!(
-            [1_211, 1_400, 1_480, 9_000].map(|now| delay_ms(&schedule, now)),
-            [269, 80, 0, 0],
-            "too late for the next flush"
-        );
+        let delays = [1_211, 1_400, 1_480, 9_000].map(|now| delay_ms(&schedule, now));
+        assert_eq!(delays, [269, 80, 0, 0], "too late for the next flush");
         assert_eq!(delay_ms(&after_flush(440, None), 1_000), 0, "the round-trip time is not measured yet");
         assert_eq!(delay_ms(&after_flush(1_700, None), 1_000), 1_420, "the assumed round-trip time applies");
-        assert_eq!(
-            delay_ms(&after_flush(200, Some(200)), 1_000),
-            170,
-            "the message is for the flush after the next one"
-        );
+        let delay = delay_ms(&after_flush(200, Some(200)), 1_000);
+        assert_eq!(delay, 170, "the message is for the flush after the next one");
         let wait = Span::from_millis;
-        assert_eq!(
-            schedule.send_time(at(1_210), MARGIN),
-            SendTime::Now,
-            "a message sent now arrives just before the flush"
-        );
+        let send_time = schedule.send_time(at(1_210), MARGIN);
+        assert_eq!(send_time, SendTime::Now, "a message sent now arrives just before the flush");
         assert_eq!(schedule.send_time(at(1_100), MARGIN), SendTime::InSlot(wait(110)));
         assert_eq!(schedule.send_time(at(1_400), MARGIN), SendTime::Late(wait(80)));
     }
@@ -161,22 +152,13 @@ mod tests {
     fn an_ack_times_out_after_the_first_flush_that_could_carry_it() {
         let timeout =
             |schedule: &FlushSchedule, now| schedule.ack_timeout(at(now), Span::from_millis(440)).as_millis();
-        assert_eq!(
-            timeout(&FlushSchedule::default(), 9),
-            250 + 440 + 40,
-            "the assumed round-trip time applies"
-        );
+        let initial_timeout = timeout(&FlushSchedule::default(), 9);
+        assert_eq!(initial_timeout, 250 + 440 + 40, "the assumed round-trip time applies");
         let mut schedule = after_flush(440, Some(200));
-        assert_eq!(
-            [1_000, 1_210, 1_240].map(|now| now + timeout(&schedule, now)),
-            [1_480; 3],
-            "the next flush acknowledges the message"
-        );
-        assert_eq!(
-            [1_241, 1_680].map(|now| now + timeout(&schedule, now)),
-            [1_920; 2],
-            "the second flush acknowledges the message"
-        );
+        let deadlines = [1_000, 1_210, 1_240].map(|now| now + timeout(&schedule, now));
+        assert_eq!(deadlines, [1_480; 3], "the next flush acknowledges the message");
+        let deadlines = [1_241, 1_680].map(|now| now + timeout(&schedule, now));
+        assert_eq!(deadlines, [1_920; 2], "the second flush acknowledges the message");
         schedule.record_flush(at(1_440), Span::from_millis(440), Some(Span::from_millis(225)));
         assert_eq!(
             1_600 + timeout(&schedule, 1_600),

@@ -95,87 +95,70 @@ fn elapse(node: &mut Solo<Relay>, millis: u64) -> String {
 fn a_value_is_acknowledged_at_once_and_sent_to_the_hub_just_before_its_flush() {
     let mut leaf = node(2);
     check(&expect![[r#""#]], leaf.started());
-    check(
-        &expect![[r#"
-            Reply(Call(0), BroadcastOk)
-            Emit(Delivered { value: 1, hops: 0 })
-            n0 <- {"disk":2369787263975613,"hub":0,"count":1,"data":[{"node":2,"disk":2369787263975613,"start":0,"hops":1,"messages":[1]}],"clock":"0s"}
-            SetTimer(Patience(n0), 1.09s)
-            SetTimer(Overdue, 730ms)
-        "#]],
-        &leaf.request(broadcast(1)),
-    );
+    let expected = expect![[r#"
+        Reply(Call(0), BroadcastOk)
+        Emit(Delivered { value: 1, hops: 0 })
+        n0 <- {"disk":2369787263975613,"hub":0,"count":1,"data":[{"node":2,"disk":2369787263975613,"start":0,"hops":1,"messages":[1]}],"clock":"0s"}
+        SetTimer(Patience(n0), 1.09s)
+        SetTimer(Overdue, 730ms)
+    "#]];
+    check(&expected, &leaf.request(broadcast(1)));
     leaf.elapse(Span::from_millis(200));
-    let flush = Relayed {
-        have: vec![(NodeId(2), leaf.node().disk, 1)],
-        data: vec![batch(3, 0, 30..32)],
-        flush: Some(Span::from_millis(440)),
-        echo: Some((Time::ZERO, Span::ZERO)),
-        ..report(0, 3)
-    };
-    check(
-        &expect![[r#"
-            CancelTimer(Patience(n0))
-            CancelTimer(Overdue)
-            Emit(Delivered { value: 30, hops: 1 })
-            Emit(Delivered { value: 31, hops: 1 })
-            SetTimer(Ack(n0), 2s)
-        "#]],
-        &deliver(&mut leaf, 0, flush),
-    );
+    let have = vec![(NodeId(2), leaf.node().disk, 1)];
+    let data = vec![batch(3, 0, 30..32)];
+    let echo = Some((Time::ZERO, Span::ZERO));
+    let flush = Relayed { have, data, flush: Some(Span::from_millis(440)), echo, ..report(0, 3) };
+    let expected = expect![[r#"
+        CancelTimer(Patience(n0))
+        CancelTimer(Overdue)
+        Emit(Delivered { value: 30, hops: 1 })
+        Emit(Delivered { value: 31, hops: 1 })
+        SetTimer(Ack(n0), 2s)
+    "#]];
+    check(&expected, &deliver(&mut leaf, 0, flush));
     leaf.elapse(Span::from_millis(50));
-    check(
-        &expect![[r#"
-            Reply(Call(1), BroadcastOk)
-            Emit(Delivered { value: 2, hops: 0 })
-            SetTimer(Up, 170ms)
-        "#]],
-        &leaf.request(broadcast(2)),
-    );
+    let expected = expect![[r#"
+        Reply(Call(1), BroadcastOk)
+        Emit(Delivered { value: 2, hops: 0 })
+        SetTimer(Up, 170ms)
+    "#]];
+    check(&expected, &leaf.request(broadcast(2)));
     expect![""].assert_eq(&elapse(&mut leaf, 161));
-    check(
-        &expect![[r#"
-            Reply(Call(2), BroadcastOk)
-            Emit(Delivered { value: 3, hops: 0 })
-        "#]],
-        &leaf.request(broadcast(3)),
-    );
+    let expected = expect![[r#"
+        Reply(Call(2), BroadcastOk)
+        Emit(Delivered { value: 3, hops: 0 })
+    "#]];
+    check(&expected, &leaf.request(broadcast(3)));
 }
 
 #[test]
 fn a_hub_flushes_at_once_when_idle_and_once_a_period_when_busy() {
     let mut hub = node(0);
     let push = Relayed { data: vec![batch(2, 0, 20..21)], clock: Some(Time::ZERO), ..report(0, 1) };
-    check(
-        &expect![[r#"
-            Emit(Delivered { value: 20, hops: 1 })
-            n1 <- {"disk":7591801269723121,"hub":0,"count":1,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20]}],"flush":"440ms"}
-            SetTimer(Patience(n1), 3.09s)
-            n2 <- {"disk":7591801269723121,"hub":0,"count":1,"have":[[2,9,1]],"flush":"440ms","echo":["0s","0s"]}
-            n3 <- {"disk":7591801269723121,"hub":0,"count":1,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20]}],"flush":"440ms"}
-            SetTimer(Patience(n3), 3.09s)
-            n4 <- {"disk":7591801269723121,"hub":0,"count":1,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20]}],"flush":"440ms"}
-            SetTimer(Patience(n4), 3.09s)
-            SetTimer(Flush, 440ms)
-        "#]],
-        &deliver(&mut hub, 2, push),
-    );
+    let expected = expect![[r#"
+        Emit(Delivered { value: 20, hops: 1 })
+        n1 <- {"disk":7591801269723121,"hub":0,"count":1,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20]}],"flush":"440ms"}
+        SetTimer(Patience(n1), 3.09s)
+        n2 <- {"disk":7591801269723121,"hub":0,"count":1,"have":[[2,9,1]],"flush":"440ms","echo":["0s","0s"]}
+        n3 <- {"disk":7591801269723121,"hub":0,"count":1,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20]}],"flush":"440ms"}
+        SetTimer(Patience(n3), 3.09s)
+        n4 <- {"disk":7591801269723121,"hub":0,"count":1,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20]}],"flush":"440ms"}
+        SetTimer(Patience(n4), 3.09s)
+        SetTimer(Flush, 440ms)
+    "#]];
+    check(&expected, &deliver(&mut hub, 2, push));
     hub.elapse(Span::from_millis(40));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Reply(Call(0), BroadcastOk)
         Emit(Delivered { value: 1, hops: 0 })
-    "#]],
-        &hub.request(broadcast(1)),
-    );
+    "#]];
+    check(&expected, &hub.request(broadcast(1)));
     let push = Relayed { data: vec![batch(3, 0, 30..31)], clock: Some(Time::ZERO), ..report(0, 2) };
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Emit(Delivered { value: 30, hops: 1 })
         SetTimer(Pull, 200ms)
-    "#]],
-        &deliver(&mut hub, 3, push),
-    );
+    "#]];
+    check(&expected, &deliver(&mut hub, 3, push));
     expect![[r#"
         Pull
         SetTimer(Pull, 1s)
@@ -213,19 +196,17 @@ fn a_new_disk_resets_the_known_state_of_a_peer() {
     "#]].assert_eq(&elapse(&mut hub, 440));
     hub.elapse(Span::from_millis(440));
     let late = Relayed { data: vec![batch(2, 3, 23..24)], want: Some(5), ..report(0, 4) };
-    check(
-        &expect![[r#"
-            Emit(Delivered { value: 23, hops: 1 })
-            n2 <- {"disk":7591801269723121,"hub":0,"count":4,"have":[[2,9,4]],"want":2354322645056473}
-            SetTimer(Patience(n2), 650ms)
-            n1 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
-            n2 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
-            n3 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
-            n4 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
-            SetTimer(Flush, 440ms)
-        "#]],
-        &deliver(&mut hub, 2, late),
-    );
+    let expected = expect![[r#"
+        Emit(Delivered { value: 23, hops: 1 })
+        n2 <- {"disk":7591801269723121,"hub":0,"count":4,"have":[[2,9,4]],"want":2354322645056473}
+        SetTimer(Patience(n2), 650ms)
+        n1 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
+        n2 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
+        n3 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
+        n4 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
+        SetTimer(Flush, 440ms)
+    "#]];
+    check(&expected, &deliver(&mut hub, 2, late));
     assert_eq!(known(&hub), 0, "only the values in a late message from a lost disk are valid");
 }
 
@@ -240,17 +221,11 @@ fn only_an_answer_to_a_later_query_proves_which_disk_is_current() {
     let sent = queries(&deliver(&mut hub, 2, Relayed { answer: Some(old_id), ..disk_report(10, 0, 0) }));
     let [(NodeId(2), id)] = sent[..] else { panic!("{sent:?}") };
     assert!(is_latest(&hub, 9), "the disk may have received this query before it was lost");
-    assert_eq!(
-        queries(&deliver(&mut hub, 2, disk_report(10, 0, 0))),
-        [],
-        "a query to this peer is already open"
-    );
+    let effects = deliver(&mut hub, 2, disk_report(10, 0, 0));
+    assert_eq!(queries(&effects), [], "a query to this peer is already open");
     let bogus = Relayed { answer: Some(u64::MAX), ..disk_report(10, 0, 0) };
-    assert_eq!(
-        (queries(&deliver(&mut hub, 2, bogus)), is_latest(&hub, 9)),
-        (vec![], true),
-        "no query had this id"
-    );
+    let effects = deliver(&mut hub, 2, bogus);
+    assert_eq!((queries(&effects), is_latest(&hub, 9)), (vec![], true), "no query had this id");
     deliver(&mut hub, 2, Relayed { answer: Some(id), ..disk_report(10, 0, 0) });
     assert!(is_latest(&hub, 10), "only a disk that still exists can answer a query sent after the change");
     deliver(&mut hub, 2, Relayed { answer: Some(id), ..disk_report(9, 0, 0) });
@@ -263,67 +238,55 @@ fn sent_values_have_a_timeout_until_they_are_acknowledged() {
     let disk = leaf.node().disk;
     leaf.request(broadcast(1));
     leaf.elapse(Span::from_millis(100));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Reply(Call(1), BroadcastOk)
         Emit(Delivered { value: 2, hops: 0 })
         n0 <- {"disk":2369787263975613,"hub":0,"count":2,"data":[{"node":2,"disk":2369787263975613,"start":1,"hops":1,"messages":[2]}],"clock":"100ms"}
-    "#]],
-        &leaf.request(broadcast(2)),
-    );
+    "#]];
+    check(&expected, &leaf.request(broadcast(2)));
     let ack = |length| Relayed { have: vec![(NodeId(2), disk, length)], ..report(0, length) };
-    check(
-        &expect![[r#"
-            CancelTimer(Patience(n0))
-            CancelTimer(Overdue)
-            SetTimer(Patience(n0), 1.09s)
-            SetTimer(Overdue, 730ms)
-        "#]],
-        &deliver(&mut leaf, 0, ack(1)),
-    );
-    check(
-        &expect![[r#"
-            CancelTimer(Patience(n0))
-            CancelTimer(Overdue)
-        "#]],
-        &deliver(&mut leaf, 0, ack(2)),
-    );
+    let expected = expect![[r#"
+        CancelTimer(Patience(n0))
+        CancelTimer(Overdue)
+        SetTimer(Patience(n0), 1.09s)
+        SetTimer(Overdue, 730ms)
+    "#]];
+    check(&expected, &deliver(&mut leaf, 0, ack(1)));
+    let expected = expect![[r#"
+        CancelTimer(Patience(n0))
+        CancelTimer(Overdue)
+    "#]];
+    check(&expected, &deliver(&mut leaf, 0, ack(2)));
 }
 
 #[test]
 fn reordered_values_are_delivered_once_and_in_order() {
     let mut hub = node(0);
     let push = |start, values| Relayed { data: vec![batch(2, start, values)], ..report(0, 3) };
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         SetTimer(Pull, 200ms)
-    "#]],
-        &deliver(&mut hub, 2, push(2, 22..23)),
-    );
+    "#]];
+    check(&expected, &deliver(&mut hub, 2, push(2, 22..23)));
     check(&expect![[r#""#]], &deliver(&mut hub, 2, push(1, 21..22)));
-    check(
-        &expect![[r#"
-            Emit(Delivered { value: 20, hops: 1 })
-            Emit(Delivered { value: 21, hops: 1 })
-            Emit(Delivered { value: 22, hops: 1 })
-            n1 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20,21,22]}],"flush":"440ms"}
-            SetTimer(Patience(n1), 3.09s)
-            n2 <- {"disk":7591801269723121,"hub":0,"count":3,"have":[[2,9,3]],"flush":"440ms"}
-            n3 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20,21,22]}],"flush":"440ms"}
-            SetTimer(Patience(n3), 3.09s)
-            n4 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20,21,22]}],"flush":"440ms"}
-            SetTimer(Patience(n4), 3.09s)
-            SetTimer(Flush, 440ms)
-        "#]],
-        &deliver(&mut hub, 2, push(0, 20..21)),
-    );
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
+        Emit(Delivered { value: 20, hops: 1 })
+        Emit(Delivered { value: 21, hops: 1 })
+        Emit(Delivered { value: 22, hops: 1 })
+        n1 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20,21,22]}],"flush":"440ms"}
+        SetTimer(Patience(n1), 3.09s)
+        n2 <- {"disk":7591801269723121,"hub":0,"count":3,"have":[[2,9,3]],"flush":"440ms"}
+        n3 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20,21,22]}],"flush":"440ms"}
+        SetTimer(Patience(n3), 3.09s)
+        n4 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":2,"disk":9,"start":0,"hops":2,"messages":[20,21,22]}],"flush":"440ms"}
+        SetTimer(Patience(n4), 3.09s)
+        SetTimer(Flush, 440ms)
+    "#]];
+    check(&expected, &deliver(&mut hub, 2, push(0, 20..21)));
+    let expected = expect![[r#"
         Emit(Redundant { value: 20 })
         Emit(Redundant { value: 21 })
-    "#]],
-        &deliver(&mut hub, 2, push(0, 20..22)),
-    );
+    "#]];
+    check(&expected, &deliver(&mut hub, 2, push(0, 20..22)));
 }
 
 #[test]
@@ -331,12 +294,9 @@ fn unflushed_values_go_to_the_new_hub_or_are_flushed_by_a_new_root() {
     let mut leaf = node(2);
     let disk = leaf.node().disk;
     leaf.request(broadcast(1));
-    let flush = Relayed {
-        have: vec![(NodeId(2), disk, 1)],
-        data: vec![batch(3, 0, 30..32)],
-        flush: Some(Span::from_millis(440)),
-        ..report(0, 3)
-    };
+    let have = vec![(NodeId(2), disk, 1)];
+    let data = vec![batch(3, 0, 30..32)];
+    let flush = Relayed { have, data, flush: Some(Span::from_millis(440)), ..report(0, 3) };
     deliver(&mut leaf, 0, flush);
     leaf.request(broadcast(2));
     leaf.elapse(Span::from_millis(200));
@@ -383,17 +343,15 @@ fn unflushed_values_go_to_the_new_hub_or_are_flushed_by_a_new_root() {
 #[test]
 fn values_of_followers_are_forwarded_to_the_hub() {
     let mut middle = node(1);
-    check(
-        &expect![[r#"
-            Emit(Delivered { value: 30, hops: 1 })
-            n3 <- {"disk":8291029656185729,"hub":0,"count":1,"have":[[3,9,1]],"flush":"440ms"}
-            SetTimer(Flush, 440ms)
-            n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":3,"disk":9,"start":0,"hops":2,"messages":[30]}],"clock":"0s"}
-            SetTimer(Patience(n0), 1.09s)
-            SetTimer(Overdue, 730ms)
-        "#]],
-        &deliver(&mut middle, 3, Relayed { data: vec![batch(3, 0, 30..31)], ..report(1, 1) }),
-    );
+    let expected = expect![[r#"
+        Emit(Delivered { value: 30, hops: 1 })
+        n3 <- {"disk":8291029656185729,"hub":0,"count":1,"have":[[3,9,1]],"flush":"440ms"}
+        SetTimer(Flush, 440ms)
+        n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":3,"disk":9,"start":0,"hops":2,"messages":[30]}],"clock":"0s"}
+        SetTimer(Patience(n0), 1.09s)
+        SetTimer(Overdue, 730ms)
+    "#]];
+    check(&expected, &deliver(&mut middle, 3, Relayed { data: vec![batch(3, 0, 30..31)], ..report(1, 1) }));
     expect![""].assert_eq(&elapse(&mut middle, 1));
 }
 
@@ -401,21 +359,15 @@ fn values_of_followers_are_forwarded_to_the_hub() {
 fn a_flush_of_the_hub_sets_the_schedule_and_the_rtt() {
     let mut leaf = node(2);
     leaf.elapse(Span::from_millis(500));
-    let flush = Relayed {
-        flush: Some(Span::from_millis(1_700)),
-        echo: Some((Time::ZERO + Span::from_millis(200), Span::from_millis(60))),
-        ..report(0, 0)
-    };
+    let echo = Some((Time::ZERO + Span::from_millis(200), Span::from_millis(60)));
+    let flush = Relayed { flush: Some(Span::from_millis(1_700)), echo, ..report(0, 0) };
     deliver(&mut leaf, 0, flush.clone());
     assert_eq!(leaf.node().schedule.rtt(), Span::from_millis(240));
     let wait = leaf.node().schedule.send_time(leaf.now(), leaf.node().config.margin);
     assert_eq!(wait, schedule::SendTime::InSlot(Span::from_millis(1_700 - 240 - 20)));
     deliver(&mut leaf, 1, Relayed { flush: Some(Span::from_secs(9)), ..flush });
-    assert_eq!(
-        wait,
-        leaf.node().schedule.send_time(leaf.now(), leaf.node().config.margin),
-        "only flushes of the hub change the schedule"
-    );
+    let send_time = leaf.node().schedule.send_time(leaf.now(), leaf.node().config.margin);
+    assert_eq!(wait, send_time, "only flushes of the hub change the schedule");
 }
 
 /// With a round-trip time of 430 ms, a node that wants to reach the hub just before its next flush waits for 430 ms. Flushes sometimes

@@ -67,12 +67,8 @@ mod tests {
 
     #[test]
     fn each_piece_is_sent_a_limited_number_of_times_and_new_ones_go_first() {
-        let news = |node, incarnation| News {
-            node: NodeId(node),
-            status: Status::Suspect,
-            incarnation,
-            by: NodeId(9),
-        };
+        let status = Status::Suspect;
+        let news = |node, incarnation| News { node: NodeId(node), status, incarnation, by: NodeId(9) };
         let mut gossip = PiggybackQueue::default();
         gossip.add(news(1, 1));
         gossip.add(news(2, 1));

@@ -53,10 +53,9 @@ fn new_nodes_find_the_others_through_seeds() {
 fn a_leaving_member_is_removed_without_a_suspicion() {
     let mut cluster = Cluster::<Swim>::new(6).latency(ms(20)).start();
     cluster.call(2, Request::Leave).unwrap();
+    let others = [0, 1, 3, 4, 5];
     cluster
-        .run_until(secs(5), |cluster| {
-            [0, 1, 3, 4, 5].iter().all(|node| cluster.node(*node).table.peer_count() == 4)
-        })
+        .run_until(secs(5), |cluster| others.iter().all(|node| cluster.node(*node).table.peer_count() == 4))
         .unwrap();
     assert_eq!(cluster.judge().verdict, Verdict::Pass);
 }

@@ -98,10 +98,8 @@ fn after_a_timeout_a_node_catches_up_and_appends_itself() {
     assert_eq!(trace[0], "create 1");
     assert_eq!(trace[1..15], reads);
     assert_eq!(trace[15..], ["create 7", r#"answer [["append",1,2]]"#]);
-    assert_eq!(
-        kv.run_txn(&mut n1, r#"[["r", 1, null]]"#),
-        ["create 8", r#"answer [["r",1,[1,3,4,5,6,7,8,2]]]"#]
-    );
+    let expected = ["create 8", r#"answer [["r",1,[1,3,4,5,6,7,8,2]]]"#];
+    assert_eq!(kv.run_txn(&mut n1, r#"[["r", 1, null]]"#), expected);
 }
 
 #[test]
@@ -144,9 +142,6 @@ fn a_node_that_loses_every_race_writes_beyond_the_end_of_the_log() {
     }
     assert!(attempts.iter().any(|(_, created)| *created), "{attempts:?}");
     let read = kv.run_txn(&mut n0, r#"[["r", 1, null]]"#);
-    assert_eq!(
-        read.last().unwrap().matches(",2,").count(),
-        1,
-        "the transaction was executed exactly once: {read:?}"
-    );
+    let executions = read.last().unwrap().matches(",2,").count();
+    assert_eq!(executions, 1, "the transaction was executed exactly once: {read:?}");
 }

@@ -13,12 +13,9 @@ use crate::sim::network::{Latency, LinkOverride, NetworkConfig};
 /// The network loses and duplicates no messages, and each link has a constant latency. There are no deviations yet. Nodes still draw
 /// random numbers from the seed.
 pub fn base(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-    let baseline = Scenario {
-        network: deterministic_network(&scenario.network),
-        regions: scenario.regions.as_ref().map(Regions::to_deterministic),
-        deviations: Vec::new(),
-        ..scenario.clone()
-    };
+    let network = deterministic_network(&scenario.network);
+    let regions = scenario.regions.as_ref().map(Regions::to_deterministic);
+    let baseline = Scenario { network, regions, deviations: Vec::new(), ..scenario.clone() };
     let Scenario { faults, .. } = explicit(protocol, &baseline);
     let faults = faults.into_iter().filter_map(deterministic_fault).collect();
     // Draw the operations again, because they can depend on the faults.

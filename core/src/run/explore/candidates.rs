@@ -78,10 +78,8 @@ fn delayed_deliveries(decisions: &[InjectionPoint]) -> Vec<Option<Time>> {
             end = next;
         }
         let late_time = decisions[last].due + Span::from_nanos(1);
-        messages[first..end]
-            .iter()
-            .filter(|index| **index != last)
-            .for_each(|index| late_times[*index] = Some(late_time));
+        let earlier = messages[first..end].iter().filter(|index| **index != last);
+        earlier.for_each(|index| late_times[*index] = Some(late_time));
         first = end;
     }
     late_times

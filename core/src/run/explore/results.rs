@@ -77,13 +77,8 @@ impl Part {
     pub(super) fn add(&mut self, failure: Option<Failure>) {
         self.runs += 1;
         if let Some(Failure { class, fingerprint, deviations }) = failure {
-            self.merge_failure(FailureKind {
-                class,
-                fingerprint,
-                count: 1,
-                first: deviations,
-                place: self.runs,
-            });
+            let failure = FailureKind { class, fingerprint, count: 1, first: deviations, place: self.runs };
+            self.merge_failure(failure);
         }
     }
 

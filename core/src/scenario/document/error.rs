@@ -33,13 +33,8 @@ impl fmt::Display for ScenarioError {
 
 impl ScenarioError {
     pub(super) fn new(text: impl Into<String>) -> ScenarioError {
-        ScenarioError {
-            path: String::new(),
-            text: text.into(),
-            allowed: Vec::new(),
-            place: String::new(),
-            at: None,
-        }
+        let text = text.into();
+        ScenarioError { path: String::new(), text, allowed: Vec::new(), place: String::new(), at: None }
     }
 
     /// Returns an error for the value at a path.
@@ -94,11 +89,8 @@ impl de::Error for ScenarioError {
         ScenarioError::word("word", word, allowed)
     }
     fn invalid_type(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
-        ScenarioError::new(format!(
-            "{}; write {}",
-            describe_unexpected(&actual),
-            describe_expected(&expected.to_string())
-        ))
+        let expected = describe_expected(&expected.to_string());
+        ScenarioError::new(format!("{}; write {expected}", describe_unexpected(&actual)))
     }
     fn invalid_value(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
         ScenarioError::invalid_type(actual, expected)

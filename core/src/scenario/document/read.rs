@@ -129,12 +129,8 @@ impl<'de> Deserializer<'de> for &Item {
             | ItemKind::List(_)
             | ItemKind::Object(_) => {
                 let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
-                Err(ScenarioError {
-                    allowed,
-                    ..ScenarioError::new(
-                        "write one of the allowed words, or an object with one of them as its only key",
-                    )
-                })
+                let text = "write one of the allowed words, or an object with one of them as its only key";
+                Err(ScenarioError { allowed, ..ScenarioError::new(text) })
             }
         }
     }

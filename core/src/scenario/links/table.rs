@@ -89,11 +89,8 @@ impl Layout {
             |row: &str| cells(row, delimiter).iter().take(2).any(|cell| is_number_or_node(cell));
         let preamble: Vec<&str> =
             rows[start..].iter().map(|(_, row)| *row).take_while(|row| !begins_with_node(row)).collect();
-        let named = preamble
-            .iter()
-            .enumerate()
-            .rev()
-            .find_map(|(index, row)| Some((index, named_columns(row, delimiter)?)));
+        let mut last_to_first = preamble.iter().enumerate().rev();
+        let named = last_to_first.find_map(|(index, row)| Some((index, named_columns(row, delimiter)?)));
         if let Some((index, (delimiter, columns))) = named {
             let skipped = start + index + 1;
             return Layout { delimiter: Some(delimiter), columns, heading: Heading::NamesColumns, skipped };

@@ -72,28 +72,19 @@ impl Diagram {
                 self.client_line(*client, *node, format!("{node}-->>{client}: {}", label(*answer)));
             }
             TraceEvent::Response(_, client, node, Err(rejection)) => {
-                self.client_line(
-                    *client,
-                    *node,
-                    format!("{node}-->>{client}: error {}", rejection.code_and_text().0),
-                );
+                let text = format!("{node}-->>{client}: error {}", rejection.code_and_text().0);
+                self.client_line(*client, *node, text);
             }
             TraceEvent::TimedOut(_, client, node) => {
                 self.client_line(*client, *node, format!("{node}--x{client}: no answer in time"));
             }
             TraceEvent::RequestDropped(_, client, node) => {
-                self.client_line(
-                    *client,
-                    *node,
-                    format!("{client}-x{node}: request dropped, {node} is down"),
-                );
+                let text = format!("{client}-x{node}: request dropped, {node} is down");
+                self.client_line(*client, *node, text);
             }
             TraceEvent::RequestUnread(_, client, node) => {
-                self.client_line(
-                    *client,
-                    *node,
-                    format!("{client}-x{node}: request dropped, {node} did not read it"),
-                );
+                let text = format!("{client}-x{node}: request dropped, {node} did not read it");
+                self.client_line(*client, *node, text);
             }
             TraceEvent::Late(_, client, node) => {
                 self.client_line(*client, *node, format!("{node}--x{client}: answer after the timeout"));
@@ -102,11 +93,9 @@ impl Diagram {
                 self.add_message(envelope, "->>", &brief(*message, MAX_CHARS))
             }
             TraceEvent::Drop(envelope, cause, message) => {
-                self.add_message(
-                    envelope,
-                    "-x",
-                    &format!("{} ({})", brief(*message, MAX_CHARS), describe_drop_of(*message, *cause)),
-                );
+                let label =
+                    format!("{} ({})", brief(*message, MAX_CHARS), describe_drop_of(*message, *cause));
+                self.add_message(envelope, "-x", &label);
             }
             TraceEvent::Asks(node, service, request) => {
                 self.note(now, *node, &format!("asks {service}: {}", label(*request)));

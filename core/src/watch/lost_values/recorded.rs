@@ -78,12 +78,9 @@ impl ValueHistory<'_> {
         for (index, _) in run.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &run.messages[*index as usize];
             if let Some(cause) = message.dropped {
-                self.nodes[message.passage.dst.index()].last_drop = Some(DroppedMessage {
-                    envelope: message.passage,
-                    cause,
-                    time: message.at,
-                    was_sent: !run.unsent.contains(index),
-                });
+                let was_sent = !run.unsent.contains(index);
+                let dropped = DroppedMessage { envelope: message.passage, cause, time: message.at, was_sent };
+                self.nodes[message.passage.dst.index()].last_drop = Some(dropped);
             }
         }
         for (node, LastRead { asked: invoked_at, shown }) in

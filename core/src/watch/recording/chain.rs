@@ -66,10 +66,8 @@ mod tests {
         // Each node forwards the message after 0.3 ms.
         let ring_hop = |hop: u64| ((hop % 4) as u32, ((hop + 1) % 4) as u32, 1 + hop * 10_300);
         assert!(has_endless_chain(&recording((0..190).map(ring_hop)), Time::ZERO, 4));
-        assert!(
-            !has_endless_chain(&recording((0..20).map(ring_hop)), Time::ZERO, 4),
-            "20 messages may still be a finite chain"
-        );
+        let short = recording((0..20).map(ring_hop));
+        assert!(!has_endless_chain(&short, Time::ZERO, 4), "20 messages may still be a finite chain");
         // All nodes send to all others every 10 ms, so messages arrive just before the next ones are sent.
         let beats = (0..190).flat_map(|beat| {
             (0..4).flat_map(move |src| {

@@ -40,12 +40,9 @@ impl Observations {
         let has_readable_messages =
             run.news.iter().any(|update| update.how.is_new() && update.message.is_some());
         let sent_after = || run.messages.iter().filter(|message| message.passage.sent > last).count() as u64;
-        Observations {
-            values: run.given.clone(),
-            arrivals,
-            idle_messages: has_readable_messages.then(sent_after),
-            recoveries: recoveries.map(|(time, node, _)| (*time, *node)).collect(),
-        }
+        let idle_messages = has_readable_messages.then(sent_after);
+        let recoveries = recoveries.map(|(time, node, _)| (*time, *node)).collect();
+        Observations { values: run.given.clone(), arrivals, idle_messages, recoveries }
     }
 
     /// Returns the messages that nodes sent after the last value had reached its last node.

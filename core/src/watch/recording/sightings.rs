@@ -117,24 +117,15 @@ mod tests {
     #[test]
     fn a_read_confirms_or_refutes_a_delivery() {
         let mut sightings = Sightings::default();
-        assert!(
-            sightings.deliver(at(1), NODE, 7, PathHash::IN_REQUEST)
-                && !sightings.deliver(at(2), NODE, 7, PathHash::IN_REQUEST)
-        );
-        assert!(
-            sightings.deliver(at(3), NODE, 8, PathHash::IN_REQUEST)
-                && sightings.deliver(at(6), NODE, 9, PathHash::IN_REQUEST)
-        );
+        assert!(sightings.deliver(at(1), NODE, 7, PathHash::IN_REQUEST));
+        assert!(!sightings.deliver(at(2), NODE, 7, PathHash::IN_REQUEST));
+        assert!(sightings.deliver(at(3), NODE, 8, PathHash::IN_REQUEST));
+        assert!(sightings.deliver(at(6), NODE, 9, PathHash::IN_REQUEST));
         let diff = sightings.read(at(5), at(7), NODE, &response(&[8]));
-        assert_eq!(
-            (diff.confirmed, diff.lacking),
-            (vec![(8, PathHash::IN_REQUEST)], vec![7]),
-            "9 was delivered after the read was sent"
-        );
-        assert!(
-            sightings.deliver(at(8), NODE, 7, PathHash::IN_REQUEST),
-            "a second delivery is new information"
-        );
+        let expected = (vec![(8, PathHash::IN_REQUEST)], vec![7]);
+        assert_eq!((diff.confirmed, diff.lacking), expected, "9 was delivered after the read was sent");
+        let is_new = sightings.deliver(at(8), NODE, 7, PathHash::IN_REQUEST);
+        assert!(is_new, "a second delivery is new information");
         assert_eq!(sightings.evidence(NODE, 8), Some(Evidence::Shown));
         assert_eq!(sightings.read(at(10), at(11), NODE, &response(&[7, 9])).lacking, [8]);
     }

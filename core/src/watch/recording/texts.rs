@@ -134,10 +134,8 @@ mod tests {
     fn names_above_the_limit_share_an_index() {
         let mut names = Names::default();
         let indices: Vec<u16> = (0..1_000).map(|number| names.place(&number.to_string())).collect();
-        assert_eq!(
-            (indices[7], indices[999], names.iter().count()),
-            (7, MAX_INTERNED_NAMES as u16, MAX_INTERNED_NAMES + 1)
-        );
+        let expected = (7, MAX_INTERNED_NAMES as u16, MAX_INTERNED_NAMES + 1);
+        assert_eq!((indices[7], indices[999], names.iter().count()), expected);
         assert_eq!(names.place("7"), 7);
     }
 }

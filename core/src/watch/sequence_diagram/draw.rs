@@ -21,11 +21,9 @@ const LAST_COLUMN_WIDTH: usize = 3;
 pub(super) fn draw(nodes: &[NodeId], up: &[NodeId], rows: &[DiagramRow<'_>]) -> String {
     let lanes = if nodes.len() > MAX_DIAGRAM_LANES { &[] } else { nodes };
     let state = |node| if up.contains(node) { LaneState::Up } else { LaneState::Down };
-    let mut picture = Picture {
-        lanes: lanes.iter().map(|node| (*node, state(node))).collect(),
-        width: (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_COLUMN_WIDTH),
-        text: String::new(),
-    };
+    let width = (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_COLUMN_WIDTH);
+    let lanes = lanes.iter().map(|node| (*node, state(node))).collect();
+    let mut picture = Picture { lanes, width, text: String::new() };
     picture.draw_header();
     rows.iter().for_each(|row| picture.draw_row(row));
     picture.text

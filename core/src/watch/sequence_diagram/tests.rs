@@ -35,11 +35,8 @@ fn flood(nodes: u32, retry: &str, faults: &str) -> String {
 
 #[test]
 fn a_value_is_lost_in_a_partition() {
-    let text = flood(
-        3,
-        "null",
-        r#"[{ "at": "500ms", "for": "1s", "fault": { "partition": [["n0..n1"], ["n2"]] } }]"#,
-    );
+    let faults = r#"[{ "at": "500ms", "for": "1s", "fault": { "partition": [["n0..n1"], ["n2"]] } }]"#;
+    let text = flood(3, "null", faults);
     check(
         of::<Flood>(),
         &text,

@@ -25,10 +25,8 @@ mod drawn;
 
 /// Converts a story to the history of a broadcast workload.
 fn history(story: &SetStory) -> Vec<EntryOf<Broadcast>> {
-    story.history(
-        (|message| Request::Broadcast { message }, Response::BroadcastOk),
-        (Request::Read, |messages| Response::ReadOk { messages }),
-    )
+    let add = (|message| Request::Broadcast { message }, Response::BroadcastOk);
+    story.history(add, (Request::Read, |messages| Response::ReadOk { messages }))
 }
 
 /// Returns the propagation log of a story. The k-th node that gets a value gets it over k - 1 hops.
@@ -61,13 +59,11 @@ fn metric(judged: &Judged<Figures>, name: &str) -> String {
 
 #[test]
 fn a_run_without_losses_passes() {
-    let judged = judge(
-        2,
-        "10ms add 1 n0 ok 12ms
-         20ms read n1 ok 21ms [1]
-         30s read n0 ok 30s [1] final
-         30s read n1 ok 30s [1] final",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 20ms read n1 ok 21ms [1]
+                 30s read n0 ok 30s [1] final
+                 30s read n1 ok 30s [1] final";
+    let judged = judge(2, story);
     assert_eq!((verdicts(&judged), problem_texts(&judged)), ((Verdict::Pass, Verdict::Pass), vec![]));
 }
 
@@ -97,30 +93,24 @@ fn a_run_without_adds_is_unknown() {
 
 #[test]
 fn the_strict_verdict_catches_what_maelstrom_calls_stable() {
-    let judged = judge(
-        2,
-        "10ms add 1 n0 ok 12ms
-         10ms has 1 n0
-         30.000000000s read n1 ok 30s [] final
-         30.000000001s read n0 ok 31s [1] final",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 10ms has 1 n0
+                 30.000000000s read n1 ok 30s [] final
+                 30.000000001s read n0 ok 31s [1] final";
+    let judged = judge(2, story);
     assert_eq!(verdicts(&judged), (Verdict::Pass, Verdict::Fail));
-    assert_eq!(
-        problem_texts(&judged),
-        ["value 1 was acknowledged, but is not in the final read of n1; it never arrived there"]
-    );
+    let expected = "value 1 was acknowledged, but is not in the final read of n1; it never arrived there";
+    assert_eq!(problem_texts(&judged), [expected]);
     assert_eq!(judged.problems[0].value, Some(Value::from(1)));
 }
 
 #[test]
 fn wiping_the_only_copy_excuses_a_lost_value() {
-    let judged = judge(
-        1,
-        "10ms add 1 n0 ok 12ms
-         10ms has 1 n0
-         20ms wipe n0
-         30s read n0 ok 30s [] final",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 10ms has 1 n0
+                 20ms wipe n0
+                 30s read n0 ok 30s [] final";
+    let judged = judge(1, story);
     assert_eq!((verdicts(&judged), problem_texts(&judged)), ((Verdict::Fail, Verdict::Pass), vec![]));
     assert_eq!((metric(&judged, "lost"), metric(&judged, "forgiven")), ("0".into(), "1".into()));
 }
@@ -142,24 +132,15 @@ fn without_events_a_loss_is_explained_from_reads() {
     };
     let expected =
         |cause: &str| format!("value 1 was acknowledged, but is not in the final read of n0; {cause}");
-    assert_eq!(
-        lost("20ms read n0 ok 21ms [1]"),
-        ("vanished".into(), expected("earlier reads there had shown it"))
-    );
-    assert_eq!(
-        lost("20ms read n0 ok 21ms []"),
-        ("never shown".into(), expected("no read there ever showed it"))
-    );
-    let judged = judge(
-        2,
-        "grace 1ms\n 10ms add 1 n0 ok 12ms\n 20ms read n0 ok 21ms [1]
-         30s read n0 ok 30s [] final\n 30s read n1 ok 30s [] final",
-    );
-    assert!(
-        judged.problems[0].text.ends_with("; no read of 1 of them ever showed it"),
-        "{:?}",
-        judged.problems
-    );
+    let reason = expected("earlier reads there had shown it");
+    assert_eq!(lost("20ms read n0 ok 21ms [1]"), ("vanished".into(), reason));
+    let reason = expected("no read there ever showed it");
+    assert_eq!(lost("20ms read n0 ok 21ms []"), ("never shown".into(), reason));
+    let story = "grace 1ms\n 10ms add 1 n0 ok 12ms\n 20ms read n0 ok 21ms [1]
+                 30s read n0 ok 30s [] final\n 30s read n1 ok 30s [] final";
+    let judged = judge(2, story);
+    let ending = "; no read of 1 of them ever showed it";
+    assert!(judged.problems[0].text.ends_with(ending), "{:?}", judged.problems);
 }
 
 #[test]
@@ -169,32 +150,25 @@ fn only_an_answered_broadcast_is_acknowledged() {
     {
         let judged = judge(1, &format!("10ms add 1 n0 {outcome}\n 30s read n0 ok 30s [1] final"));
         assert_eq!(metric(&judged, "acknowledged"), acknowledged, "{outcome}");
-        assert_eq!(
-            (metric(&judged, "attempts"), metric(&judged, "stable")),
-            ("1".into(), "1".into()),
-            "{outcome}"
-        );
+        let counts = (metric(&judged, "attempts"), metric(&judged, "stable"));
+        assert_eq!(counts, ("1".into(), "1".into()), "{outcome}");
     }
 }
 
 #[test]
 fn the_judge_uses_invocation_and_completion_times() {
-    let judged = judge(
-        1,
-        "1ms read n0 ok 40ms [1]
-         8ms read n0 ok 11ms []
-         10ms add 1 n0 ok 12ms",
-    );
+    let story = "1ms read n0 ok 40ms [1]
+                 8ms read n0 ok 11ms []
+                 10ms add 1 n0 ok 12ms";
+    let judged = judge(1, story);
     assert_eq!(metric(&judged, "never_read"), "1", "the second read ended while the value was being added");
 }
 
 #[test]
 fn without_an_acknowledgement_the_strict_verdict_is_unknown() {
-    let judged = judge(
-        1,
-        "10ms add 1 n0 info 5.01s
-         30s read n0 ok 30s [1] final",
-    );
+    let story = "10ms add 1 n0 info 5.01s
+                 30s read n0 ok 30s [1] final";
+    let judged = judge(1, story);
     assert_eq!(verdicts(&judged), (Verdict::Pass, Verdict::Unknown));
 }
 
@@ -225,11 +199,8 @@ fn requests_for_statistics_are_not_judged() {
         messages_per_op: Quotient::of(1, 1),
         unique_messages: 1,
     };
-    history.push(Entry {
-        request: Request::GossipStats,
-        outcome: Outcome::Ok(statistics),
-        ..history[0].clone()
-    });
+    let outcome = Outcome::Ok(statistics);
+    history.push(Entry { request: Request::GossipStats, outcome, ..history[0].clone() });
     let run_context = RunContext::new(&members);
     let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
     assert_eq!((metric(&judged, "attempts"), problem_texts(&judged)), ("0".into(), vec![]));
@@ -252,16 +223,14 @@ fn the_log_counts_deliveries_repairs_and_redundant_copies_separately() {
 #[test]
 fn a_problem_says_where_the_value_is_missing_and_whether_it_ever_arrived() {
     let explain = |deliveries: &str| {
-        let judged = judge(
-            3,
-            &format!(
-                "10ms add 1 n0 ok 12ms
-                 {deliveries}
-                 30s read n0 ok 30s [1] final
-                 30s read n1 ok 30s [] final
-                 30s read n2 ok 30s [] final"
-            ),
+        let story = format!(
+            "10ms add 1 n0 ok 12ms
+             {deliveries}
+             30s read n0 ok 30s [1] final
+             30s read n1 ok 30s [] final
+             30s read n2 ok 30s [] final"
         );
+        let judged = judge(3, &story);
         problem_texts(&judged).join("\n").split_once("; ").unwrap().1.to_owned()
     };
     assert_eq!(explain(""), "no read there ever showed it", "no node emits an event");

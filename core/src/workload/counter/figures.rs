@@ -274,12 +274,9 @@ fn rows(
     acceptable: &Sums,
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
-    let mut summary = format!(
-        "{} sent, {} acknowledged, {} without an answer",
-        adds.attempts,
-        adds.acknowledged,
-        adds.indeterminate.len()
-    );
+    let unanswered = adds.indeterminate.len();
+    let mut summary =
+        format!("{} sent, {} acknowledged, {unanswered} without an answer", adds.attempts, adds.acknowledged);
     if !adds.forgiven.is_empty() {
         summary +=
             &format!(", {} forgiven ({})", adds.forgiven.len(), run_context.why_forgiven("knew of them"));
@@ -287,17 +284,9 @@ fn rows(
     let values =
         finals.by_value.iter().map(|(value, nodes)| format!("{value} at {}", abbreviate_nodes(nodes)));
     let values = if finals.by_value.is_empty() { "none".to_owned() } else { join_truncated(values) };
-    vec![
-        ("adds", summary),
-        (
-            "final reads",
-            format!(
-                "{values}; acknowledged adds sum up to {}, acceptable: {}",
-                adds.sum,
-                format_ranges(acceptable)
-            ),
-        ),
-    ]
+    let (sum, ranges) = (adds.sum, format_ranges(acceptable));
+    let final_reads = format!("{values}; acknowledged adds sum up to {sum}, acceptable: {ranges}");
+    vec![("adds", summary), ("final reads", final_reads)]
 }
 
 /// Formats the ranges of a set for reports.

@@ -236,10 +236,7 @@ mod tests {
         assert_eq!(latency(3, "10ms", "12ms"), Some((ms(18), ms(20))));
         assert_eq!(latency(-2, "14ms", "16ms"), Some((None, None)), "one node knows only the first");
         assert_eq!(latency(4, "10ms", "12ms"), None);
-        assert_eq!(
-            ledger.to_all(NodeId(1), 3, (at("10ms"), at("12ms"))),
-            None,
-            "another node accepted the add"
-        );
+        let to_all = ledger.to_all(NodeId(1), 3, (at("10ms"), at("12ms")));
+        assert_eq!(to_all, None, "another node accepted the add");
     }
 }

@@ -76,10 +76,9 @@ impl RegionLog {
                 0 => String::new(),
                 count => format!("; {count} of {values} values never reached all"),
             };
+            let (majority, all) = (median(to_majority), median(to_all));
             format!(
-                "{name}: {MAJORITY_PERCENT} % of its nodes {}, all {} (median of the values){missing}",
-                median(to_majority),
-                median(to_all)
+                "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){missing}"
             )
         };
         self.regions.iter().map(row).collect()
@@ -98,12 +97,10 @@ mod tests {
         for (node, ms) in [(0, 0), (1, 5), (2, 7), (3, 40), (5, 50)] {
             log.record_arrival(0, NodeId(node), Span::from_millis(ms));
         }
-        assert_eq!(
-            log.rows(),
-            [
-                "eu: 67 % of its nodes after 7 ms, all after 7 ms (median of the values)",
-                "us: 67 % of its nodes never, all never (median of the values); 1 of 1 values never reached all",
-            ]
-        );
+        let expected = [
+            "eu: 67 % of its nodes after 7 ms, all after 7 ms (median of the values)",
+            "us: 67 % of its nodes never, all never (median of the values); 1 of 1 values never reached all",
+        ];
+        assert_eq!(log.rows(), expected);
     }
 }

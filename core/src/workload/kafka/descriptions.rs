@@ -38,11 +38,8 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             let offset = shared.map_or(String::new(), i64::to_string);
             let sends = indexes.iter().map(|index| format!("{} ({})", message(*index), send(log, *index)));
             let sends: Vec<String> = sends.collect();
-            format!(
-                "offset {offset} {of_key} was given to {} messages: {}",
-                indexes.len(),
-                sends.join(" and ")
-            )
+            let sends = sends.join(" and ");
+            format!("offset {offset} {of_key} was given to {} messages: {sends}", indexes.len())
         }
         LogAnomaly::Duplicate => {
             let (location, send) = (format_offsets(log, index), send(log, index));
@@ -66,13 +63,9 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
         ),
         LogAnomaly::NonmonotonicSend => {
             let client = operation.map_or(String::new(), |send| send.client.to_string());
-            format!(
-                "{client} sent message {} {of_key} first and then {}, but they have {} and {}",
-                message(index),
-                message(indexes[1]),
-                format_offsets(log, index),
-                format_offsets(log, indexes[1])
-            )
+            let (first, second) = (message(index), message(indexes[1]));
+            let offsets = [index, indexes[1]].map(|index| format_offsets(log, index)).join(" and ");
+            format!("{client} sent message {first} {of_key} first and then {second}, but they have {offsets}")
         }
         LogAnomaly::IntPollSkip => {
             let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));

@@ -94,10 +94,8 @@ impl Knobs {
     pub(super) fn problem(&self) -> Option<(&'static str, String)> {
         let count = self.key_count;
         if !(1..=MAX_ACTIVE_LOGS).contains(&count) {
-            return Some((
-                "key_count",
-                format!("{count} logs are not possible; write a number from 1 to {MAX_ACTIVE_LOGS}"),
-            ));
+            let text = format!("{count} logs are not possible; write a number from 1 to {MAX_ACTIVE_LOGS}");
+            return Some(("key_count", text));
         }
         if self.max_writes_per_key == 0 {
             let text = "0 is not possible, because every log needs a message; write 1 or more";

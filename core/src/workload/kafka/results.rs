@@ -175,10 +175,8 @@ impl Errors {
             let messages = finding.indexes.iter().map(|index| log.message(*index).0.clone());
             Example { key: finding.key.to_owned(), messages: messages.collect() }
         };
-        Errors {
-            count: findings.clone().count() as u64,
-            errs: findings.take(MAX_ERROR_EXAMPLES).map(example).collect(),
-        }
+        let count = findings.clone().count() as u64;
+        Errors { count, errs: findings.take(MAX_ERROR_EXAMPLES).map(example).collect() }
     }
 }
 

@@ -217,10 +217,9 @@ impl<'a> ClientCursors<'a> {
     fn check_poll(&mut self, entry: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
         for (key, entries) in polled_messages(entry).into_iter().flatten() {
             let log = logs.log(key);
-            let mut previous = self
-                .polled
-                .get(key.as_str())
-                .map(|index| (*index, LogAnomaly::PollSkip, LogAnomaly::NonmonotonicPoll));
+            let last_polled = self.polled.get(key.as_str());
+            let mut previous =
+                last_polled.map(|index| (*index, LogAnomaly::PollSkip, LogAnomaly::NonmonotonicPoll));
             let is_uncertain = self.uncertain.contains(&key.as_str());
             let was_empty = self.empty.contains(&key.as_str());
             self.empty.retain(|empty| empty != key);

@@ -73,15 +73,10 @@ fn parse_entry(index: u64, line: &str) -> EntryOf<Kafka> {
     };
     // The index is derived from the time, so that both have the same order.
     let stamp = |at: Time| HistoryIndex { index: at.as_nanos(), at };
-    Entry {
-        client: ClientId(words[0][1..].parse().unwrap()),
-        node: NodeId(words[1][1..].parse().unwrap()),
-        request,
-        phase,
-        invoked: stamp(from),
-        completed: stamp(to),
-        outcome: failure.unwrap_or(Outcome::Ok(response)),
-    }
+    let client = ClientId(words[0][1..].parse().unwrap());
+    let node = NodeId(words[1][1..].parse().unwrap());
+    let outcome = failure.unwrap_or(Outcome::Ok(response));
+    Entry { client, node, request, phase, invoked: stamp(from), completed: stamp(to), outcome }
 }
 
 /// Parses the messages of a poll, for example "k 0:1 1:2 j 0:1".
@@ -177,24 +172,20 @@ fn an_acknowledged_message_that_is_never_polled_is_lost() {
         lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 3, and no client ever polled it, although later messages were polled
         int-poll-skip: c9's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" and then 3 (offset 4); it skips 4 (offset 3): c1 sent it to n0 at 0.040s"#]],
     );
-    assert_fails(
-        "c1 n0 send k 4 = 5",
-        expect![[
-            r#"unseen: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 5, and no client ever polled it"#
-        ]],
-    );
+    let expected = expect![[
+        r#"unseen: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 5, and no client ever polled it"#
+    ]];
+    assert_fails("c1 n0 send k 4 = 5", expected);
     let (maelstrom, strict, problems) = verdicts(&format!("{THREE_SENDS}\n final c9 n0 poll fail"));
     assert_eq!((maelstrom, strict, problems.len()), (Verdict::Fail, Verdict::Fail, 4), "{problems:?}");
 }
 
 #[test]
 fn polling_a_rejected_or_future_message_fails() {
-    assert_fails(
-        "c1 n0 send k 4 fail\n c2 n0 poll k@5 = k 5:4",
-        expect![[
-            r#"G1a: c2's poll of n0 at 0.050s shows message 4 of key "k", although it was rejected: c1 sent it to n0 at 0.040s"#
-        ]],
-    );
+    let expected = expect![[
+        r#"G1a: c2's poll of n0 at 0.050s shows message 4 of key "k", although it was rejected: c1 sent it to n0 at 0.040s"#
+    ]];
+    assert_fails("c1 n0 send k 4 fail\n c2 n0 poll k@5 = k 5:4", expected);
     assert_fails(
         "c2 n0 poll k@5 = k 5:4\n c1 n0 send k 4 = 5",
         expect![[r#"
@@ -278,12 +269,10 @@ fn a_poll_must_not_skip_or_reorder_messages() {
             r#"int-poll-skip: c1's poll of n0 at 0.040s shows message 1 (offset 0) of key "k" and then 3 (offset 4); it skips 2 (offset 1): c0 sent it to n0 at 0.020s"#
         ]],
     );
-    assert_fails(
-        "c1 n0 poll k@0 = k 1:2 0:1",
-        expect![[
-            r#"int-nonmonotonic-poll: c1's poll of n0 at 0.040s shows message 2 (offset 1) of key "k" and then 1 (offset 0), which comes before it in the log"#
-        ]],
-    );
+    let expected = expect![[
+        r#"int-nonmonotonic-poll: c1's poll of n0 at 0.040s shows message 2 (offset 1) of key "k" and then 1 (offset 0), which comes before it in the log"#
+    ]];
+    assert_fails("c1 n0 poll k@0 = k 1:2 0:1", expected);
 }
 
 #[test]
@@ -294,12 +283,10 @@ fn a_poll_must_continue_from_the_previous_one() {
             r#"poll-skip: c1's poll of n0 at 0.050s continues with message 3 (offset 4) of key "k", although the last one that the client saw was 1 (offset 0); it skips 2 (offset 1): c0 sent it to n0 at 0.020s"#
         ]],
     );
-    assert_fails(
-        "c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@1 = k 1:2 4:3",
-        expect![[
-            r#"nonmonotonic-poll: c1's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" to the same client again"#
-        ]],
-    );
+    let expected = expect![[
+        r#"nonmonotonic-poll: c1's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" to the same client again"#
+    ]];
+    assert_fails("c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@1 = k 1:2 4:3", expected);
     assert_fails(
         "c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@0 = k 0:1",
         expect![[
@@ -412,10 +399,8 @@ fn sends_and_polls_are_drawn_evenly_and_one_operation_in_64_is_an_assign() {
         matching.count() as f64 / operations.len() as f64
     };
     let [sends, polls, assigns] = ["send", "poll", "assign"].map(share);
-    assert!(
-        (sends - polls).abs() < 0.02 && (assigns - 1.0 / 64.0).abs() < 0.002,
-        "{sends} {polls} {assigns}"
-    );
+    let is_close = (sends - polls).abs() < 0.02 && (assigns - 1.0 / 64.0).abs() < 0.002;
+    assert!(is_close, "{sends} {polls} {assigns}");
     for operation in &operations {
         assert_eq!(operation.effect == ReadOrWrite::Reads, Kafka::function(&operation.request) == "assign");
     }

@@ -129,11 +129,9 @@ impl KeyVerdict {
 
     fn result(&self) -> KeyResult {
         let configs = self.final_value.iter().map(|value| KnossosConfig { value: value.clone() }).collect();
-        KeyResult {
-            linearizable: Linearizable { valid: self.maelstrom.into(), configs },
-            timeline: Timeline { valid: Verdict::Pass.into() },
-            valid: self.maelstrom.into(),
-        }
+        let linearizable = Linearizable { valid: self.maelstrom.into(), configs };
+        let timeline = Timeline { valid: Verdict::Pass.into() };
+        KeyResult { linearizable, timeline, valid: self.maelstrom.into() }
     }
 }
 
@@ -256,13 +254,9 @@ impl LinKvStats {
             summary += &format!(", {} undecided", undecided.len());
         }
         let acknowledged = latencies.count();
-        let mut rows = vec![
-            ("keys", summary),
-            (
-                "requests",
-                format!("{attempts} sent, {acknowledged} acknowledged, {indeterminate} with unknown outcome"),
-            ),
-        ];
+        let requests =
+            format!("{attempts} sent, {acknowledged} acknowledged, {indeterminate} with unknown outcome");
+        let mut rows = vec![("keys", summary), ("requests", requests)];
         if acknowledged > 0 {
             let [p50, p99, max] = [500, 990, 1_000].map(|permille| latencies.quantile(permille));
             rows.push(("answers", format!("50 % within {p50}, 99 % within {p99}, all within {max}")));

@@ -51,14 +51,8 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
         }
         key_uses[group] += 1;
         let request = op.request.to_request(role, Value::from(keys[group]));
-        Operation {
-            at: op.at,
-            client: op.client,
-            node: op.node,
-            effect: effect(&request),
-            request,
-            phase: op.phase,
-        }
+        let effect = effect(&request);
+        Operation { at: op.at, client: op.client, node: op.node, effect, request, phase: op.phase }
     };
     drafts.into_iter().map(operation).collect()
 }
@@ -125,11 +119,8 @@ mod tests {
         for client in 0..12 {
             let client_ops = || operations.iter().filter(|op| op.client.0 == client);
             let expected = if client % 6 < 3 { [100, 0, 0] } else { [0, 33, 67] };
-            assert!(
-                is_close(request_mix(client_ops()), expected),
-                "client {client}: {:?}",
-                request_mix(client_ops())
-            );
+            let mix = request_mix(client_ops());
+            assert!(is_close(mix, expected), "client {client}: {mix:?}");
             assert!(client_ops().all(|op| op.node == NodeId(client % 3)));
         }
         assert!(is_close(request_mix(operations.iter()), [50, 17, 33]));
@@ -146,22 +137,15 @@ mod tests {
                 *count += 1;
             }
             let case = format!("{nodes} nodes, {clients} clients");
-            assert!(
-                is_close(request_mix(operations.iter()), [50, 17, 33]),
-                "{case}: {:?}",
-                request_mix(operations.iter())
-            );
+            let mix = request_mix(operations.iter());
+            assert!(is_close(mix, [50, 17, 33]), "{case}: {mix:?}");
             assert!(key_uses.values().all(|(_, count)| *count <= REQUESTS_PER_KEY), "{case}");
             let full = key_uses.values().filter(|(_, count)| *count == REQUESTS_PER_KEY);
             assert!(full.clone().count() > 20, "{case}");
-            assert!(
-                full.into_iter().all(|(targets, _)| targets.len() == nodes.min(clients) as usize),
-                "{case}"
-            );
-            assert!(
-                key_uses.keys().copied().cloned().eq((0..key_uses.len() as i64).map(Value::from)),
-                "{case}"
-            );
+            let target_count = nodes.min(clients) as usize;
+            assert!(full.into_iter().all(|(targets, _)| targets.len() == target_count), "{case}");
+            let expected_keys = (0..key_uses.len() as i64).map(Value::from);
+            assert!(key_uses.keys().copied().cloned().eq(expected_keys), "{case}");
         }
     }
 

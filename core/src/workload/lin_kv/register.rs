@@ -98,11 +98,9 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     let (ends, slots) = op_ends(ops);
     let unended = unended_ops(ops);
     let start = RegisterState { value: NULL, placed_updates: SlotSet::empty(slots) };
-    let path = SearchPath {
-        placed_reads: SlotSet::empty(slots),
-        used_updates: SlotSet::empty(slots),
-        used_unended: vec![0; unended.len()].into(),
-    };
+    let used_unended = vec![0; unended.len()].into();
+    let path =
+        SearchPath { placed_reads: SlotSet::empty(slots), used_updates: SlotSet::empty(slots), used_unended };
     let mut stack = vec![SearchNode { end: 0, state: start, path }];
     let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier, BuildWordHasher> = IndexMap::default();
     let (mut steps, mut furthest) = (0, 0);
@@ -202,10 +200,8 @@ fn op_ends(ops: &[Op]) -> (Vec<OpEnd>, usize) {
             }
             continue;
         }
-        let slot = pending
-            .iter()
-            .position(|pending| *pending == Some(op))
-            .expect("every operation that ends has begun");
+        let slot = pending.iter().position(|pending| *pending == Some(op));
+        let slot = slot.expect("every operation that ends has begun");
         ends.push(OpEnd::new(ops, time, slot, &pending));
         pending[slot] = None;
     }

@@ -46,12 +46,9 @@ pub(super) fn check(
         let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
         let unlisted: Vec<NodeId> =
             live.iter().filter(|peer| !is_listed(*peer) && groups.must_list(node, *peer)).collect();
-        let extra: Vec<NodeId> = alive
-            .iter()
-            .chain(suspect.iter())
-            .filter(|peer| !liveness.may_have_left(*peer))
-            .filter(|peer| !live.contains(*peer) || !groups.may_list(node, *peer))
-            .collect();
+        let listed = alive.iter().chain(suspect.iter()).filter(|peer| !liveness.may_have_left(*peer));
+        let extra = listed.filter(|peer| !live.contains(*peer) || !groups.may_list(node, *peer));
+        let extra: Vec<NodeId> = extra.collect();
         (agreement.missing, agreement.ghosts) =
             (agreement.missing + unlisted.len() as u64, agreement.ghosts + extra.len() as u64);
         if !unlisted.is_empty() {

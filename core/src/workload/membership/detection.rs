@@ -227,11 +227,8 @@ impl Detection {
         };
         let node_seconds =
             f64::from(context.members.present()) * context.ended.since(Time::ZERO).as_secs_f64();
-        let message_rate = if node_seconds > 0.0 {
-            Metric::Number(context.messages as f64 / node_seconds)
-        } else {
-            Metric::None
-        };
+        let per_node_second = context.messages as f64 / node_seconds;
+        let message_rate = if node_seconds > 0.0 { Metric::Number(per_node_second) } else { Metric::None };
         let quantiles = [500, 950, 990, 1_000];
         let times = self.times.iter().flat_map(|times| quantiles.map(|permille| times.quantile(permille)));
         let names = TIMES.iter().map(|figure| figure.name);
@@ -276,16 +273,14 @@ fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Ve
         };
         rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
     }
-    rows.push((
-        "false alarms",
-        format!(
-            "{}, among healthy nodes {}; wrong suspicions {}; needless renewals {}",
-            detection.false_alarms,
-            detection.false_alarms_of_healthy,
-            detection.wrong_suspicions,
-            detection.needless_renewals
-        ),
-    ));
+    let false_alarms = format!(
+        "{}, among healthy nodes {}; wrong suspicions {}; needless renewals {}",
+        detection.false_alarms,
+        detection.false_alarms_of_healthy,
+        detection.wrong_suspicions,
+        detection.needless_renewals
+    );
+    rows.push(("false alarms", false_alarms));
     let agreement = match agreed_after {
         Metric::None => "not known".to_owned(),
         agreed_after => format!("{} after the storm's end", format_metric(agreed_after)),

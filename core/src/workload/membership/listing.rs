@@ -84,11 +84,9 @@ impl<'a> Observers<'a> {
             }
         }
         let self_live = liveness.live_periods(node).map(|(from, to)| (from, to, 1));
-        Listing {
-            observers: self,
-            self_live: StepFunction::sum(self_live),
-            corrections: StepFunction::sum(corrections.into_iter()),
-        }
+        let self_live = StepFunction::sum(self_live);
+        let corrections = StepFunction::sum(corrections.into_iter());
+        Listing { observers: self, self_live, corrections }
     }
 }
 
@@ -136,10 +134,8 @@ impl Listing<'_> {
             if counts.live > 0 && condition(counts) {
                 return Some(time);
             }
-            time = [live, with_full_list, &self.self_live, &self.corrections]
-                .map(|steps| steps.next_change(time))
-                .into_iter()
-                .min()?;
+            let functions = [live, with_full_list, &self.self_live, &self.corrections];
+            time = functions.map(|steps| steps.next_change(time)).into_iter().min()?;
         }
         None
     }

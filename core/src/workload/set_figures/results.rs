@@ -142,11 +142,8 @@ impl Figures {
             values.sort_unstable();
             values
         };
-        let missing = |list: &[(Value, Vec<NodeId>)]| {
-            list.iter()
-                .map(|(value, nodes)| ValueAtNodes { value: value.clone(), nodes: nodes.clone() })
-                .collect()
-        };
+        let at_nodes = |(value, nodes)| ValueAtNodes { value, nodes };
+        let missing = |list: &[(Value, Vec<NodeId>)]| list.iter().cloned().map(at_nodes).collect();
         let share_figures = |(percent, latency): (u32, super::ShareLatency)| ShareFigures {
             percent,
             median_ns: if let Metric::Span(median) = latency.median { Some(median.as_nanos()) } else { None },

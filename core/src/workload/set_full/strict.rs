@@ -32,10 +32,8 @@ pub struct Strict {
 impl Strict {
     /// Returns fail if there is a problem, and unknown if no value was acknowledged.
     pub fn verdict(&self, acknowledged: u64) -> Verdict {
-        let is_clean = self.lost.is_empty()
-            && self.silent.is_empty()
-            && self.duplicated.is_empty()
-            && self.invented.is_empty();
+        let is_complete = self.lost.is_empty() && self.silent.is_empty();
+        let is_clean = is_complete && self.duplicated.is_empty() && self.invented.is_empty();
         match (is_clean, acknowledged) {
             (false, _) => Verdict::Fail,
             (true, 0) => Verdict::Unknown,
@@ -52,11 +50,9 @@ impl SetHistory<'_> {
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Strict {
         let members = run_context.survivors();
-        let mut strict = Strict {
-            duplicated: self.duplicated.keys().cloned().collect(),
-            invented: self.invented.keys().cloned().collect(),
-            ..Strict::default()
-        };
+        let duplicated = self.duplicated.keys().cloned().collect();
+        let invented = self.invented.keys().cloned().collect();
+        let mut strict = Strict { duplicated, invented, ..Strict::default() };
         let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
         // Reads need not show values that were not acknowledged.
         let optional: Vec<bool> =
@@ -77,11 +73,8 @@ impl SetHistory<'_> {
             if missing == 0 {
                 continue;
             }
-            lacking
-                .iter_mut()
-                .zip(present)
-                .filter(|(_, present)| !present)
-                .for_each(|(lacking, _)| lacking.push(node));
+            let absent = lacking.iter_mut().zip(present).filter(|(_, present)| !present);
+            absent.for_each(|(lacking, _)| lacking.push(node));
         }
         let wipes = run_context.lost_disks();
         for (element, lacking) in
@@ -111,10 +104,8 @@ impl SetHistory<'_> {
             .filter(|element| lost_before_replication(holders(element), &crashes, first_two(element.value)));
         let lacking: IndexSet<&Value, BuildWordHasher> =
             strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
-        unreplicated
-            .filter(|element| !lacking.contains(element.value))
-            .map(|element| element.value.clone())
-            .collect()
+        let kept = unreplicated.filter(|element| !lacking.contains(element.value));
+        kept.map(|element| element.value.clone()).collect()
     }
 }
 

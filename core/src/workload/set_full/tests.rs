@@ -64,19 +64,12 @@ fn a_value_that_survives_the_crash_of_its_sole_holder_is_kept() {
     let prefix = "10ms add 1 n0 ok 10ms\n10ms has 1 n0\n15ms wipe n0\n20ms has 1 n1\n";
     let read = "30s read n0 ok 30s [1] final\n30s read n1 ok 30s [1] final";
     assert_eq!(kept(&format!("{prefix}{read}")), 1);
-    assert_eq!(
-        kept(&format!("{prefix}30s read n0 ok 30s [1] final\n30s read n1 ok 30s [] final")),
-        0,
-        "value 1 is lost"
-    );
-    assert_eq!(
-        kept(&format!("10ms add 1 n0 ok 10ms\n10ms has 1 n0\n12ms has 1 n1\n15ms wipe n0\n{read}")),
-        0
-    );
-    assert_eq!(
-        kept(&format!("10ms add 1 n0 info 5s\n10ms has 1 n0\n15ms wipe n0\n20ms has 1 n1\n{read}")),
-        0
-    );
+    let story = format!("{prefix}30s read n0 ok 30s [1] final\n30s read n1 ok 30s [] final");
+    assert_eq!(kept(&story), 0, "value 1 is lost");
+    let story = format!("10ms add 1 n0 ok 10ms\n10ms has 1 n0\n12ms has 1 n1\n15ms wipe n0\n{read}");
+    assert_eq!(kept(&story), 0);
+    let story = format!("10ms add 1 n0 info 5s\n10ms has 1 n0\n15ms wipe n0\n20ms has 1 n1\n{read}");
+    assert_eq!(kept(&story), 0);
     let another_is_lost = format!("{prefix}11ms add 2 n1 ok 12ms\n{read}");
     assert_eq!(kept(&another_is_lost), 1, "the loss of 2 does not affect 1");
 }
@@ -95,11 +88,10 @@ fn a_forgiven_value_does_not_count_as_kept() {
 
 #[test]
 fn a_value_that_every_later_read_shows_is_stable_at_once() {
-    let outcomes = outcomes(
-        "10ms add 1 n0 ok 12ms
-         20ms read n1 ok 21ms [1]
-         30ms read n2 ok 31ms [1]",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 20ms read n1 ok 21ms [1]
+                 30ms read n2 ok 31ms [1]";
+    let outcomes = outcomes(story);
     assert_eq!(outcomes, "1 stable after 0 ms");
 }
 
@@ -125,12 +117,11 @@ fn the_stable_latency_ends_a_nanosecond_after_the_last_read_without_it_was_invok
 
 #[test]
 fn a_stable_value_is_stale_if_its_latency_is_above_zero() {
-    let figures = set_full(
-        "10ms add 1 n0 ok 12ms
-         11ms add 2 n0 ok 13ms
-         12.999999ms read n1 ok 14ms []
-         20ms read n1 ok 21ms [1 2]",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 11ms add 2 n0 ok 13ms
+                 12.999999ms read n1 ok 14ms []
+                 20ms read n1 ok 21ms [1 2]";
+    let figures = set_full(story);
     let stale: Vec<_> = figures.stale().cloned().collect();
     assert_eq!(figures.stable, [(Value::from(1), 1), (Value::from(2), 0)]);
     assert_eq!(stale, [(Value::from(1), 1)]);
@@ -156,14 +147,13 @@ fn a_value_is_known_by_its_acknowledgement_or_by_the_first_read_whichever_is_ear
 
 #[test]
 fn the_first_read_is_the_one_that_completes_first() {
-    let outcomes = outcomes(
-        "10ms add 1 n0 info 5.01s
-         11ms read n1 ok 18ms [1]
-         12ms read n2 ok 14ms [1]
-         13ms read n3 ok 16ms [1]
-         20ms read n4 ok 21ms []
-         30ms read n1 ok 31ms [1]",
-    );
+    let story = "10ms add 1 n0 info 5.01s
+                 11ms read n1 ok 18ms [1]
+                 12ms read n2 ok 14ms [1]
+                 13ms read n3 ok 16ms [1]
+                 20ms read n4 ok 21ms []
+                 30ms read n1 ok 31ms [1]";
+    let outcomes = outcomes(story);
     assert_eq!(outcomes, "1 stable after 6 ms");
 }
 
@@ -221,32 +211,27 @@ fn a_read_that_shows_a_value_before_its_add_was_invoked_does_not_count() {
                                10ms add 1 n0 ok 30ms
                                20ms read n1 ok 21ms []
                                25ms read n1 ok 26ms [1]";
-    assert_eq!(
-        outcomes(premature_and_absent),
-        "1 stable after 0 ms",
-        "it is known from 26 ms on, not from 6 ms"
-    );
+    let outcome = outcomes(premature_and_absent);
+    assert_eq!(outcome, "1 stable after 0 ms", "it is known from 26 ms on, not from 6 ms");
 }
 
 #[test]
 fn an_unanswered_read_is_ignored() {
-    let outcomes = outcomes(
-        "10ms add 1 n0 ok 12ms
-         20ms read n1 ok 21ms [1]
-         30ms read n1 fail 5.03s",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 20ms read n1 ok 21ms [1]
+                 30ms read n1 fail 5.03s";
+    let outcomes = outcomes(story);
     assert_eq!(outcomes, "1 stable after 0 ms");
 }
 
 #[test]
 fn final_reads_count_in_every_figure() {
-    let outcomes = outcomes(
-        "10ms add 1 n0 ok 12ms
-         20ms add 2 n0 ok 22ms
-         30s read n0 ok 30s [1] final
-         31s read n1 ok 31s [1 2] final
-         32s read n2 ok 32s [1] final",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 20ms add 2 n0 ok 22ms
+                 30s read n0 ok 30s [1] final
+                 31s read n1 ok 31s [1 2] final
+                 32s read n2 ok 32s [1] final";
+    let outcomes = outcomes(story);
     assert_eq!(outcomes, "1 stable after 0 ms, 2 lost");
 }
 
@@ -330,14 +315,13 @@ fn no_value_is_both_stable_and_lost() {
 
 #[test]
 fn attempts_count_all_adds_and_acknowledged_only_successful_ones() {
-    let figures = set_full(
-        "10ms add 1 n0 ok 12ms
-         20ms add 2 n0 ok 22ms
-         30ms add 3 n0 info 5.03s
-         40ms add 4 n0 fail 42ms
-         50ms add 5 n0 open 50ms
-         60ms read n0 ok 61ms [1 3]",
-    );
+    let story = "10ms add 1 n0 ok 12ms
+                 20ms add 2 n0 ok 22ms
+                 30ms add 3 n0 info 5.03s
+                 40ms add 4 n0 fail 42ms
+                 50ms add 5 n0 open 50ms
+                 60ms read n0 ok 61ms [1 3]";
+    let figures = set_full(story);
     assert_eq!((figures.attempts, figures.acknowledged), (5, 2));
 }
 

@@ -91,12 +91,8 @@ fn check_internal<'a>(history: &History<'a, Lists>, evidence: &mut Evidence<'a>)
         for step in transaction.steps {
             let index =
                 expected.iter().position(|expected| expected.key == step.key()).unwrap_or_else(|| {
-                    expected.push(ExpectedList {
-                        key: step.key(),
-                        prefix: None,
-                        appended: Vec::new(),
-                        was_null: false,
-                    });
+                    let key = step.key();
+                    expected.push(ExpectedList { key, prefix: None, appended: Vec::new(), was_null: false });
                     expected.len() - 1
                 });
             let ExpectedList { key, prefix, appended, was_null } = &mut expected[index];
@@ -252,10 +248,9 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             match read_list(read).last() {
                 None => link_to_next(read.txn, Dependency::Rw, 0),
                 Some(last) => {
-                    self.indexes
-                        .get(last)
-                        .into_iter()
-                        .for_each(|i| link_to_next(read.txn, Dependency::Rw, i + 1));
+                    if let Some(i) = self.indexes.get(last) {
+                        link_to_next(read.txn, Dependency::Rw, i + 1);
+                    }
                 }
             }
         }

@@ -40,13 +40,9 @@ impl<'de> Deserialize<'de> for NamedModel {
 
 impl Default for Config {
     fn default() -> Config {
-        Config {
-            load: Load::default(),
-            consistency_models: vec![Model::StrictSerializable],
-            key_count: 10,
-            max_txn_length: 4,
-            max_writes_per_key: 16,
-        }
+        let consistency_models = vec![Model::StrictSerializable];
+        let load = Load::default();
+        Config { load, consistency_models, key_count: 10, max_txn_length: 4, max_writes_per_key: 16 }
     }
 }
 

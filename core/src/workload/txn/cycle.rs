@@ -85,11 +85,9 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             Shape::Single => (Dependency::Rw, Dependency::Wr),
             Shape::Nonadjacent | Shape::G2 => (Dependency::Rw, Dependency::Rw),
         };
-        let filter = EdgeFilter {
-            max_dependency,
-            use_timelines: ordering != TxnOrdering::Data,
-            nonadjacent_rw: shape == Shape::Nonadjacent,
-        };
+        let use_timelines = ordering != TxnOrdering::Data;
+        let filter =
+            EdgeFilter { max_dependency, use_timelines, nonadjacent_rw: shape == Shape::Nonadjacent };
         let components = graph.components(filter);
         let mut component_sizes = vec![0; components.iter().max().map_or(0, |max| *max as usize + 1)];
         components.iter().for_each(|component| component_sizes[*component as usize] += 1);

@@ -25,12 +25,9 @@ struct ActiveKey {
 impl TxnKeyPool {
     pub(super) fn new(config: &Config) -> TxnKeyPool {
         let count = i64::from(config.key_count);
-        TxnKeyPool {
-            slots: (0..count).map(|key| ActiveKey { key, next_value: 1 }).collect(),
-            next_key: count,
-            max_writes: i64::from(config.max_writes_per_key),
-            max_steps: u64::from(config.max_txn_length),
-        }
+        let slots = (0..count).map(|key| ActiveKey { key, next_value: 1 }).collect();
+        let max_writes = i64::from(config.max_writes_per_key);
+        TxnKeyPool { slots, next_key: count, max_writes, max_steps: u64::from(config.max_txn_length) }
     }
 
     /// Returns the next transaction. Its values are not used again, even if the transaction fails.

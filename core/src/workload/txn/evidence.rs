@@ -136,10 +136,8 @@ impl<'a> Evidence<'a> {
     /// Finds responses that contain other steps than their requests.
     pub(super) fn check_response_steps<S: Store>(&mut self, history: &History<'a, S>) {
         for (txn, _) in history.txns.iter().enumerate().filter(|(_, txn)| txn.has_wrong_steps) {
-            let text = format!(
-                "the response to {} contains other steps than the request",
-                history.describe_transaction(txn)
-            );
+            let label = history.describe_transaction(txn);
+            let text = format!("the response to {label} contains other steps than the request");
             self.report(Kind::OtherSteps, &[txn], text);
         }
     }
@@ -171,11 +169,8 @@ impl<'a> Evidence<'a> {
             self.report_with(Kind::FutureRead, &txns[..1], text, S::FUTURE_READ_IN_ELLE);
         }
         if is_newest && !is_own && !write.is_last {
-            let text = format!(
-                "{}, but {} wrote the key again in the same transaction",
-                describe_read(),
-                describe(write.txn)
-            );
+            let (read, writer) = (describe_read(), describe(write.txn));
+            let text = format!("{read}, but {writer} wrote the key again in the same transaction");
             self.report(Kind::G1b, &txns, text);
         }
     }
@@ -199,10 +194,8 @@ impl<'a> Evidence<'a> {
         for (seen, txns) in updates.into_iter().filter(|(_, txns)| txns.len() > 1) {
             let seen = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
             let labels: Vec<String> = txns.iter().map(|txn| history.describe_transaction(*txn)).collect();
-            let text = format!(
-                "several transactions read key {name} as {seen} and then wrote it: {}",
-                labels.join("; ")
-            );
+            let labels = labels.join("; ");
+            let text = format!("several transactions read key {name} as {seen} and then wrote it: {labels}");
             self.report(Kind::LostUpdate, &txns, text);
         }
     }

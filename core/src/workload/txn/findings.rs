@@ -47,10 +47,8 @@ impl TxnFindings {
 
     /// Returns the anomalies that at least one of these models forbids.
     pub(super) fn forbidden(&self, models: &[Model]) -> Vec<&Anomaly> {
-        self.anomalies
-            .iter()
-            .filter(|anomaly| models.iter().any(|model| model.forbids(anomaly.kind)))
-            .collect()
+        let is_forbidden = |kind| models.iter().any(|model| model.forbids(kind));
+        self.anomalies.iter().filter(|anomaly| is_forbidden(anomaly.kind)).collect()
     }
 
     /// Returns the anomalies that a store with these models must not have, and those that no store should ever have.
@@ -93,11 +91,9 @@ fn describe_cycle<S: Store>(
     ordering: TxnOrdering,
 ) -> Vec<String> {
     let names: Vec<String> = (1..=cycle.steps.len()).map(|number| format!("T{number}")).collect();
-    let labels = cycle
-        .steps
-        .iter()
-        .zip(&names)
-        .map(|((txn, _), name)| format!("{name} ({})", history.describe_transaction(*txn)));
+    let named_steps = cycle.steps.iter().zip(&names);
+    let labels =
+        named_steps.map(|((txn, _), name)| format!("{name} ({})", history.describe_transaction(*txn)));
     let labels = labels.collect::<Vec<_>>().join(", ");
     let summary = match names.len() {
         2 => "each of these transactions must come before the other",

@@ -51,10 +51,8 @@ impl Timelines {
                 order.chunk_by(|a, b| group(*a) == group(*b)).map(<[usize]>::to_vec).collect()
             }
         };
-        let (mut positions, mut successors) = (
-            vec![TimelinePosition::default(); txn_ids.len()],
-            vec![TimelinePosition::default(); txn_ids.len()],
-        );
+        let mut positions = vec![TimelinePosition::default(); txn_ids.len()];
+        let mut successors = vec![TimelinePosition::default(); txn_ids.len()];
         for (line, members) in lines.iter().enumerate() {
             for (index, id) in members.iter().enumerate() {
                 positions[*id] = TimelinePosition { line, index };
@@ -145,10 +143,9 @@ impl<'a> Graph<'a> {
         let mut order: Vec<usize> = (0..self.links.len()).collect();
         order.sort_by_key(|txn| (components[*txn], *txn));
         let cyclic = order.chunk_by(|a, b| components[*a] == components[*b]);
-        let mut cyclic: Vec<Graph<'a>> = cyclic
-            .filter(|members| members.len() > 1)
-            .map(|members| self.subgraph(members, history, ordering))
-            .collect();
+        let cyclic = cyclic.filter(|members| members.len() > 1);
+        let mut cyclic: Vec<Graph<'a>> =
+            cyclic.map(|members| self.subgraph(members, history, ordering)).collect();
         sort::by_key(&mut cyclic, |component| component.txn_ids[0]);
         cyclic
     }
@@ -183,19 +180,14 @@ impl<'a> Graph<'a> {
             .collect();
         if filter.use_timelines {
             // Each position on a line is an extra vertex, with edges to the next position and to the transaction at this position.
-            let line_starts: Vec<usize> = self
-                .timelines
-                .lines
-                .iter()
-                .scan(states, |next, line| Some(std::mem::replace(next, *next + line.len())))
-                .collect();
+            let lines = self.timelines.lines.iter();
+            let line_starts =
+                lines.scan(states, |next, line| Some(std::mem::replace(next, *next + line.len())));
+            let line_starts: Vec<usize> = line_starts.collect();
             for (state, edges) in edges.iter_mut().enumerate() {
                 let after = self.timelines.first_successor(filter.txn(state));
-                edges.extend(
-                    after
-                        .filter(|from| from.index < self.timelines.lines[from.line].len())
-                        .map(|from| line_starts[from.line] + from.index),
-                );
+                let after = after.filter(|from| from.index < self.timelines.lines[from.line].len());
+                edges.extend(after.map(|from| line_starts[from.line] + from.index));
             }
             for line in &self.timelines.lines {
                 for (index, txn) in line.iter().enumerate() {

@@ -136,14 +136,7 @@ impl<'a, S: Store> Transaction<'a, S> {
         };
         let matches_request = steps.len() == requested.len()
             && steps.iter().zip(requested).all(|(step, requested)| step.asks_as(requested));
-        Transaction {
-            client: entry.client,
-            node: entry.node,
-            invoked: entry.invoked,
-            completed: entry.completed,
-            status,
-            steps,
-            has_wrong_steps: !matches_request,
-        }
+        let (client, node, invoked, completed) = (entry.client, entry.node, entry.invoked, entry.completed);
+        Transaction { client, node, invoked, completed, status, steps, has_wrong_steps: !matches_request }
     }
 }

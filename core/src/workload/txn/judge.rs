@@ -150,13 +150,10 @@ fn rows<S: Store>(
     latencies: &Times,
 ) -> Vec<(&'static str, String)> {
     let count = |status| history.txns.iter().filter(|txn| txn.status == status).count();
-    let txns = format!(
-        "{} requested: {} acknowledged, {} failed, {} with unknown outcome",
-        history.txns.len(),
-        count(TxnStatus::Ok),
-        count(TxnStatus::Fail),
-        count(TxnStatus::Info)
-    );
+    let requested = history.txns.len();
+    let [ok, failed, unknown] = [TxnStatus::Ok, TxnStatus::Fail, TxnStatus::Info].map(count);
+    let txns =
+        format!("{requested} requested: {ok} acknowledged, {failed} failed, {unknown} with unknown outcome");
     let anomalies: Vec<String> =
         count_by_kind(violations).into_iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
     let anomalies = if anomalies.is_empty() { "none".to_owned() } else { anomalies.join(", ") };

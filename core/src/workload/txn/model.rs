@@ -295,10 +295,8 @@ mod tests {
         check(&[SnapshotIsolation], &[UNCOMMITTED, COMMITTED, SNAPSHOT]);
         let serializable = [UNCOMMITTED, COMMITTED, SNAPSHOT, "G2-item"].join(" ");
         check(&[Serializable], &[&serializable]);
-        let cycle_names = |ordering: &str| {
-            ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"]
-                .map(|name| format!("{name}-{ordering}"))
-        };
+        let shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"];
+        let cycle_names = |ordering: &str| shapes.map(|name| format!("{name}-{ordering}"));
         let (process, realtime) = (cycle_names("process").join(" "), cycle_names("realtime").join(" "));
         check(&[StrongSessionSerializable], &[&serializable, &process]);
         check(&[StrictSerializable], &[&serializable, &process, &realtime]);
@@ -325,10 +323,8 @@ mod tests {
         ] {
             assert_eq!(weakest(kind), expected, "{kind}");
         }
-        assert_eq!(
-            violated_models(&[Kind::Cycle(Data, G2)]).1,
-            ["serializable", "strong-serializable", "strong-session-serializable"]
-        );
+        let expected = ["serializable", "strong-serializable", "strong-session-serializable"];
+        assert_eq!(violated_models(&[Kind::Cycle(Data, G2)]).1, expected);
         assert_eq!(violated_models(&[]), (vec![], vec![]));
     }
 
@@ -354,9 +350,7 @@ mod tests {
         assert_eq!(required_ordering(&[StrictSerializable]), Realtime);
         assert_eq!(required_ordering(&[StrongSessionSerializable, Serializable]), Process);
         assert_eq!(required_ordering(&[Serializable]), Data);
-        assert!(
-            ALL.windows(2).all(|pair| pair[0] < pair[1]),
-            "ALL has each model once, in the order of the enum"
-        );
+        let is_ascending = ALL.windows(2).all(|pair| pair[0] < pair[1]);
+        assert!(is_ascending, "ALL has each model once, in the order of the enum");
     }
 }

@@ -85,12 +85,10 @@ fn check_internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<
                 };
             if previous != seen.as_ref() {
                 let display = |value: Option<&Value>| value.map_or("null".to_owned(), Value::to_string);
-                let text = format!(
-                    "{} read key {key} as {}, but its own earlier step left {} there",
-                    history.describe_transaction(txn),
-                    display(seen.as_ref()),
-                    display(previous)
-                );
+                let label = history.describe_transaction(txn);
+                let (read, left) = (display(seen.as_ref()), display(previous));
+                let text =
+                    format!("{label} read key {key} as {read}, but its own earlier step left {left} there");
                 // Elle takes a read of null for no information.
                 let in_elle = if previous.is_none() { InElle::Missed } else { InElle::Reported };
                 evidence.report_with(Kind::Internal, &[txn], text, in_elle);
@@ -204,12 +202,10 @@ impl<'a> RegisterVersions<'a, '_> {
                 format!("{}, before {}", describe_use(*ended, older), describe_use(*began, newer))
             };
         let versions: Vec<String> = pairs.iter().map(|pair| pair.older.to_string()).collect();
-        let text = format!(
-            "key {} went from {} and back, but each value was written only once: {}",
-            self.name,
-            versions.join(" to "),
-            pairs.iter().map(describe).collect::<Vec<_>>().join("; ")
-        );
+        let proofs = pairs.iter().map(describe).collect::<Vec<_>>().join("; ");
+        let (key, path) = (&self.name, versions.join(" to "));
+        let text =
+            format!("key {key} went from {path} and back, but each value was written only once: {proofs}");
         let txns = pairs.iter().flat_map(|pair| [pair.proof.ended, pair.proof.began]);
         let txns: IndexSet<usize, BuildWordHasher> = txns.collect();
         evidence.report(Kind::CyclicVersions, &txns.into_iter().collect::<Vec<usize>>(), text);

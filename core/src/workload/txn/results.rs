@@ -87,10 +87,8 @@ impl<S: Store> Figures<S> {
             anomaly_types.sort_unstable();
             ElleFigures { anomaly_types, anomalies, not, also_not }
         });
-        let strict = StrictTxnFigures {
-            counts: count_by_kind(violations),
-            anomalies: examples(history, violations, |anomaly| Some(anomaly.kind.to_string())),
-        };
+        let anomalies = examples(history, violations, |anomaly| Some(anomaly.kind.to_string()));
+        let strict = StrictTxnFigures { counts: count_by_kind(violations), anomalies };
         Figures { valid: maelstrom.into(), found, strict }
     }
 }
@@ -133,9 +131,6 @@ fn examples<S: Store>(
         told: anomaly.description.clone(),
     };
     let kinds = anomalies.chunk_by(|a, b| a.kind == b.kind);
-    kinds
-        .filter_map(|anomalies| {
-            Some((name(anomalies[0])?, anomalies.iter().take(MAX_LISTED_ANOMALIES).map(example).collect()))
-        })
-        .collect()
+    let listed = |anomalies: &[&Anomaly]| anomalies.iter().take(MAX_LISTED_ANOMALIES).map(example).collect();
+    kinds.filter_map(|anomalies| Some((name(anomalies[0])?, listed(anomalies)))).collect()
 }

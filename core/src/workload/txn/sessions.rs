@@ -39,12 +39,9 @@ pub(super) fn session_pairs<'a>(
                 && ended < txn(newer).invoked
             {
                 let proof = OrderProof { ended: older.txn, began: newer.txn };
-                pairs.push(OrderedPair {
-                    older: older.value,
-                    newer: newer.value,
-                    newer_writer: newer.writer,
-                    proof,
-                });
+                let pair =
+                    OrderedPair { older: older.value, newer: newer.value, newer_writer: newer.writer, proof };
+                pairs.push(pair);
             }
             last_answered = txn(newer).ended().map(|ended| (newer, ended)).or(last_answered);
         }
@@ -62,10 +59,8 @@ pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPai
         let mut path: Vec<&OrderedPair<'a>> = Vec::new();
         let mut on_path: IndexMap<&Value, usize, BuildWordHasher> = IndexMap::from_iter([(*start, 0)]);
         while let Some((version, next_edge)) = on_path.last_mut() {
-            let next = successors
-                .get(*version)
-                .and_then(|pairs| pairs.get(*next_edge))
-                .filter(|_| !done.contains(*version));
+            let next = successors.get(*version).and_then(|pairs| pairs.get(*next_edge));
+            let next = next.filter(|_| !done.contains(*version));
             let Some(pair) = next else {
                 done.insert(*version);
                 on_path.pop();

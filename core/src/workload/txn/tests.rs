@@ -130,17 +130,13 @@ fn aborted_intermediate_and_future_reads_fail() {
         1 11 20 ok [["r",1,1]]
         1 21 30 ok [["r",2,null]]"#;
     assert_eq!(judge_registers(text), both_fail("G1a"));
-    assert_eq!(
-        judge_lists(&text.replace("w", "append").replace(",1]]\n        1 21", ",[1]]]\n        1 21")),
-        both_fail("G1a")
-    );
+    let with_lists = text.replace("w", "append").replace(",1]]\n        1 21", ",[1]]]\n        1 21");
+    assert_eq!(judge_lists(&with_lists), both_fail("G1a"));
     let text = r#"0 0 10 ok [["append",1,1],["append",1,2]]
         1 11 20 ok [["r",1,[1]]]"#;
     assert_eq!(judge_lists(text), both_fail("G-single-item G1b"));
-    assert_eq!(
-        judge_registers("0 0 10 ok [[\"w\",1,1],[\"w\",1,2]]\n1 11 20 ok [[\"r\",1,1]]"),
-        both_fail("G1b")
-    );
+    let verdicts = judge_registers("0 0 10 ok [[\"w\",1,1],[\"w\",1,2]]\n1 11 20 ok [[\"r\",1,1]]");
+    assert_eq!(verdicts, both_fail("G1b"));
     let text = r#"0 0 10 ok [["append",1,1]]
         1 11 20 ok [["r",1,[1,2]],["append",1,2]]"#;
     assert_eq!(judge_lists(text), both_fail("future-read"));
@@ -151,16 +147,11 @@ fn lists_show_in_which_order_they_were_written() {
     let appends = "0 0 10 ok [[\"append\",1,1]]\n1 0 10 ok [[\"append\",1,2]]\n";
     let read = |list: &str| format!("2 11 20 ok [[\"r\",1,{list}]]\n");
     assert_eq!(judge_lists(&[appends, &read("[1,2]")].concat()), "pass | pass");
-    assert_eq!(
-        judge_lists(&[appends, &read("[1,2,1]")].concat()).split(" | ").next().unwrap(),
-        "fail G-single-item G0 duplicate-elements"
-    );
+    let verdicts = judge_lists(&[appends, &read("[1,2,1]")].concat());
+    assert_eq!(verdicts.split(" | ").next().unwrap(), "fail G-single-item G0 duplicate-elements");
     let both = [appends, &read("[1,2]"), &read("[2,1]")].concat();
-    assert!(
-        judge_lists(&both).starts_with("fail G") && judge_lists(&both).contains("incompatible-order"),
-        "{}",
-        judge_lists(&both)
-    );
+    let verdicts = judge_lists(&both);
+    assert!(verdicts.starts_with("fail G") && verdicts.contains("incompatible-order"), "{verdicts}");
     let text = r#"0 0 10 fail [["append",1,1]]
         1 11 20 info [["append",1,2]]
         2 21 30 ok [["append",1,3]]
@@ -236,10 +227,8 @@ fn stale_reads_fail_only_in_real_time_or_session_models() {
 #[test]
 fn the_strict_verdict_catches_anomalies_that_elle_misses() {
     assert_eq!(judge_lists("0 0 10 ok [[\"r\",1,[7]]]"), "unknown empty-transaction-graph | fail invented");
-    assert_eq!(
-        judge_registers("0 0 10 ok [[\"r\",1,7]]\n0 11 12 ok [[\"r\",2,null]]"),
-        "pass | fail invented"
-    );
+    let verdicts = judge_registers("0 0 10 ok [[\"r\",1,7]]\n0 11 12 ok [[\"r\",2,null]]");
+    assert_eq!(verdicts, "pass | fail invented");
     // Elle does not know the order of blind writes.
     let stale = r#"0 0 10 ok [["w",1,1]]
         0 11 20 ok [["w",1,2]]
@@ -378,10 +367,8 @@ fn a_value_of_a_failed_transaction_can_also_be_an_intermediate_one() {
 #[test]
 fn a_default_for_a_key_that_was_never_written_is_explained() {
     let problem = |value: &str| {
-        let judged = judge_with::<Registers>(
-            Model::ReadUncommitted,
-            &format!("0 0 10 ok [[\"r\",6,{value}]]\n0 11 12 ok [[\"w\",6,8]]"),
-        );
+        let story = format!("0 0 10 ok [[\"r\",6,{value}]]\n0 11 12 ok [[\"w\",6,8]]");
+        let judged = judge_with::<Registers>(Model::ReadUncommitted, &story);
         judged.problems[0].text.clone()
     };
     let cause = "no client wrote it";

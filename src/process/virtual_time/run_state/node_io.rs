@@ -207,10 +207,8 @@ impl ExternalNode {
         warnings.into_iter().for_each(|(kind, text)| shared.report_violation(me, now, kind, text));
         let client = if let Address::Client(client) = src { Some(client) } else { None };
         if let Some(client) = client.filter(|client| !shared.open_requests.is_connected(*client)) {
-            let text = format!(
-                "sends a message with src {client}, but there is no such client: {}",
-                shorten_line(line)
-            );
+            let excerpt = shorten_line(line);
+            let text = format!("sends a message with src {client}, but there is no such client: {excerpt}");
             return shared.report_violation(me, now, "wrong src", text);
         }
         match dest {

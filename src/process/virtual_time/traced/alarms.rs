@@ -202,11 +202,8 @@ impl Alarms {
                 const SIGNALS: [i32; 3] = [14, 26, 27];
                 const SI_KERNEL: i32 = 128;
                 let signal = SIGNALS[number as usize];
-                Expiry::Signal {
-                    signal,
-                    recipient: Recipient::Process,
-                    info: siginfo(signal, SI_KERNEL, 0, 0),
-                }
+                let info = siginfo(signal, SI_KERNEL, 0, 0);
+                Expiry::Signal { signal, recipient: Recipient::Process, info }
             }
             KernelTimer::Created(id) => match self.created.get(&id) {
                 Some(PosixTimer { signal, value, recipient: Some(recipient), .. }) => {
@@ -245,10 +242,8 @@ impl Alarms {
     }
 
     fn remaining(&self, timer: KernelTimer, now: u64) -> TimerSpec {
-        self.armed.get(&timer).map_or(TimerSpec::default(), |armed| TimerSpec {
-            value: armed.deadline.saturating_sub(now).max(1),
-            interval: armed.interval,
-        })
+        let Some(armed) = self.armed.get(&timer) else { return TimerSpec::default() };
+        TimerSpec { value: armed.deadline.saturating_sub(now).max(1), interval: armed.interval }
     }
 }
 

@@ -252,10 +252,8 @@ impl Syscall {
     }
 
     pub(super) fn may_block(&self) -> bool {
-        self.is_read()
-            || POLLS.contains(&self.number)
-            || WAITS.contains(&self.number)
-            || self.number == libc::SYS_write
+        let number = self.number;
+        self.is_read() || POLLS.contains(&number) || WAITS.contains(&number) || number == libc::SYS_write
     }
 
     pub(super) fn is_sleep(&self) -> bool {
@@ -337,10 +335,8 @@ impl Syscall {
             libc::SYS_futex => (-libc::ETIMEDOUT).into(),
             libc::SYS_select | libc::SYS_pselect6 => {
                 let empty_set = vec![0; (self.arguments[0] as u32).div_ceil(8) as usize];
-                self.arguments[1..4]
-                    .iter()
-                    .filter(|set| **set != 0)
-                    .for_each(|set| _ = memory.write(*set, &empty_set));
+                let sets = self.arguments[1..4].iter().filter(|set| **set != 0);
+                sets.for_each(|set| _ = memory.write(*set, &empty_set));
                 0
             }
             number if self.is_sleep() || POLLS.contains(&number) => 0,

@@ -35,10 +35,8 @@ impl ElfImage {
         let find_table = |tag: u64| {
             let entries = (0..).map(|index| dynamic + 16 * index);
             let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
-            Some(
-                self.read_u64(entries.find(|offset| self.read_u64(*offset) == Some(tag))? + 8)?
-                    .wrapping_sub(base),
-            )
+            let entry = entries.find(|offset| self.read_u64(*offset) == Some(tag))?;
+            Some(self.read_u64(entry + 8)?.wrapping_sub(base))
         };
         let (strings, symbols) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
         // The string table follows the symbol table.

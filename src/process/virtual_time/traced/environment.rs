@@ -126,12 +126,8 @@ impl VirtualEnvironment {
     /// Creates the environment of a child process that the program has started.
     pub(super) fn for_child(&self, pid: i32, number: u64) -> io::Result<VirtualEnvironment> {
         let rng = self.incarnation.key().with(3).with(number).stream();
-        Ok(VirtualEnvironment {
-            number,
-            rng,
-            alarms: Alarms::default(),
-            ..self.for_fork(pid, self.incarnation)?
-        })
+        let forked = self.for_fork(pid, self.incarnation)?;
+        Ok(VirtualEnvironment { number, rng, alarms: Alarms::default(), ..forked })
     }
 
     /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
@@ -245,11 +241,10 @@ impl VirtualEnvironment {
 
     /// Returns whether a call may return random numbers that depend on the seed.
     pub(super) fn draws_random(&self, call: &Syscall) -> bool {
+        let is_random =
+            |name: &str| name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/");
         call.returns_random()
-            || (call.is_read()
-                && self.file_name(call.arguments[0]).is_some_and(|name| {
-                    name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/")
-                }))
+            || (call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name)))
     }
 
     /// Carries out a read of /dev/urandom or /dev/random, and returns its result.

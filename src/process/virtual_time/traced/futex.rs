@@ -213,10 +213,8 @@ mod tests {
         let mut futexes = futexes(&[1, 2, 3]);
         futexes.add(4, SECOND, 0, MATCH_ANY);
         assert_eq!((futexes.wake(FIRST, 1, MATCH_ANY), futexes.requeue(FIRST, 1, SECOND)), (vec![1], 1));
-        assert_eq!(
-            (futexes.wake(FIRST, 9, MATCH_ANY), futexes.wake(SECOND, 9, MATCH_ANY)),
-            (vec![3], vec![4, 2])
-        );
+        let woken = (futexes.wake(FIRST, 9, MATCH_ANY), futexes.wake(SECOND, 9, MATCH_ANY));
+        assert_eq!(woken, (vec![3], vec![4, 2]));
     }
 
     #[test]

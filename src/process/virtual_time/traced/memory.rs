@@ -35,13 +35,8 @@ impl Memory {
     }
 
     pub(super) fn read_words(&self, address: u64, count: usize) -> io::Result<Vec<u64>> {
-        Ok(self
-            .read(address, 8 * count)?
-            .as_chunks()
-            .0
-            .iter()
-            .map(|word| u64::from_le_bytes(*word))
-            .collect())
+        let bytes = self.read(address, 8 * count)?;
+        Ok(bytes.as_chunks().0.iter().map(|word| u64::from_le_bytes(*word)).collect())
     }
 
     /// Reads an array of `struct iovec`: the address and the length of each buffer.

@@ -90,14 +90,8 @@ pub(super) enum Action {
 impl Scheduler {
     /// Adds a thread, which is ready.
     pub(super) fn add(&mut self, tracee: Tracee, pid: i32) {
-        let thread = Thread {
-            tracee,
-            pid,
-            pending: None,
-            stops_at_call: false,
-            polls: PollHistory::default(),
-            wait: None,
-        };
+        let polls = PollHistory::default();
+        let thread = Thread { tracee, pid, pending: None, stops_at_call: false, polls, wait: None };
         self.threads.insert(self.next_id, thread);
         self.ready.push_back((self.next_id, Action::Continue));
         self.next_id += 1;

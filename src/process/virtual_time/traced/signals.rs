@@ -36,12 +36,8 @@ impl Signals {
             let set = start.and_then(|start| status[start + name.len()..].lines().next());
             set.and_then(|set| u64::from_str_radix(set.trim(), 16).ok()).unwrap_or_default()
         };
-        Signals {
-            pending: set("SigPnd:") | set("ShdPnd:"),
-            blocked: set("SigBlk:"),
-            ignored: set("SigIgn:"),
-            caught: set("SigCgt:"),
-        }
+        let pending = set("SigPnd:") | set("ShdPnd:");
+        Signals { pending, blocked: set("SigBlk:"), ignored: set("SigIgn:"), caught: set("SigCgt:") }
     }
 
     pub(super) fn has_pending(self) -> bool {

@@ -155,11 +155,8 @@ impl SocketTable {
                 // If the program has closed the socket with unread datagrams, the first read would only report that.
                 _ = end.take_error();
                 while let Ok(length @ 1..) = end.read(&mut buffer) {
-                    self.unrouted.push_back(Packet::datagram(
-                        socket.local,
-                        remote,
-                        buffer[..length].to_vec(),
-                    ));
+                    let packet = Packet::datagram(socket.local, remote, buffer[..length].to_vec());
+                    self.unrouted.push_back(packet);
                 }
             }
             let is_closed = events.contains(PollFlags::HUP);

@@ -245,11 +245,8 @@ impl StoppedBeforeCall {
     /// Takes a thread that is stopped at the entry of a system call.
     pub(super) fn new(tracee: Tracee) -> Option<StoppedBeforeCall> {
         let registers = tracee.registers()?;
-        Some(StoppedBeforeCall {
-            tracee,
-            call: Syscall::from_registers(&registers),
-            registers: rewound(registers),
-        })
+        let call = Syscall::from_registers(&registers);
+        Some(StoppedBeforeCall { tracee, call, registers: rewound(registers) })
     }
 
     /// Makes the thread execute another system call.

@@ -125,11 +125,8 @@ impl Ptracer {
                 return Progress::Ended;
             }
             let Some((id, action)) = self.current.take().or_else(|| self.next_turn()) else {
-                return if self.fork_point.is_some_and(|point| point.is_reached) {
-                    Progress::AtForkPoint
-                } else {
-                    Progress::Idle
-                };
+                let is_at_fork_point = self.fork_point.is_some_and(|point| point.is_reached);
+                return if is_at_fork_point { Progress::AtForkPoint } else { Progress::Idle };
             };
             let next = self.perform(id, action);
             self.current = (next != Action::Switch).then_some((id, next));

@@ -77,10 +77,8 @@ impl WatchedWait {
         let (is_long, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
         if is_long && self.was_signalled && state_of(thread) != 'R' {
             // The kernel reports an exit or an exec only after the other threads of the process have been reaped.
-            let zombies = threads(thread)
-                .into_iter()
-                .skip(1)
-                .filter(|other| *other != thread && state_of(*other) == 'Z');
+            let others = threads(thread).into_iter().skip(1);
+            let zombies = others.filter(|other| *other != thread && state_of(*other) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());
         } else if is_long {
             _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);

@@ -6,12 +6,10 @@ use super::*;
 fn missing_values_are_pulled_from_one_peer_after_another() {
     let mut leaf = node(2);
     let digest = || Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) };
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         SetTimer(Pull, 200ms)
-    "#]],
-        &deliver(&mut leaf, 0, digest()),
-    );
+    "#]];
+    check(&expected, &deliver(&mut leaf, 0, digest()));
     check(&expect![[r#""#]], &deliver(&mut leaf, 3, digest()));
     expect![[r#"
         Pull
@@ -34,23 +32,19 @@ fn missing_values_are_pulled_from_one_peer_after_another() {
     .assert_eq(&elapse(&mut leaf, 1_000));
     let answer =
         Relayed { answer: Some(0), data: vec![Batch { hops: None, ..batch(3, 0, 30..31) }], ..report(0, 1) };
-    check(
-        &expect![[r#"
-            Emit(Repaired { value: 30 })
-            SetTimer(Ack(n3), 2s)
-            CancelTimer(Pull)
-            n1 <- {"disk":2369787263975613,"hub":1,"count":1,"have":[[3,9,1]],"clock":"1.2s"}
-            SetTimer(Overdue, 730ms)
-        "#]],
-        &deliver(&mut leaf, 3, answer),
-    );
+    let expected = expect![[r#"
+        Emit(Repaired { value: 30 })
+        SetTimer(Ack(n3), 2s)
+        CancelTimer(Pull)
+        n1 <- {"disk":2369787263975613,"hub":1,"count":1,"have":[[3,9,1]],"clock":"1.2s"}
+        SetTimer(Overdue, 730ms)
+    "#]];
+    check(&expected, &deliver(&mut leaf, 3, answer));
     let mut leaf = node(2);
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         SetTimer(Pull, 200ms)
-    "#]],
-        &deliver(&mut leaf, 0, report(0, 1)),
-    );
+    "#]];
+    check(&expected, &deliver(&mut leaf, 0, report(0, 1)));
     expect![[r#"
         Pull
         SetTimer(Pull, 1s)
@@ -83,14 +77,12 @@ fn a_query_is_answered_at_once_with_all_missing_values() {
     hub.request(broadcast(2));
     let own_disk = hub.node().disk;
     let query = Relayed { have: vec![(NodeId(0), own_disk, 1)], want: Some(5), ..report(0, 1) };
-    check(
-        &expect![[r#"
-            CancelTimer(Patience(n2))
-            n2 <- {"disk":7591801269723121,"hub":0,"count":2,"data":[{"node":0,"disk":7591801269723121,"start":1,"messages":[2]}],"answer":5}
-            SetTimer(Patience(n2), 3.09s)
-        "#]],
-        &deliver(&mut hub, 2, query),
-    );
+    let expected = expect![[r#"
+        CancelTimer(Patience(n2))
+        n2 <- {"disk":7591801269723121,"hub":0,"count":2,"data":[{"node":0,"disk":7591801269723121,"start":1,"messages":[2]}],"answer":5}
+        SetTimer(Patience(n2), 3.09s)
+    "#]];
+    check(&expected, &deliver(&mut hub, 2, query));
 }
 
 // ---- suspected peers
@@ -119,16 +111,14 @@ fn a_suspect_is_probed_until_it_answers_a_query() {
     assert!(leaf.node().suspects(HUB), "the answer is to a query from before the suspicion");
     let effects = deliver(&mut leaf, 0, Relayed { answer: Some(first_id), ..report(0, 0) });
     assert!(!leaf.node().suspects(HUB) && leaf.node().hub == HUB);
-    check(
-        &expect![[r#"
-            CancelTimer(Patience(n0))
-            CancelTimer(Probe(n0))
-            n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":1,"disk":8291029656185729,"start":0,"hops":1,"messages":[1]}],"want":3184763338190989,"clock":"8s"}
-            SetTimer(Patience(n0), 650ms)
-            SetTimer(Overdue, 730ms)
-        "#]],
-        &effects,
-    );
+    let expected = expect![[r#"
+        CancelTimer(Patience(n0))
+        CancelTimer(Probe(n0))
+        n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":1,"disk":8291029656185729,"start":0,"hops":1,"messages":[1]}],"want":3184763338190989,"clock":"8s"}
+        SetTimer(Patience(n0), 650ms)
+        SetTimer(Overdue, 730ms)
+    "#]];
+    check(&expected, &effects);
 }
 
 // ---- late acknowledgements
@@ -137,13 +127,10 @@ fn a_suspect_is_probed_until_it_answers_a_query() {
 fn values_with_an_overdue_ack_go_to_the_fallback_once() {
     let mut leaf = node(3);
     leaf.request(broadcast(1));
-    let flush = Relayed {
-        have: vec![(NodeId(3), leaf.node().disk, 1)],
-        data: vec![batch(4, 0, 40..41)],
-        flush: Some(Span::from_millis(440)),
-        echo: Some((Time::ZERO, Span::ZERO)),
-        ..report(0, 2)
-    };
+    let have = vec![(NodeId(3), leaf.node().disk, 1)];
+    let data = vec![batch(4, 0, 40..41)];
+    let echo = Some((Time::ZERO, Span::ZERO));
+    let flush = Relayed { have, data, flush: Some(Span::from_millis(440)), echo, ..report(0, 2) };
     leaf.elapse(Span::from_millis(200));
     deliver(&mut leaf, 0, flush);
     leaf.request(broadcast(2));
@@ -165,50 +152,42 @@ fn values_with_an_overdue_ack_go_to_the_fallback_once() {
 fn the_fallback_forwards_values_to_the_hub_and_sends_no_ack() {
     let mut fallback = node(1);
     let data = vec![batch(3, 0, 30..31)];
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Emit(Delivered { value: 30, hops: 1 })
         n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":3,"disk":9,"start":0,"hops":2,"messages":[30]}],"clock":"0s"}
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
-    "#]],
-        &deliver(&mut fallback, 3, Relayed { data, ..report(0, 1) }),
-    );
+    "#]];
+    check(&expected, &deliver(&mut fallback, 3, Relayed { data, ..report(0, 1) }));
     deliver(&mut fallback, 0, Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) });
     expect![[r#""#]].assert_eq(&elapse(&mut fallback, 3_000));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         n0 <- {"disk":8291029656185729,"hub":0,"count":1,"data":[{"node":3,"disk":9,"start":0,"hops":2,"messages":[30]}],"clock":"3s"}
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
-    "#]],
-        &deliver(&mut fallback, 0, disk_report(10, 0, 0)),
-    );
+    "#]];
+    check(&expected, &deliver(&mut fallback, 0, disk_report(10, 0, 0)));
 }
 
 #[test]
 fn a_digest_from_an_unrelated_peer_is_not_acknowledged() {
     let mut leaf = node(2);
-    deliver(
-        &mut leaf,
-        0,
-        Relayed { data: vec![batch(3, 0, 30..31)], flush: Some(Span::from_millis(1)), ..report(0, 1) },
-    );
+    let flush =
+        Relayed { data: vec![batch(3, 0, 30..31)], flush: Some(Span::from_millis(1)), ..report(0, 1) };
+    deliver(&mut leaf, 0, flush);
     leaf.elapse(Span::from_secs(3));
     check(&expect![[""]], &deliver(&mut leaf, 4, Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) }));
     let data = vec![batch(4, 0, 40..41)];
     let from_a_root = Relayed { data, flush: Some(Span::from_millis(440)), ..report(1, 2) };
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Emit(Delivered { value: 40, hops: 1 })
         SetTimer(Ack(n1), 2s)
         SetTimer(Pull, 200ms)
         n0 <- {"disk":2369787263975613,"hub":0,"count":2,"have":[[4,9,1]],"clock":"3s"}
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 290ms)
-    "#]],
-        &deliver(&mut leaf, 1, from_a_root),
-    );
+    "#]];
+    check(&expected, &deliver(&mut leaf, 1, from_a_root));
 }
 
 // ---- missing messages
@@ -266,10 +245,8 @@ fn only_messages_of_the_hub_restart_the_silence_timeout() {
     };
     assert!(!resets_timeout(deliver(&mut leaf, 3, report(0, 0))));
     assert!(resets_timeout(deliver(&mut leaf, 0, report(0, 0))));
-    assert!(
-        resets_timeout(deliver(&mut node(0), 3, report(0, 0))),
-        "without a hub, any message restarts the timeout"
-    );
+    let effects = deliver(&mut node(0), 3, report(0, 0));
+    assert!(resets_timeout(effects), "without a hub, any message restarts the timeout");
 }
 
 #[test]

@@ -25,11 +25,8 @@ fn large_batches_are_split_at_the_size_limit() {
         .collect();
     assert_eq!(flushes, [vec![2], vec![2], vec![]], "the first value was sent at once");
     let query = |have| Relayed { have, want: Some(5), ..disk_report(11, 0, 0) };
-    assert_eq!(
-        value_counts(&deliver(&mut hub, 2, query(vec![]))),
-        [2],
-        "only two values fit into the answer"
-    );
+    let effects = deliver(&mut hub, 2, query(vec![]));
+    assert_eq!(value_counts(&effects), [2], "only two values fit into the answer");
     let own_disk = hub.node().disk;
     assert_eq!(value_counts(&deliver(&mut hub, 2, query(vec![(HUB, own_disk, 2)]))), [2]);
 }
@@ -38,12 +35,10 @@ fn large_batches_are_split_at_the_size_limit() {
 fn statistics_count_messages_for_each_broadcast() {
     let mut leaf = node(2);
     leaf.request(broadcast(1));
-    check(
-        &expect![[r#"
+    let expected = expect![[r#"
         Reply(Call(1), GossipStatsOk { broadcasts_received: 1, gossip_messages_sent: 1, messages_per_op: 1, unique_messages: 1 })
-    "#]],
-        &leaf.request(Request::GossipStats),
-    );
+    "#]];
+    check(&expected, &leaf.request(Request::GossipStats));
 }
 
 #[test]

@@ -26,19 +26,17 @@ fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span
     let faults: Vec<Fault> =
         nemesis.draw(seed, storm_length, &Members::all(nodes).without(&NodeSet::default()), Profile::Ideal);
     let latency = Latency::Uniform { min: Span::from_nanos(1), max: Span::from_millis(2 * latency + 1) };
-    let mut sim = Sim::new(
-        Setup {
-            network: NetworkConfig { latency, ..NetworkConfig::default() },
-            profile: if seed.is_multiple_of(2) { Profile::Ideal } else { Profile::Maelstrom },
-            faults,
-            operations: (0..100).map(broadcast).filter(|operation| operation.at < Time::ZERO + end).collect(),
-            workers: 100,
-            storm_end: Time::ZERO + storm_length,
-            end: Time::ZERO + end,
-            ..Setup::<Relay>::new(seed, nodes, Config::default())
-        },
-        (),
-    );
+    let setup = Setup {
+        network: NetworkConfig { latency, ..NetworkConfig::default() },
+        profile: if seed.is_multiple_of(2) { Profile::Ideal } else { Profile::Maelstrom },
+        faults,
+        operations: (0..100).map(broadcast).filter(|operation| operation.at < Time::ZERO + end).collect(),
+        workers: 100,
+        storm_end: Time::ZERO + storm_length,
+        end: Time::ZERO + end,
+        ..Setup::<Relay>::new(seed, nodes, Config::default())
+    };
+    let mut sim = Sim::new(setup, ());
     assert_eq!(sim.run(), RunOutcome::Done);
     sim
 }

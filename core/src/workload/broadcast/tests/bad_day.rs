@@ -61,8 +61,7 @@ fn problems_are_listed_worst_first() {
         Some(value) => format!("{} (the story of {value})", problem.text),
         None => problem.text.clone(),
     });
-    assert_lines(
-        &expect![[r#"
+    let expected = expect![[r#"
         value 3 was acknowledged, but is not in the final read of n1; it never arrived there (the story of 3)
         value 4 was acknowledged, but is not in the final read of n2; it had arrived there earlier (the story of 4)
         value 10 was acknowledged, but is not in the final read of n1; it never arrived there (the story of 10)
@@ -70,9 +69,8 @@ fn problems_are_listed_worst_first() {
         a read of n1 shows value 4 twice
         a read of n0 shows value 4 twice
         a read of n3 shows value 99, which no client sent
-    "#]],
-        problems,
-    );
+    "#]];
+    assert_lines(&expected, problems);
 }
 
 #[test]
@@ -81,79 +79,75 @@ fn metrics_match_the_declared_names_and_order() {
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     let declared = Broadcast::METRICS.iter().filter(|figure| figure.unit != Unit::Within);
     assert_eq!(names, declared.map(|figure| figure.name).collect::<Vec<_>>());
-    assert_lines(
-        &expect![[r#"
-            time_to_all_p50 never
-            time_to_all_p95 never
-            time_to_all_p99 never
-            time_to_all_p999 never
-            time_to_all_max never
-            asked_to_all_p50 never
-            asked_to_all_p95 never
-            asked_to_all_p99 never
-            asked_to_all_p999 never
-            asked_to_all_max never
-            elapsed_to_all_p50 never
-            elapsed_to_all_p95 never
-            elapsed_to_all_p99 never
-            elapsed_to_all_p999 never
-            elapsed_to_all_max never
-            idle_messages none
-            idle_rate none
-            attempts 13
-            acknowledged 8
-            lost 3
-            forgiven 1
-            kept 0
-            stable 6
-            stale 4
-            never_read 5
-            duplicated 2
-            stable_latency_p0 0s
-            stable_latency_p50 50ms
-            stable_latency_p95 29.964s
-            stable_latency_p99 29.964s
-            stable_latency_max 29.964s
-            spread_to_50 5ms
-            spread_to_95 never
-            spread_to_99 never
-            spread_to_100 never
-            reached_all 2
-            reach 0.75
-            last_hop 3
-            rmr 0.4286
-            repaired 1
-            redundant 3
-        "#]],
-        judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}")),
-    );
+    let expected = expect![[r#"
+        time_to_all_p50 never
+        time_to_all_p95 never
+        time_to_all_p99 never
+        time_to_all_p999 never
+        time_to_all_max never
+        asked_to_all_p50 never
+        asked_to_all_p95 never
+        asked_to_all_p99 never
+        asked_to_all_p999 never
+        asked_to_all_max never
+        elapsed_to_all_p50 never
+        elapsed_to_all_p95 never
+        elapsed_to_all_p99 never
+        elapsed_to_all_p999 never
+        elapsed_to_all_max never
+        idle_messages none
+        idle_rate none
+        attempts 13
+        acknowledged 8
+        lost 3
+        forgiven 1
+        kept 0
+        stable 6
+        stale 4
+        never_read 5
+        duplicated 2
+        stable_latency_p0 0s
+        stable_latency_p50 50ms
+        stable_latency_p95 29.964s
+        stable_latency_p99 29.964s
+        stable_latency_max 29.964s
+        spread_to_50 5ms
+        spread_to_95 never
+        spread_to_99 never
+        spread_to_100 never
+        reached_all 2
+        reach 0.75
+        last_hop 3
+        rmr 0.4286
+        repaired 1
+        redundant 3
+    "#]];
+    assert_lines(&expected, judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}")));
 }
 
 #[test]
 fn figures_use_maelstroms_format() {
     let figures = serde_json::to_value(&judge_faulty_run().figures).unwrap();
     let figures = figures.as_object().unwrap();
-    assert_lines(
-        &expect![[r#"
-            attempt_count 13
-            duplicated [[4,2]]
-            duplicated_count 1
-            lost [2,4]
-            lost_count 2
-            lost_latencies_ns {"0":0,"0.5":29955000000,"0.95":29955000000,"0.99":29955000000,"1":29955000000}
-            never_read [5,6,7,8,9]
-            never_read_count 5
-            spread {"deliveries":7,"hops":[4,3,2,1],"reached_all_count":2,"redundant":3,"repaired":1,"rmr":0.42857142857142855,"to":[{"max_ns":null,"median_ns":5000000,"percent":50},{"max_ns":null,"median_ns":null,"percent":95},{"max_ns":null,"median_ns":null,"percent":99},{"max_ns":null,"median_ns":null,"percent":100}]}
-            stable_count 6
-            stable_latencies_ns {"0":0,"0.5":50000000,"0.95":29964000000,"0.99":29964000000,"1":29964000000}
-            stale [1,3,10,11]
-            stale_count 4
-            strict {"acknowledged_count":8,"forgiven":[{"nodes":[0,1,2],"value":2}],"invented":[{"nodes":[3],"value":99}],"lost":[{"nodes":[1],"value":3},{"nodes":[2],"value":4},{"nodes":[1],"value":10}],"silent":[3]}
-            valid false
-            worst_stale [{"element":3,"known":{"at_ns":36000000,"index":7},"last_absent":{"at_ns":30000000001,"index":36},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":29964000000},{"element":10,"known":{"at_ns":81000000,"index":26},"last_absent":{"at_ns":30000000001,"index":36},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":29919000000},{"element":1,"known":{"at_ns":12000000,"index":1},"last_absent":{"at_ns":62000000,"index":16},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":50000000},{"element":11,"known":{"at_ns":54000000,"index":13},"last_absent":{"at_ns":62000000,"index":16},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":8000000}]
-        "#]],
-        figures.iter().map(|(name, figure)| format!("{name} {figure}")),
-    );
+    let expected = expect![[r#"
+        attempt_count 13
+        duplicated [[4,2]]
+        duplicated_count 1
+        lost [2,4]
+        lost_count 2
+        lost_latencies_ns {"0":0,"0.5":29955000000,"0.95":29955000000,"0.99":29955000000,"1":29955000000}
+        never_read [5,6,7,8,9]
+        never_read_count 5
+        spread {"deliveries":7,"hops":[4,3,2,1],"reached_all_count":2,"redundant":3,"repaired":1,"rmr":0.42857142857142855,"to":[{"max_ns":null,"median_ns":5000000,"percent":50},{"max_ns":null,"median_ns":null,"percent":95},{"max_ns":null,"median_ns":null,"percent":99},{"max_ns":null,"median_ns":null,"percent":100}]}
+        stable_count 6
+        stable_latencies_ns {"0":0,"0.5":50000000,"0.95":29964000000,"0.99":29964000000,"1":29964000000}
+        stale [1,3,10,11]
+        stale_count 4
+        strict {"acknowledged_count":8,"forgiven":[{"nodes":[0,1,2],"value":2}],"invented":[{"nodes":[3],"value":99}],"lost":[{"nodes":[1],"value":3},{"nodes":[2],"value":4},{"nodes":[1],"value":10}],"silent":[3]}
+        valid false
+        worst_stale [{"element":3,"known":{"at_ns":36000000,"index":7},"last_absent":{"at_ns":30000000001,"index":36},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":29964000000},{"element":10,"known":{"at_ns":81000000,"index":26},"last_absent":{"at_ns":30000000001,"index":36},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":29919000000},{"element":1,"known":{"at_ns":12000000,"index":1},"last_absent":{"at_ns":62000000,"index":16},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":50000000},{"element":11,"known":{"at_ns":54000000,"index":13},"last_absent":{"at_ns":62000000,"index":16},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":8000000}]
+    "#]];
+    assert_lines(&expected, figures.iter().map(|(name, figure)| format!("{name} {figure}")));
 }
 
 /// Creates a thousand values that are stable after 0, 1, 2, ... ms, and four values that reach 200 nodes one after another: the first
@@ -171,26 +165,22 @@ fn each_quantile_and_share_has_the_right_name() {
     }
     let members = Members::all(200);
     let run_context = RunContext::new(&members);
-    let judged = build_report(
-        &set_full,
-        &Strict::default(),
-        (&log, &HoldingEvidence::Announced(&log)),
-        ToAll::new(vec![]),
-        &run_context,
-    );
+    let evidence = HoldingEvidence::Announced(&log);
+    let judged =
+        build_report(&set_full, &Strict::default(), (&log, &evidence), ToAll::new(vec![]), &run_context);
     let figures = serde_json::to_value(&judged.figures).unwrap();
+    let expected = expect![[r#"
+        {"0":0,"0.5":500000000,"0.95":950000000,"0.99":990000000,"1":999000000}
+        [{"max_ns":396000000,"median_ns":297000000,"percent":50},{"max_ns":756000000,"median_ns":567000000,"percent":95},{"max_ns":788000000,"median_ns":591000000,"percent":99},{"max_ns":796000000,"median_ns":597000000,"percent":100}]
+    "#]];
     assert_lines(
-        &expect![[r#"
-            {"0":0,"0.5":500000000,"0.95":950000000,"0.99":990000000,"1":999000000}
-            [{"max_ns":396000000,"median_ns":297000000,"percent":50},{"max_ns":756000000,"median_ns":567000000,"percent":95},{"max_ns":788000000,"median_ns":591000000,"percent":99},{"max_ns":796000000,"median_ns":597000000,"percent":100}]
-        "#]],
+        &expected,
         [&figures["stable_latencies_ns"], &figures["spread"]["to"]].map(ToString::to_string),
     );
     let prefixes = ["stable_latency", "spread_to"];
     let metrics =
         judged.metrics.iter().filter(|(name, _)| prefixes.iter().any(|prefix| name.starts_with(prefix)));
-    assert_lines(
-        &expect![[r#"
+    let expected = expect![[r#"
         stable_latency_p0 0s
         stable_latency_p50 500ms
         stable_latency_p95 950ms
@@ -200,19 +190,16 @@ fn each_quantile_and_share_has_the_right_name() {
         spread_to_95 567ms
         spread_to_99 591ms
         spread_to_100 597ms
-    "#]],
-        metrics.map(|(name, metric)| format!("{name} {metric}")),
-    );
-    assert_lines(
-        &expect![[r#"
-            :     50 %    95 %    99 %  99.9 %     max
-            stable latency:      500     950     990             999  ms, as reads show it
-            values: 0 sent, 0 acknowledged, 0 lost, 999 stale in some read
-            spread: nodes reached, median of the values: 50 % in 297.0 ms, 95 % in 567.0 ms, 99 % in 591.0 ms, 100 % in 597.0 ms
-            deliveries: 796 first deliveries, 0 of them by repair; 0 redundant (0.00 per first delivery); maximum hops 199
-        "#]],
-        judged.rows.iter().map(|(label, text)| format!("{label}: {text}")),
-    );
+    "#]];
+    assert_lines(&expected, metrics.map(|(name, metric)| format!("{name} {metric}")));
+    let expected = expect![[r#"
+        :     50 %    95 %    99 %  99.9 %     max
+        stable latency:      500     950     990             999  ms, as reads show it
+        values: 0 sent, 0 acknowledged, 0 lost, 999 stale in some read
+        spread: nodes reached, median of the values: 50 % in 297.0 ms, 95 % in 567.0 ms, 99 % in 591.0 ms, 100 % in 597.0 ms
+        deliveries: 796 first deliveries, 0 of them by repair; 0 redundant (0.00 per first delivery); maximum hops 199
+    "#]];
+    assert_lines(&expected, judged.rows.iter().map(|(label, text)| format!("{label}: {text}")));
 }
 
 #[test]
@@ -225,24 +212,20 @@ fn valid_is_maelstroms_verdict() {
 
 #[test]
 fn report_rows_summarize_the_run() {
-    assert_lines(
-        &expect![[r#"
-            :     50 %    95 %    99 %  99.9 %     max
-            time to all:    never   never   never   never   never  ms, over 7 values
-            stable latency:       50   29964   29964           29964  ms, as reads show it
-            values: 13 sent, 8 acknowledged, 3 lost, 4 stale in some read, 1 forgiven (a disk was wiped before any other node had them)
-            spread: nodes reached, median of the values: 50 % in 5.0 ms, 95 % never, 99 % never, 100 % never
-            deliveries: 7 first deliveries, 1 of them by repair; 3 redundant (0.43 per first delivery); maximum hops 3
-        "#]],
-        judge_faulty_run().rows.iter().map(|(label, text)| format!("{label}: {text}")),
-    );
+    let expected = expect![[r#"
+        :     50 %    95 %    99 %  99.9 %     max
+        time to all:    never   never   never   never   never  ms, over 7 values
+        stable latency:       50   29964   29964           29964  ms, as reads show it
+        values: 13 sent, 8 acknowledged, 3 lost, 4 stale in some read, 1 forgiven (a disk was wiped before any other node had them)
+        spread: nodes reached, median of the values: 50 % in 5.0 ms, 95 % never, 99 % never, 100 % never
+        deliveries: 7 first deliveries, 1 of them by repair; 3 redundant (0.43 per first delivery); maximum hops 3
+    "#]];
+    assert_lines(&expected, judge_faulty_run().rows.iter().map(|(label, text)| format!("{label}: {text}")));
     let quiet = judge(1, "10ms add 1 n0 ok 12ms\n 30s read n0 ok 30s [1] final");
-    assert_lines(
-        &expect![[r#"
-            :     50 %    95 %    99 %  99.9 %     max
-            stable latency:        0       0       0               0  ms, as reads show it
-            values: 1 sent, 1 acknowledged, 0 lost
-        "#]],
-        quiet.rows.iter().map(|(label, text)| format!("{label}: {text}")),
-    );
+    let expected = expect![[r#"
+        :     50 %    95 %    99 %  99.9 %     max
+        stable latency:        0       0       0               0  ms, as reads show it
+        values: 1 sent, 1 acknowledged, 0 lost
+    "#]];
+    assert_lines(&expected, quiet.rows.iter().map(|(label, text)| format!("{label}: {text}")));
 }

@@ -89,10 +89,9 @@ fn a_rejected_add_has_no_effect() {
                     adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if the outcome is unknown";
     assert_eq!(summary(1, story), expected);
     assert_eq!(summary(1, &story.replace("[7]", "[3]")), CLEAN);
-    assert_eq!(
-        summary(1, &story.replace("[7]", "[5]")),
-        "fail fail: the final read of n0 shows 5, but the acknowledged adds sum up to 3; acceptable: 3"
-    );
+    let expected =
+        "fail fail: the final read of n0 shows 5, but the acknowledged adds sum up to 3; acceptable: 3";
+    assert_eq!(summary(1, &story.replace("[7]", "[5]")), expected);
 }
 
 /// Tries all subsets of the adds whose outcome is unknown.
@@ -135,12 +134,10 @@ fn any_other_sum_fails_both_verdicts() {
              20ms add -5 n0 ok 22ms
              30s read n0 ok 30s [{sum}] final"
         );
-        assert_eq!(
-            summary(1, &story),
-            format!(
-                "fail fail: the final read of n0 shows {sum}, but the acknowledged adds sum up to -2; acceptable: -2"
-            )
+        let expected = format!(
+            "fail fail: the final read of n0 shows {sum}, but the acknowledged adds sum up to -2; acceptable: -2"
         );
+        assert_eq!(summary(1, &story), expected);
     }
 }
 
@@ -232,15 +229,13 @@ fn without_an_acknowledged_add_the_strict_verdict_is_unknown() {
 
 /// Judges a run in which n0 acknowledges 3 at 12 ms, and the final reads of both nodes show 0.
 fn judge_missing_add(events: &str) -> String {
-    summary(
-        2,
-        &format!(
-            "10ms add 3 n0 ok 12ms
-             {events}
-             30s read n0 ok 30s [0] final
-             30s read n1 ok 30s [0] final"
-        ),
-    )
+    let story = format!(
+        "10ms add 3 n0 ok 12ms
+         {events}
+         30s read n0 ok 30s [0] final
+         30s read n1 ok 30s [0] final"
+    );
+    summary(2, &story)
 }
 
 const FORGIVEN: &str = "fail pass: ";
@@ -251,22 +246,16 @@ const LOST: &str =
 fn an_add_wiped_before_any_other_node_knew_is_forgiven() {
     assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n0"), FORGIVEN);
     assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n0\n 20.001ms has 3 n1"), FORGIVEN);
-    assert_eq!(
-        judge_missing_add("11ms has 3 n0\n 12ms has 3 n0\n 20ms wipe n0"),
-        FORGIVEN,
-        "n0 is not another node"
-    );
+    let events = "11ms has 3 n0\n 12ms has 3 n0\n 20ms wipe n0";
+    assert_eq!(judge_missing_add(events), FORGIVEN, "n0 is not another node");
     let after_another_wipe = "5ms wipe n0\n 11ms has 3 n0\n 20ms wipe n0";
     assert_eq!(judge_missing_add(after_another_wipe), FORGIVEN);
     let before_the_ack = "11ms has 3 n0\n 11.5ms wipe n0";
     assert_eq!(judge_missing_add(before_the_ack), FORGIVEN, "n0 answered before the wipe");
     for accepted_at in ["10ms", "12ms"] {
         let story = format!("{accepted_at} has 3 n0\n 20ms wipe n0");
-        assert_eq!(
-            judge_missing_add(&story),
-            FORGIVEN,
-            "accepted at the time of the request or of the answer"
-        );
+        let verdict = judge_missing_add(&story);
+        assert_eq!(verdict, FORGIVEN, "accepted at the time of the request or of the answer");
     }
 }
 
@@ -295,11 +284,8 @@ fn an_add_of_one_can_be_forgiven() {
 fn a_missing_add_that_no_wipe_explains_is_lost() {
     assert_eq!(judge_missing_add("11ms has 3 n0"), LOST, "no disk was wiped");
     assert_eq!(judge_missing_add("11ms has 3 n0\n 15ms has 3 n1\n 20ms wipe n0"), LOST, "n1 knew the add");
-    assert_eq!(
-        judge_missing_add("11ms has 3 n0\n 20ms has 3 n1\n 20ms wipe n0"),
-        LOST,
-        "n1 knew the add at the time of the wipe"
-    );
+    let events = "11ms has 3 n0\n 20ms has 3 n1\n 20ms wipe n0";
+    assert_eq!(judge_missing_add(events), LOST, "n1 knew the add at the time of the wipe");
     assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n1"), LOST, "another node was wiped");
     assert_eq!(judge_missing_add("10ms wipe n0\n 11ms has 3 n0"), LOST, "n0 was wiped before the add");
     assert_eq!(judge_missing_add("11ms wipe n0\n 11ms has 3 n0"), LOST, "n0 was wiped just before the add");
@@ -337,18 +323,16 @@ fn only_unreplicated_adds_are_forgiven() {
 /// Judges a run in which n0 acknowledges 3 and then 4, other nodes learn of them, and n0 loses its disk. The final reads show
 /// neither.
 fn judge_two_missing_adds(events: &str) -> String {
-    summary(
-        1,
-        &format!(
-            "10ms add 3 n0 ok 12ms
-             10ms has 3 n0
-             13ms add 4 n0 ok 15ms
-             14ms has 4 n0
-             {events}
-             20ms wipe n0
-             30s read n0 ok 30s [0] final"
-        ),
-    )
+    let story = format!(
+        "10ms add 3 n0 ok 12ms
+         10ms has 3 n0
+         13ms add 4 n0 ok 15ms
+         14ms has 4 n0
+         {events}
+         20ms wipe n0
+         30s read n0 ok 30s [0] final"
+    );
+    summary(1, &story)
 }
 
 #[test]
@@ -360,11 +344,8 @@ fn the_replicated_extent_of_a_slot_only_grows() {
     assert_eq!(judge_two_missing_adds(""), FORGIVEN);
     assert_eq!(judge_two_missing_adds("15ms has 3 n1"), last_forgiven, "3 was known, 4 is forgiven");
     assert_eq!(judge_two_missing_adds("15ms has 3 n1\n 16ms has 4 n1"), none_forgiven, "n1 knew both adds");
-    assert_eq!(
-        judge_two_missing_adds("15ms has 4 n1\n 16ms has 3 n2"),
-        none_forgiven,
-        "n1 and n2 each knew one add"
-    );
+    let verdict = judge_two_missing_adds("15ms has 4 n1\n 16ms has 3 n2");
+    assert_eq!(verdict, none_forgiven, "n1 and n2 each knew one add");
     assert_eq!(judge_two_missing_adds("15ms has 3 n1\n 21ms has 4 n2"), last_forgiven, "n2 knew too late");
 }
 
@@ -386,13 +367,11 @@ fn rows(text: &str) -> Vec<String> {
 
 #[test]
 fn rows_omit_figures_without_data() {
-    assert_eq!(
-        rows("9ms add 2 n0 ok 10ms"),
-        [
-            "adds: 1 sent, 1 acknowledged, 0 without an answer",
-            "final reads: none; acknowledged adds sum up to 2, acceptable: 2"
-        ]
-    );
+    let expected = [
+        "adds: 1 sent, 1 acknowledged, 0 without an answer",
+        "final reads: none; acknowledged adds sum up to 2, acceptable: 2",
+    ];
+    assert_eq!(rows("9ms add 2 n0 ok 10ms"), expected);
 }
 
 #[test]
@@ -423,8 +402,6 @@ fn figures_rows_and_metrics_describe_a_faulty_run() {
     expect![[r#"[("adds", "3 sent, 2 acknowledged, 1 without an answer, 1 forgiven (a disk was wiped before any other node knew of them)"), ("final reads", "2 at n2, 33 at n0; acknowledged adds sum up to 5, acceptable: 2, 5, 32, 35")]"#]].assert_eq(&format!("{:?}", judged.rows));
     expect![[r#"[("time_to_all_p50", None), ("time_to_all_p95", None), ("time_to_all_p99", None), ("time_to_all_p999", None), ("time_to_all_max", None), ("asked_to_all_p50", None), ("asked_to_all_p95", None), ("asked_to_all_p99", None), ("asked_to_all_p999", None), ("asked_to_all_max", None), ("elapsed_to_all_p50", None), ("elapsed_to_all_p95", None), ("elapsed_to_all_p99", None), ("elapsed_to_all_p999", None), ("elapsed_to_all_max", None), ("idle_messages", None), ("idle_rate", None), ("attempts", Count(3)), ("acknowledged", Count(2)), ("indeterminate", Count(1)), ("forgiven", Count(1)), ("unacceptable", Count(1)), ("final_values", Count(2)), ("silent", Count(1))]"#]].assert_eq(&format!("{:?}", judged.metrics));
     let declared = METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| figure.name);
-    assert_eq!(
-        judged.metrics.iter().map(|(name, _)| *name).collect::<Vec<_>>(),
-        declared.collect::<Vec<_>>()
-    );
+    let names = judged.metrics.iter().map(|(name, _)| *name).collect::<Vec<_>>();
+    assert_eq!(names, declared.collect::<Vec<_>>());
 }

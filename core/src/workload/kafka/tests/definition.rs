@@ -111,15 +111,10 @@ fn random_history(stream: &mut Stream) -> History {
             }
         };
         let stamp = |index| HistoryIndex { index, at: Time::ZERO + Span::from_millis(index) };
-        history.push(Entry {
-            client: ClientId(client as u32),
-            node: NodeId(0),
-            request,
-            phase: if is_final { Phase::Final } else { Phase::Storm },
-            invoked: stamp(2 * step),
-            completed: stamp(2 * step + 1),
-            outcome,
-        });
+        let client = ClientId(client as u32);
+        let phase = if is_final { Phase::Final } else { Phase::Storm };
+        let (invoked, completed) = (stamp(2 * step), stamp(2 * step + 1));
+        history.push(Entry { client, node: NodeId(0), request, phase, invoked, completed, outcome });
     }
     history
 }

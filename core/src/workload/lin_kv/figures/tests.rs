@@ -40,15 +40,9 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
             Some(&"!") => Outcome::Fail(rejected(ErrorCode::PreconditionFailed)),
             _ => Outcome::Ok(response),
         };
-        Entry {
-            client: ClientId(index),
-            node: NodeId(node[1..].parse().unwrap()),
-            request,
-            phase: Phase::Storm,
-            invoked: stamp(invoked),
-            completed: stamp(completed),
-            outcome,
-        }
+        let node = NodeId(node[1..].parse().unwrap());
+        let (invoked, completed) = (stamp(invoked), stamp(completed));
+        Entry { client: ClientId(index), node, request, phase: Phase::Storm, invoked, completed, outcome }
     };
     (0..).zip(text.lines()).map(entry).collect()
 }
@@ -162,12 +156,11 @@ fn a_failure_lists_a_minimal_set_of_operations() {
 
 #[test]
 fn figures_use_maelstroms_names() {
-    let judged = judge(
-        "1ms 2ms n0 write 1
-         key=8 2ms 4ms n1 read 5
-         5ms 5s n2 write 4 ?
-         7ms 8ms n2 cas 1 2",
-    );
+    let story = "1ms 2ms n0 write 1
+                 key=8 2ms 4ms n1 read 5
+                 5ms 5s n2 write 4 ?
+                 7ms 8ms n2 cas 1 2";
+    let judged = judge(story);
     let metrics: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     let declared = METRICS.iter().filter(|figure| figure.unit != crate::base::figure::Unit::Within);
     assert!(metrics.iter().copied().eq(declared.map(|figure| figure.name)), "{metrics:?}");

@@ -73,10 +73,8 @@ fn the_search_agrees_with_brute_force() {
         let (count, values) = (1 + stream.below(7) as usize, 2 + stream.below(3));
         let length = 1 + stream.below(30);
         let ops = random_history(&mut stream, count, values, length);
-        assert!(
-            matches!(search(&ops, 100_000), Linearization::Valid(_)),
-            "{seed}: a real register: {ops:#?}"
-        );
+        let result = search(&ops, 100_000);
+        assert!(matches!(result, Linearization::Valid(_)), "{seed}: a real register: {ops:#?}");
         let ops = mutated(ops, &mut stream);
         let expected = has_order(&ops, NULL, 0);
         let result = search(&ops, 100_000);
@@ -104,10 +102,8 @@ fn the_search_reports_the_first_non_linearizable_operation() {
             ops.iter().filter_map(cut).collect()
         };
         let end = ops[last].ended.unwrap();
-        assert!(
-            !has_order(&prefix_until(end), NULL, 0) && has_order(&prefix_until(end - 1), NULL, 0),
-            "{seed}"
-        );
+        assert!(!has_order(&prefix_until(end), NULL, 0), "{seed}");
+        assert!(has_order(&prefix_until(end - 1), NULL, 0), "{seed}");
         checked += 1;
     }
     assert!(checked > 500, "{checked}");

@@ -81,13 +81,8 @@ impl SetStory {
             ["grace", length] => self.grace = Some(length.parse().unwrap()),
             [from, "add", value, node, status, until] => {
                 let outcome = outcome(status, ValueList::default());
-                self.push_entry(
-                    SetRequest::Add(parse_value(value)),
-                    parse_node(node),
-                    phase,
-                    (from, until),
-                    outcome,
-                );
+                let request = SetRequest::Add(parse_value(value));
+                self.push_entry(request, parse_node(node), phase, (from, until), outcome);
             }
             [from, "read", node, status, until, ref values @ ..] => {
                 let outcome = outcome(status, values.iter().copied().map(parse_value).collect());

@@ -40,11 +40,8 @@ fn a_node_silent_in_the_final_phase_fails() {
                          30s read n1 fail 35s final";
     assert_eq!(strict_verdict(2, unanswered), "fail: n1 silent", "a read in the storm does not count");
     assert_eq!(set_full(unanswered).verdict(), Verdict::Pass);
-    assert_eq!(
-        strict_verdict(3, "30s read n1 ok 30s [] final"),
-        "fail: n0 silent, n2 silent",
-        "no client sent a read to n0 and n2"
-    );
+    let verdict = strict_verdict(3, "30s read n1 ok 30s [] final");
+    assert_eq!(verdict, "fail: n0 silent, n2 silent", "no client sent a read to n0 and n2");
 }
 
 #[test]
@@ -140,15 +137,13 @@ fn the_strict_verdict_fails_for_each_reason_and_is_unknown_if_nothing_was_acknow
 
 /// Returns the strict verdict if n0 acknowledges value 1 at 12 ms, and no final read of n0 and n1 shows it.
 fn verdict_if_missing_at_the_end(events: &str) -> String {
-    strict_verdict(
-        2,
-        &format!(
-            "10ms add 1 n0 ok 12ms
-             {events}
-             30s read n0 ok 30s [] final
-             30s read n1 ok 30s [] final"
-        ),
-    )
+    let story = format!(
+        "10ms add 1 n0 ok 12ms
+         {events}
+         30s read n0 ok 30s [] final
+         30s read n1 ok 30s [] final"
+    );
+    strict_verdict(2, &story)
 }
 
 const FORGIVEN: &str = "pass: 1 forgiven at [n0, n1]";

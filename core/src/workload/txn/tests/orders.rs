@@ -54,12 +54,8 @@ fn has_serial_order<S: Store>(
 
 fn is_serializable<S: Store>(history: &History<S>, ordering: TxnOrdering) -> bool {
     let may_commit = |id: &usize| !matches!(history[*id].outcome, Outcome::Fail(_));
-    has_serial_order(
-        history,
-        &mut (0..history.len()).filter(may_commit).collect(),
-        &Serial::default(),
-        ordering,
-    )
+    let mut candidates = (0..history.len()).filter(may_commit).collect();
+    has_serial_order(history, &mut candidates, &Serial::default(), ordering)
 }
 
 /// Assigns the transactions to as few clients as possible. Each client has one transaction at a time.

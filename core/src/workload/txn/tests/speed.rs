@@ -64,10 +64,7 @@ fn long_histories_get_the_right_verdict_in_every_read_mode() {
         let expected = if mode == ReadMode::Fresh { Verdict::Pass } else { Verdict::Fail };
         let config = Config::default();
         assert_eq!(judge::judge(&config, &long_history::<Lists>(mode)).strict, expected, "lists {mode:?}");
-        assert_eq!(
-            judge::judge(&config, &long_history::<Registers>(mode)).strict,
-            expected,
-            "registers {mode:?}"
-        );
+        let judged = judge::judge(&config, &long_history::<Registers>(mode));
+        assert_eq!(judged.strict, expected, "registers {mode:?}");
     }
 }

@@ -14,13 +14,8 @@ impl Syscall {
         const ABSOLUTE: u64 = 1;
         let [first, second, third, fourth, ..] = self.arguments;
         let id = first as i32;
-        let set = |timer| AlarmCall::Set {
-            timer,
-            is_absolute: second & ABSOLUTE != 0,
-            new: third,
-            old: fourth,
-            unit: 1,
-        };
+        let is_absolute = second & ABSOLUTE != 0;
+        let set = |timer| AlarmCall::Set { timer, is_absolute, new: third, old: fourth, unit: 1 };
         match self.number {
             libc::SYS_alarm => Some(AlarmCall::SetSeconds(u64::from(first as u32))),
             libc::SYS_setitimer if first <= ITIMER_PROF => Some(AlarmCall::Set {

@@ -66,10 +66,8 @@ impl Caller<'_> {
     /// Opens a pair of Unix sockets. Returns the descriptor of one end in the program, and the other end.
     pub(super) fn open_pair(&self, type_and_flags: i32) -> io::Result<(u64, UnixStream)> {
         let address = self.tracee.scratch(8);
-        self.tracee.inject(&Syscall::new(
-            libc::SYS_socketpair,
-            &[libc::AF_UNIX as u64, type_and_flags as u64, 0, address],
-        ))?;
+        let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, address];
+        self.tracee.inject(&Syscall::new(libc::SYS_socketpair, &arguments))?;
         let pair = self.environment.memory.read_words(address, 1)?[0];
         let (first, second) = (pair & 0xffff_ffff, pair >> 32);
         let end = duplicate_file(self.environment.pid, second);
@@ -83,10 +81,8 @@ impl Caller<'_> {
     pub(super) fn replace_socket(&self) -> io::Result<UnixStream> {
         let flags = self.file_flags();
         let (fd, end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
-        self.tracee.inject(&Syscall::new(
-            libc::SYS_dup3,
-            &[fd, self.call.arguments[0], (flags & libc::O_CLOEXEC) as u64],
-        ))?;
+        let arguments = [fd, self.call.arguments[0], (flags & libc::O_CLOEXEC) as u64];
+        self.tracee.inject(&Syscall::new(libc::SYS_dup3, &arguments))?;
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| end)
     }
 

@@ -54,11 +54,8 @@ impl SocketTable {
             _ => {}
         }
         let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.by_name.get(&name)) else {
-            return if number == libc::SYS_connect && is_system_daemon(caller)? {
-                fail(libc::ENOENT)
-            } else {
-                Ok(Kernel(None))
-            };
+            let is_daemon = number == libc::SYS_connect && is_system_daemon(caller)?;
+            return if is_daemon { fail(libc::ENOENT) } else { Ok(Kernel(None)) };
         };
         let socket = &mut self.sockets[id];
         let is_send = matches!(number, libc::SYS_sendto | libc::SYS_sendmsg | libc::SYS_sendmmsg);
@@ -84,11 +81,8 @@ impl SocketTable {
             (_, SocketRole::Udp) if is_send => return self.send_datagrams(id, caller),
             (_, SocketRole::Udp) => return self.receive_datagrams(id, caller),
             (_, SocketRole::Unconnected | SocketRole::Listening) => {
-                return fail(socket.error.take().unwrap_or(if is_send {
-                    libc::EPIPE
-                } else {
-                    libc::ENOTCONN
-                }));
+                let errno = if is_send { libc::EPIPE } else { libc::ENOTCONN };
+                return fail(socket.error.take().unwrap_or(errno));
             }
             _ => {
                 let timeout = socket.timeout(if is_send { libc::SO_SNDTIMEO } else { libc::SO_RCVTIMEO });
@@ -127,14 +121,9 @@ impl SocketTable {
     ) -> io::Result<(i64, SocketId, UnixStream)> {
         let ((fd, end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
         self.by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
-        self.sockets.push(Socket {
-            role,
-            local: UNBOUND,
-            remote: None,
-            queue: [].into(),
-            error: None,
-            options: Vec::new(),
-        });
+        let socket =
+            Socket { role, local: UNBOUND, remote: None, queue: [].into(), error: None, options: Vec::new() };
+        self.sockets.push(socket);
         Ok((fd.cast_signed(), id, end))
     }
 

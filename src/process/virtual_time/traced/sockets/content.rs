@@ -104,10 +104,8 @@ fn message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
             let mut fields = Map::new();
             for _ in 0..number {
                 let key = message_pack(data, depth + 1)?;
-                fields.insert(
-                    key.as_str().map_or_else(|| key.to_string(), str::to_owned),
-                    message_pack(data, depth + 1)?,
-                );
+                let key = key.as_str().map_or_else(|| key.to_string(), str::to_owned);
+                fields.insert(key, message_pack(data, depth + 1)?);
             }
             Some(fields.into())
         }

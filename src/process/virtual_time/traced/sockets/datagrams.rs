@@ -55,11 +55,8 @@ impl SocketTable {
         }
         let mut result = None;
         for index in 0..caller.batch_size() {
-            let packet = if flags & libc::MSG_PEEK == 0 {
-                socket.dequeue(caller)?
-            } else {
-                socket.queue.front().cloned()
-            };
+            let consumes = flags & libc::MSG_PEEK == 0;
+            let packet = if consumes { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
             let Some(Packet { from, data, .. }) = packet else { break };
             let (layout, mut rest) = (caller.layout(index)?, &data[..]);
             for [address, capacity] in &layout.buffers {
@@ -71,10 +68,8 @@ impl SocketTable {
             if layout.header != 0 {
                 let result_flags = if rest.is_empty() { 0 } else { libc::MSG_TRUNC };
                 caller.write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &[0; 8])?;
-                caller.write(
-                    layout.header + offset_of!(msghdr, msg_flags) as u64,
-                    &result_flags.to_le_bytes(),
-                )?;
+                let flags_address = layout.header + offset_of!(msghdr, msg_flags) as u64;
+                caller.write(flags_address, &result_flags.to_le_bytes())?;
             }
             let length = if flags & libc::MSG_TRUNC == 0 { data.len() - rest.len() } else { data.len() };
             result = Some(caller.report_length(index, &layout, length)?);
@@ -116,12 +111,8 @@ impl Caller<'_> {
                     return fail(libc::EFAULT);
                 };
                 let peer_length = header + offset_of!(msghdr, msg_namelen) as u64;
-                Ok(DatagramLayout {
-                    buffers: memory.read_buffers(buffers, count)?,
-                    peer,
-                    peer_length,
-                    header,
-                })
+                let buffers = memory.read_buffers(buffers, count)?;
+                Ok(DatagramLayout { buffers, peer, peer_length, header })
             }
         }
     }

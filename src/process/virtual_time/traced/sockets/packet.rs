@@ -89,11 +89,8 @@ impl Packet {
             packet_header,
         };
         let text = serde_json::to_string(&body).expect("a packet can be written as JSON");
-        Body {
-            text,
-            sender: Some(PACKET_SENDER.to_owned()),
-            line_length: Some(header_bytes + data.len() as u32),
-        }
+        let line_length = Some(header_bytes + data.len() as u32);
+        Body { text, sender: Some(PACKET_SENDER.to_owned()), line_length }
     }
 
     /// Reads what [`to_body`](Packet::to_body) has written.

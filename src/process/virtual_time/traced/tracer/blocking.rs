@@ -18,23 +18,15 @@ impl Ptracer {
             return pending;
         }
         let deadline = self.environment(id).deadline_of(&call);
-        *self.scheduler.thread(id).pending.insert(PendingCall {
-            call,
-            deadline,
-            transferred: 0,
-            has_waited: false,
-        })
+        let pending = PendingCall { call, deadline, transferred: 0, has_waited: false };
+        *self.scheduler.thread(id).pending.insert(pending)
     }
 
     /// Records a call whose timeout, in nanoseconds, is not among its arguments.
     pub(super) fn begin_with_timeout(&mut self, id: ThreadId, call: Syscall, timeout: Option<u64>) {
         let deadline = timeout.map(|timeout| self.scheduler.now.saturating_add(timeout));
-        self.scheduler.thread(id).pending.get_or_insert(PendingCall {
-            call,
-            deadline,
-            transferred: 0,
-            has_waited: false,
-        });
+        let pending = PendingCall { call, deadline, transferred: 0, has_waited: false };
+        self.scheduler.thread(id).pending.get_or_insert(pending);
     }
 
     pub(super) fn begin_attempt(&mut self, id: ThreadId, call: Syscall) -> Action {

@@ -42,11 +42,10 @@ impl Ptracer {
         }
         if call.is_sleep() {
             let is_valid = self.begin_call(id, call).deadline.is_some();
-            return if is_valid {
-                self.scheduler.wait_in_call(id, WaitKind::Parked)
-            } else {
-                failure(EFAULT)
-            };
+            if !is_valid {
+                return failure(EFAULT);
+            }
+            return self.scheduler.wait_in_call(id, WaitKind::Parked);
         }
         if let Some(action) = self.handle_socket_call(id, call) {
             return action;
