@@ -13,7 +13,7 @@ use super::time::Span;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BitRate(u64);
 
-/// Units with their number of bits per second. Texts use the first unit that gives a whole number.
+/// Units and their sizes in bits per second. `Display` uses the first unit that divides the rate evenly.
 const UNITS: [(&str, u64); 8] = [
     ("Gbit/s", 1_000_000_000),
     ("Mbit/s", 1_000_000),
@@ -26,7 +26,7 @@ const UNITS: [(&str, u64); 8] = [
 ];
 
 impl BitRate {
-    /// Returns this number of bits per second, or `None` for 0.
+    /// Returns a rate of `bits` bits per second, or `None` for 0.
     pub const fn new(bits: u64) -> Option<BitRate> {
         if bits == 0 { None } else { Some(BitRate(bits)) }
     }
@@ -38,7 +38,7 @@ impl BitRate {
     }
 }
 
-/// The error for a text that is no bandwidth.
+/// The error for a string that is not a valid bandwidth.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is no bandwidth; write a number with a unit, such as \"100Mbit/s\" or \"2MB/s\"")]
 pub struct ParseBitRateError(String);

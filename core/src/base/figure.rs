@@ -91,7 +91,7 @@ impl Figure {
         })
     }
 
-    /// Returns the name for listings. If the name ends with a limit, 400ms is the example.
+    /// Returns the display name. A [`Unit::Within`] figure gets the example limit `400ms` appended.
     pub fn shown(&self) -> String {
         if self.unit == Unit::Within { format!("{}400ms", self.name) } else { self.name.to_owned() }
     }
@@ -197,7 +197,7 @@ impl Times {
         Times { name, finished, unfinished }
     }
 
-    /// Returns the name of the figures.
+    /// Returns the common prefix of the figure names, such as `time_to_all`.
     pub fn name(&self) -> &str {
         self.name
     }

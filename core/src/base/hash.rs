@@ -3,9 +3,9 @@
 //! The hasher absorbs an integer as one 64-bit word (a 128-bit integer as two), and text as little-endian words followed by its length. It
 //! serves digests, hash tables and fingerprints. It does not resist deliberate collisions.
 //!
-//! Digests hash events as `serde` writes them, which does not depend on the standard library. Only the keys of timers, which cannot be
-//! serialized, enter digests through [`hash_of`]: the standard library defines what their derived `Hash` feeds to the hasher. A test pins the
-//! current behaviour. If a new toolchain changes it, the engine version must be raised.
+//! Digests hash events through `serde`, so they do not depend on the standard library. Timer keys are the exception: they are not
+//! serializable, so they use [`hash_of`] and depend on how Rust derives `Hash`. A test pins that behaviour. If a new toolchain changes it,
+//! the engine version must be raised.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
@@ -13,14 +13,14 @@ mod serialized;
 
 pub use serialized::{absorb, stable_hash};
 
-/// Multiplies a word by a constant to 128 bits and XORs the two halves. This is the mixing step of all hashes and keys in this project.
+/// Folded multiply: XORs the two halves of the 128-bit product of `word` and a constant. The mixing step of all hashes and keys.
 #[inline]
 pub const fn fold(word: u64) -> u64 {
     let product = (word as u128) * 0xA076_1D64_78BD_642F_u128;
     (product as u64) ^ (product >> 64) as u64
 }
 
-/// Permutes the 64-bit words so that every input bit affects all output bits (Stafford's variant 13).
+/// The `SplitMix64` finalizer (Stafford's variant 13): a bijection in which every input bit affects all output bits.
 #[inline]
 pub const fn mix(word: u64) -> u64 {
     let word = (word ^ (word >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -106,7 +106,7 @@ impl<C: HashState> Hasher for Words<C> {
         let (words, rest) = bytes.as_chunks::<8>();
         words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
         if !rest.is_empty() {
-            // A loop over few bytes is faster than a call of `memcpy`.
+            // Packs the remaining bytes into a little-endian word. For so few bytes, a loop is faster than `memcpy`.
             self.write_u64(rest.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         }
         self.write_u64(bytes.len() as u64);

@@ -32,7 +32,7 @@ impl NodeId {
         self.0 as usize
     }
 
-    /// Calls a function with the name of the node, "n3". The name is on the stack, because digests hash millions of names.
+    /// Calls `f` with the node's name, such as "n3". Uses a stack buffer, because digests hash millions of names.
     fn with_name<T>(self, f: impl FnOnce(&str) -> T) -> T {
         let mut digits = itoa::Buffer::new();
         let digits = digits.format(self.0).as_bytes();
@@ -101,11 +101,11 @@ pub struct ParseNodeError(String);
 
 /// The error for a text that is neither a node nor a range of nodes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` {instead}", instead = instead(.0))]
+#[error("`{0}` {instead}", instead = error_hint(.0))]
 pub struct ParseNodesError(String);
 
 /// Returns the part of the error message that follows the quoted text: what is wrong with this text, and what to write instead.
-fn instead(text: &str) -> &'static str {
+fn error_hint(text: &str) -> &'static str {
     match text {
         "rest" => {
             "means all nodes that the other side of this fault or link does not name, and there are none"
@@ -162,6 +162,7 @@ impl NodeSet {
         self.ranges.iter().map(|(_, last)| *last).max()
     }
 
+    /// Parses one node ("n3") or inclusive range ("n0..n11"), and appends it.
     fn add(&mut self, text: &str) -> Result<(), ParseNodesError> {
         let (first, last) = text.split_once("..").unwrap_or((text, text));
         match (parse_node(first), parse_node(last)) {
@@ -178,7 +179,7 @@ impl NodeSet {
 struct NodeRangeIter<'a> {
     /// The ranges that are not finished yet.
     ranges: &'a [(NodeId, NodeId)],
-    /// The next node of the first of these ranges, if the range has begun.
+    /// The next node in `ranges[0]`, or `None` to start at the beginning of that range.
     next: Option<NodeId>,
 }
 
@@ -197,6 +198,7 @@ impl Iterator for NodeRangeIter<'_> {
     }
 }
 
+/// Parses a name such as "n3". Rejects signs, leading zeros and `u32::MAX`.
 fn parse_node(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix('n')?;
     let is_canonical = digits == "0" || !digits.starts_with('0');
@@ -317,10 +319,10 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
 pub struct Members {
     count: u32,
     present: u32,
+    /// Bit set of the removed nodes, indexed by node id. Empty if none was removed.
     absent: Vec<u64>,
 }
 
-/// Iterates over the members of a cluster that are present.
 struct PresentNodes<'a> {
     members: &'a Members,
     next: NodeId,

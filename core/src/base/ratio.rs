@@ -30,13 +30,13 @@ impl Chance {
         (0.0..=1.0).contains(&probability).then(|| Chance { bits: probability.abs().to_bits() })
     }
 
-    /// Whether an event with this probability happens, given a uniformly random 64-bit word. Scaling by a power of two is exact, so every
-    /// machine decides alike.
+    /// Whether the event happens, given a uniformly random 64-bit word. The result is the same on every platform, because the only float
+    /// operation is an exact multiplication by 2^53.
     pub fn happens(self, word: u64) -> bool {
         self.threshold().happens(word)
     }
 
-    /// Precomputes the threshold with which random words are compared, for a probability that is tested often.
+    /// Converts the probability to an integer threshold, which is faster to test repeatedly.
     pub fn threshold(self) -> ChanceThreshold {
         ChanceThreshold((self.as_f64() * (1_u64 << 53) as f64) as u64)
     }
@@ -47,7 +47,7 @@ impl Chance {
     }
 }
 
-/// The threshold of a probability: how many of the 2^53 equally likely outcomes mean that the event happens.
+/// A probability scaled by 2^53. The event happens if a random 53-bit integer is below this threshold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChanceThreshold(u64);
 
@@ -90,7 +90,7 @@ impl JsonSchema for Chance {
     }
 }
 
-/// The speed of a clock relative to real time, in billionths: 1 is correct, 2 is twice as fast.
+/// The speed of a clock relative to real time: 1 is correct, 2 is twice as fast. Stored as fixed point, in billionths.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rate(u64);
 
@@ -116,6 +116,7 @@ impl Rate {
         Self::scaled(span, BILLION, self.0, self.0 - 1)
     }
 
+    /// Returns `(span * factor + bias) / divisor`, saturating. A bias of 0 rounds down, and `divisor - 1` rounds up.
     fn scaled(span: Span, factor: u64, divisor: u64, bias: u64) -> Span {
         let nanos =
             (u128::from(span.as_nanos()) * u128::from(factor) + u128::from(bias)) / u128::from(divisor);
@@ -168,7 +169,7 @@ impl JsonSchema for Rate {
     }
 }
 
-/// A quotient for reports, such as messages per operation. Equality and hash use its bits.
+/// A quotient for reports, such as messages per operation. `Eq` and `Hash` use the bit pattern of the float.
 #[derive(Clone, Copy, Default)]
 pub struct Quotient(f64);
 

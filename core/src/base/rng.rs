@@ -190,8 +190,8 @@ pub struct OccurrenceCounter {
     table: PairCounts,
 }
 
-/// Maximum number of pairs that are always searched one by one. With more pairs, only the first `MAX_LINEAR_SCAN` lookups of an instant search one by
-/// one; later lookups use the hash table.
+/// Maximum number of pairs that are always scanned linearly. Also the number of longer scans per instant after which lookups switch to the
+/// hash table.
 const MAX_LINEAR_SCAN: usize = 8;
 
 fn count_equal(pairs: &[(u64, u64)], target: (u64, u64)) -> u64 {
@@ -255,7 +255,7 @@ impl OccurrenceCounter {
         }
     }
 
-    /// Declares whether the pairs from here on, until the next call of this function, may equal earlier pairs of the instant `now`.
+    /// Starts a batch of pairs at `now`. With [`MayRepeat::No`], lookups may skip the pairs of earlier batches.
     #[inline(always)]
     pub fn compare(&mut self, now: Time, may_repeat: MayRepeat) {
         self.advance_to(now);
@@ -280,11 +280,12 @@ impl OccurrenceCounter {
     }
 }
 
-/// A hash table that counts pairs, for instants with many pairs. It is filled at the first lookup that needs it.
+/// An open-addressing hash table of pair counts, filled lazily at instants with many pairs.
 #[derive(Clone, Debug, Default)]
 struct PairCounts {
     /// Number of pairs of the current instant that have been inserted into the table.
     inserted: usize,
+    /// Generation counter. A slot with a different epoch is empty.
     epoch: u32,
     used: usize,
     slots: Vec<PairSlot>,
@@ -310,10 +311,12 @@ impl PairCounts {
         if slot.epoch == self.epoch { slot.count.into() } else { 0 }
     }
 
+    /// Clears lazily: the next call of `count` starts a new epoch.
     fn clear(&mut self) {
         self.inserted = 0;
     }
 
+    /// Empties the table by incrementing the epoch. The slots are overwritten only if the epoch overflows.
     fn next_epoch(&mut self) {
         self.used = 0;
         self.epoch = self.epoch.checked_add(1).unwrap_or_else(|| {
@@ -336,7 +339,7 @@ impl PairCounts {
         }
     }
 
-    /// Returns the slot that holds the pair, or the free slot where it belongs.
+    /// Returns the index of the slot that holds the pair, or of the free slot for it (linear probing).
     fn find(&self, pair: (u64, u64)) -> usize {
         let mask = self.slots.len() - 1;
         let mut i = fold(fold(pair.0 ^ 0x8EBC_6AF0_9C88_C6E3) ^ pair.1) as usize & mask;

@@ -1,7 +1,6 @@
 //! Stable sorting for cold code.
 //!
-//! The sorts of the standard library are compiled again for each closure, to about 20 kB. These functions share one copy, and call the
-//! closure through a pointer.
+//! The standard sorts are monomorphized for each closure, at about 20 kB each. These functions share one copy through `dyn FnMut`.
 
 use std::cmp::Ordering;
 

@@ -23,7 +23,7 @@ pub fn printable(text: &str) -> String {
     text.chars().map(escape).collect()
 }
 
-/// Replaces invisible characters that reorder text by escapes that are valid in JSON, too. Keeps line breaks and colours.
+/// Replaces bidirectional and zero-width characters with JSON-compatible `\uXXXX` escapes. Keeps line breaks and ANSI colours.
 #[cfg(feature = "cli")]
 pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_deceptive) {
@@ -45,7 +45,7 @@ pub fn csv_field(field: &str) -> String {
     }
 }
 
-/// Returns the text with a capital letter at its beginning.
+/// Returns the text with its first letter in upper case.
 #[cfg(feature = "cli")]
 pub fn capitalized(text: &str) -> String {
     let mut chars = text.chars();
@@ -101,7 +101,7 @@ pub fn shell_word(text: &str) -> String {
     if !text.is_empty() && text.chars().all(is_safe) {
         text.to_owned()
     } else if text.chars().any(|c| file_names::raw_byte(c).is_some()) {
-        // Every shell has `printf`, but not every one has $'...'.
+        // Uses `printf`, because not every shell supports $'...' quoting.
         let escape = |c: char| match (file_names::raw_byte(c), c) {
             (Some(byte), _) => format!("\\{byte:03o}"),
             (None, '%') => "%%".to_owned(),
@@ -115,7 +115,7 @@ pub fn shell_word(text: &str) -> String {
     }
 }
 
-/// Formats the standard error of an estimate. An error of zero only means that all trials gave equal results, so the text says that.
+/// Formats a standard error as " +- 1.00e-3". Zero would suggest an exact result, so it becomes a note that all trials were equal.
 pub fn plus_minus(error: f64) -> String {
     if error > 0.0 { format!(" +- {error:.2e}") } else { " (all trials gave equal results)".to_owned() }
 }

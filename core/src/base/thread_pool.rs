@@ -1,7 +1,6 @@
-//! Threads that share one piece of work and end before the function that starts them returns.
+//! Scoped worker threads that all run the same closure.
 //!
-//! This module does not know what the work is. The calling thread takes part, so the work gets done even if the system refuses to create
-//! threads.
+//! The calling thread is one of the workers, so the work gets done even if no thread can be spawned.
 
 use std::thread::Builder;
 

@@ -243,6 +243,7 @@ impl FromStr for Span {
     }
 }
 
+/// Parses a decimal number with a unit, such as "1.5s", to nanoseconds. Saturates on overflow.
 fn parse_nanos(text: &str) -> Option<u64> {
     let split = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
     let (number, unit) = text.split_at(split);
@@ -279,6 +280,7 @@ impl FromStr for Offset {
     }
 }
 
+/// Implements serde and `JsonSchema` for a type that is written as a string, in the `Display` format of `$written`.
 macro_rules! as_text {
     ($type:ident, $written:ident, $pattern:literal, $about:literal) => {
         impl Serialize for $type {

@@ -97,7 +97,7 @@ impl Topology {
         }
     }
 
-    /// Returns why a cluster of this size cannot have the topology.
+    /// Returns an error message if the topology is impossible with this number of nodes.
     pub fn problem(self, nodes: u32) -> Option<String> {
         let too_few = || Some(format!("{nodes} nodes are too few for random links"));
         match self {
@@ -158,9 +158,10 @@ pub fn tree(node: NodeId, count: u32, branches: u32) -> Vec<NodeId> {
     parent.into_iter().chain(children).map(|other| NodeId(other as u32)).collect()
 }
 
-/// The neighbours of all nodes of a cluster, in two flat lists. The lists are empty for the topology `total`.
+/// The neighbours of all nodes in compressed sparse row (CSR) form. Empty for the topology `total`.
 #[derive(Clone, Debug, Default)]
 pub struct Adjacency {
+    /// For each node id, the offset in `nodes` at which that node's neighbours end.
     ends: Vec<u32>,
     nodes: Vec<NodeId>,
 }
@@ -178,7 +179,7 @@ impl Adjacency {
         adjacency
     }
 
-    /// Returns the adjacency with these links, in both directions, between members.
+    /// Builds the adjacency from undirected links. Neighbours that are not members are left out.
     pub fn from_links(links: &[[NodeId; 2]], members: &Members) -> Adjacency {
         let mut peers = vec![BTreeSet::new(); members.count() as usize];
         for [a, b] in links {

@@ -1,7 +1,7 @@
 //! Any JSON value, kept exactly as it was written ([`Value`]), and a set of values in order of arrival ([`ValueSet`]).
 //!
-//! A value is echoed digit by digit, whatever its size. Two values are equal if every JSON library reads the same value from both. A
-//! `Value` can be serialized only as JSON.
+//! Numbers keep all their digits, however large. Equality ignores differences in spelling, such as escapes or key order. A `Value` can be
+//! serialized only as JSON.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -52,7 +52,7 @@ struct ValueText {
     canonical: Option<Box<str>>,
 }
 
-/// The part of a value that comparisons use.
+/// The canonical form of a value, which `Eq` and `Ord` compare.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum CompareKey<'a> {
     Int(i64),
@@ -78,7 +78,7 @@ impl Value {
     pub fn parse(json: &str) -> Result<Value, ValueError> {
         let raw: &RawValue =
             serde_json::from_str(json).map_err(|error| ValueError::NotJson(error.to_string()))?;
-        Value::from_valid(raw.get())
+        Value::from_valid_json(raw.get())
     }
 
     /// Serializes `data` as a value.
@@ -87,7 +87,7 @@ impl Value {
     /// If `data` cannot be written as JSON, or if the JSON text is nested deeper than [`DEEPEST`] levels or longer than [`LONGEST`] bytes.
     pub fn of(data: &impl Serialize) -> Result<Value, ValueError> {
         let json = serde_json::to_string(data).map_err(|error| ValueError::NotJson(error.to_string()))?;
-        Value::from_valid(&json)
+        Value::from_valid_json(&json)
     }
 
     /// Deserializes the value.
@@ -98,7 +98,8 @@ impl Value {
         serde_json::from_str(&self.text())
     }
 
-    fn from_valid(json: &str) -> Result<Value, ValueError> {
+    /// Builds a value from syntactically valid JSON. Fails only if the text is too long or too deeply nested.
+    fn from_valid_json(json: &str) -> Result<Value, ValueError> {
         let integer = json.parse::<i64>().ok().filter(|integer| is_canonical_integer(*integer, json));
         Ok(Value(match integer {
             Some(integer) => ValueRepr::Int(integer),
@@ -110,7 +111,7 @@ impl Value {
         }))
     }
 
-    fn key(&self) -> CompareKey<'_> {
+    fn compare_key(&self) -> CompareKey<'_> {
         match &self.0 {
             ValueRepr::Int(integer) => CompareKey::Int(*integer),
             ValueRepr::Text(text) => match text.canonical.as_deref() {
@@ -126,7 +127,7 @@ impl Value {
         self != other && self.number().is_some_and(|bits| other.number() == Some(bits))
     }
 
-    /// Returns the value as an index, if it is a whole number that is not negative. Equal values have the same index.
+    /// Returns the value as a `usize`, if it is a non-negative integer.
     #[inline]
     pub fn as_index(&self) -> Option<usize> {
         match &self.0 {
@@ -135,12 +136,13 @@ impl Value {
         }
     }
 
+    /// Slow path of `as_index`. It matters only for `-0`, which is stored as text but equals 0.
     #[inline(never)]
     fn text_as_index(&self) -> Option<usize> {
-        if let CompareKey::Int(integer) = self.key() { usize::try_from(integer).ok() } else { None }
+        if let CompareKey::Int(integer) = self.compare_key() { usize::try_from(integer).ok() } else { None }
     }
 
-    /// Returns the bits of the number that the value looks like, with or without quotes. Values that look alike have the same bits.
+    /// Parses the value as an `f64`, ignoring quotes, and returns the bit pattern. So `7`, `7.0` and `"7"` give the same result.
     pub fn number(&self) -> Option<u64> {
         let number = self.text().trim_matches('"').parse::<f64>().ok().filter(|number| !number.is_nan());
         // Adding 0 turns a negative zero into a positive one.
@@ -166,7 +168,7 @@ impl Value {
         }
     }
 
-    /// Returns a number that identifies the value. Two different values have an equal number with a probability of 2^-64.
+    /// Returns an integer unchanged, and any other value as 2^64 plus the hash of its canonical text (collision probability 2^-64).
     #[inline]
     fn identity(&self) -> i128 {
         match self.0 {
@@ -175,10 +177,10 @@ impl Value {
         }
     }
 
-    /// Computes the identity of a value that is stored as text. Not inlined, because most values are integers and do not need it.
+    /// Slow path of `identity`. Not inlined, because most values are integers.
     #[inline(never)]
     fn identity_of_text(&self) -> i128 {
-        match self.key() {
+        match self.compare_key() {
             CompareKey::Int(integer) => i128::from(integer),
             CompareKey::Text(text) => (1 << 64) | i128::from(stable_hash(text)),
         }
@@ -186,7 +188,7 @@ impl Value {
 
     #[inline(never)]
     fn has_same_key(&self, other: &Value) -> bool {
-        self.key() == other.key()
+        self.compare_key() == other.compare_key()
     }
 }
 
@@ -210,7 +212,7 @@ impl PartialOrd for Value {
 
 impl Ord for Value {
     fn cmp(&self, other: &Value) -> Ordering {
-        self.key().cmp(&other.key())
+        self.compare_key().cmp(&other.compare_key())
     }
 }
 
@@ -285,13 +287,13 @@ impl Hash for Value {
     }
 }
 
-/// JSON as it was written. A format that is not for humans, such as the input of a hash, gets the identity.
+/// Writes the original JSON. Serializers that are not human-readable, such as the digest's, get an integer or a hash of the text.
 impl Serialize for Value {
     #[inline]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match &self.0 {
             ValueRepr::Int(integer) => serializer.serialize_i64(*integer),
-            ValueRepr::Text(_) if !serializer.is_human_readable() => match self.key() {
+            ValueRepr::Text(_) if !serializer.is_human_readable() => match self.compare_key() {
                 CompareKey::Int(integer) => serializer.serialize_i64(integer),
                 CompareKey::Text(_) => serializer.serialize_i128(self.identity()),
             },
@@ -305,7 +307,7 @@ impl Serialize for Value {
 impl<'de> Deserialize<'de> for Value {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Value, D::Error> {
         let raw = Box::<RawValue>::deserialize(deserializer)?;
-        Value::from_valid(raw.get()).map_err(de::Error::custom)
+        Value::from_valid_json(raw.get()).map_err(de::Error::custom)
     }
 }
 
@@ -325,6 +327,7 @@ pub fn mentions<T: Hash + ?Sized>(payload: &T, value: &Value) -> bool {
     finder.is_found
 }
 
+/// A `Hasher` that computes no hash, but records whether `write_i128` was called with `target`.
 struct ValueFinder {
     target: i128,
     is_found: bool,
@@ -340,15 +343,15 @@ impl Hasher for ValueFinder {
     }
 }
 
-/// Marks values in a payload that cannot be recognized. No value has this identity.
+/// Sentinel that a payload hashes to signal undecodable content. It is outside the range of `Value::identity`.
 const UNREADABLE: i128 = 2 << 64;
 
-/// Called by the `Hash` of a payload that may contain values which rumormill cannot read.
+/// Marks a payload as partly undecodable, for [`has_unreadable_parts`]. Call it from the payload's `Hash` implementation.
 pub fn feed_unreadable<H: Hasher>(state: &mut H) {
     state.write_i128(UNREADABLE);
 }
 
-/// Whether a payload has parts that may contain any value. If so, a `false` from [`mentions`] proves nothing.
+/// Whether a payload has undecodable content. If so, it may contain a value even though [`mentions`] returns `false`.
 pub fn has_unreadable_parts<T: Hash + ?Sized>(payload: &T) -> bool {
     let mut finder = ValueFinder { target: UNREADABLE, is_found: false };
     payload.hash(&mut finder);

@@ -30,18 +30,18 @@ pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
     cut_short(&printable(&text), max_chars).into_owned()
 }
 
-/// What a reader can learn from a packet of a program's socket.
+/// How informative a packet from a program's socket is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PacketKind {
-    /// Nothing: TCP only acknowledges, or completes a handshake.
+    /// A TCP control packet: acknowledgement, accept or close.
     Bookkeeping,
-    /// That it was sent. It has no data, or data in an unknown encoding.
+    /// A packet without data, or with data in an unknown encoding.
     Opaque,
-    /// Which values it carries.
+    /// A packet whose data was decoded, so the values in it are known.
     Decoded,
 }
 
-/// Classifies the body of a message, if it is a packet.
+/// Classifies a socket packet by its JSON body. Returns `None` for other messages.
 pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
     let fields: Fields<'_> = serde_json::from_str(body).ok()?;
     fields.get("packet_header")?;
@@ -63,6 +63,7 @@ pub fn kind_of(payload: &dyn Payload) -> String {
 /// The fields of a JSON object in their order, with unparsed values.
 pub(super) type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
+/// Splits a JSON object into its `type` ("" if missing) and its other non-null fields, as (key, compact value).
 fn tag_and_fields(body: &str) -> (String, Vec<(String, String)>) {
     let fields: Fields<'_> = serde_json::from_str(body).unwrap_or_default();
     let tag = fields.get("type").map_or("", |tag| tag.get().trim_matches('"')).to_owned();
@@ -129,12 +130,10 @@ pub fn fault(index: usize, fault: &Fault) -> String {
     format!("fault {index}, {} {}", fault.fault.name(), cut_short(&targets, 60))
 }
 
-/// Returns why this message was dropped.
 pub(super) fn describe_drop_of(message: &dyn Payload, cause: Cause) -> String {
     if message.was_sent() { describe_drop(cause) } else { "waited too long for bandwidth".to_owned() }
 }
 
-/// Returns why a message was dropped.
 pub(super) fn describe_drop(cause: Cause) -> String {
     match cause {
         Cause::Loss => "lost".to_owned(),

@@ -1,10 +1,9 @@
-//! Tracks which disks hold certain values, and whether at some time no disk held them any longer.
+//! Tracks which disks hold given values, to detect when a wipe destroys the last durable copy.
 //!
-//! Increments of counters are not values with a name. For counters this module checks whether an increment was lost with the last disk that
-//! held it.
+//! Counter increments have no identity, so they are tracked by how much of each counter slot a node knows.
 //!
-//! This module knows no protocol. If nodes report the values that they have, the reports count. Otherwise a node counts as a holder of
-//! every value that a message or a request delivered to it.
+//! This module knows no protocol. It uses the events in which nodes report their values. Without such events, it assumes that a node holds
+//! every value that it received in a message or request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +23,8 @@ use crate::workload::counter::{self, Slot};
 #[derive(Debug)]
 pub struct DurableCopies<'a> {
     values: Vec<ValueCopies<'a>>,
-    /// For each slot of a counter (the increments that one node accepted), how much of the slot each node knows. This extent is the sum of
-    /// the absolute values of the known increments.
+    /// For each counter slot (the increments that one node accepted) and each node: the extent, which is the sum of the absolute values of
+    /// the slot's increments that the node knows.
     slots: IndexMap<Slot, BTreeMap<NodeId, u64>, BuildWordHasher>,
     /// Whether an increment was lost with the last disk that held it.
     lost_increment: bool,
@@ -100,6 +99,7 @@ impl<'a> DurableCopies<'a> {
         }
     }
 
+    /// For each tracked value in `payload`, adds `node` to the set that `holders` selects (`announced` or `received`).
     fn add_holder(
         &mut self,
         node: NodeId,

@@ -19,7 +19,7 @@ use crate::workload::ReadOrWrite;
 #[cfg(all(unix, feature = "cli"))]
 mod recorded;
 
-/// Maximum number of dropped messages that are listed for a value, and of nodes that lost it.
+/// Maximum number of dropped messages, and of nodes that lost the value, in one explanation.
 const MAX_LISTED_LOSSES: usize = 3;
 
 /// An observer that follows several values through a run.
@@ -32,18 +32,18 @@ pub struct LostValueTraces<'a> {
     reads: BTreeMap<usize, Time>,
 }
 
-/// The history of one value.
 #[derive(Debug)]
 struct ValueHistory<'a> {
     value: &'a Value,
     members: &'a Members,
+    /// The first request that wrote the value: its client, target node and send time.
     origin: Option<(ClientId, NodeId, Time)>,
     /// Operations whose request contains the value.
     operations: Vec<usize>,
     /// What happened to the value at each node, indexed by node.
     nodes: Vec<ValueAtNode>,
-    /// Whether messages may have carried the value unseen: they contain unreadable parts, or a node has the value although no message
-    /// mentions it.
+    /// Whether messages may have carried the value undetected. Set if a message is partly undecodable, or if a node has the value although no
+    /// message to it mentioned the value.
     may_be_hidden: bool,
 }
 
@@ -56,11 +56,11 @@ struct ValueAtNode {
     evidence: Option<Evidence>,
     /// Whether the node has the value, in memory or possibly on disk.
     holds: bool,
-    /// The last message with the value to this node that was dropped.
+    /// The most recent dropped message that would have brought the value to this node.
     last_drop: Option<DroppedMessage>,
     /// The last crash while the node had the value, and whether the disk was lost, too.
     last_crash: Option<(Time, DiskAfterCrash)>,
-    /// When the node's final read was sent, if it lacks the value.
+    /// Send time of the node's final read, if the response did not contain the value.
     lacking_at: Option<Time>,
 }
 
@@ -86,7 +86,7 @@ impl<'a> LostValueTraces<'a> {
 
     /// Returns an explanation for each value.
     ///
-    /// Values that were lost most widely come first. Explanations that repeat an earlier reason come last.
+    /// Values missing from the most nodes come first. Explanations that repeat an earlier reason come last.
     pub fn explain_losses(mut self, faults: &[Fault]) -> Vec<String> {
         sort::by_key(&mut self.histories, |history| std::cmp::Reverse(history.lacking_nodes().count()));
         let reason =
@@ -134,12 +134,13 @@ impl ValueHistory<'_> {
         self.members.iter().filter(|node| self.state(*node).reached_at.is_none())
     }
 
+    /// Returns the nodes that never received the value, or whose final read did not contain it.
     fn lacking_nodes(&self) -> impl Iterator<Item = NodeId> {
         let lacks = |state: &ValueAtNode| state.lacking_at.is_some() || state.reached_at.is_none();
         self.members.iter().filter(move |node| lacks(self.state(*node)))
     }
 
-    /// Returns, in order of time, the last dropped message with the value to each node that it never reached.
+    /// For each node that never received the value, returns the last dropped message that carried it. Sorted by time.
     fn last_drops(&self) -> Vec<DroppedMessage> {
         let mut drops: Vec<_> =
             self.unreached_nodes().filter_map(|node| self.state(node).last_drop).collect();
@@ -147,6 +148,7 @@ impl ValueHistory<'_> {
         drops
     }
 
+    /// Describes where the value came from, which nodes it reached, and why nodes lack it.
     fn explain(&self, faults: &[Fault]) -> String {
         let reached: Vec<NodeId> =
             self.members.iter().filter(|node| self.state(*node).reached_at.is_some()).collect();
@@ -227,7 +229,7 @@ impl Observer for LostValueTraces<'_> {
                             history.record_arrival(*node, time, Evidence::Shown);
                         }
                         let state = &mut history.nodes[node.index()];
-                        // The node has lost the value before this read, so a later crash does not explain the loss.
+                        // If the read lacks a value that arrived earlier, the value is already lost, and a later crash is not the cause.
                         state.holds &=
                             has_value || state.reached_at.is_none_or(|reached_at| reached_at >= invoked_at);
                         if invoked_at >= self.end {
@@ -276,13 +278,12 @@ impl Observer for ValueHistory<'_> {
     }
 }
 
-/// A message that was dropped.
 #[derive(Clone, Copy, Debug)]
 struct DroppedMessage {
     envelope: Envelope,
     cause: Cause,
     time: Time,
-    /// False if it waited too long for bandwidth.
+    /// False if the message was dropped at the sender, because the wait for bandwidth was too long.
     was_sent: bool,
 }
 

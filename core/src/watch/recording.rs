@@ -1,8 +1,7 @@
 //! A recording of a run for pictures: messages, the values that each node learned and when, client operations, crashes and pauses of nodes.
 //!
-//! This module knows no protocol. If nodes emit events about the values that they have, these events count. Otherwise, as with real
-//! processes, a node counts as having each value that a client or a message delivered to it or that a read of the node returned, until a
-//! read lacks the value.
+//! This module knows no protocol. It uses the events in which nodes report their values. Without such events, as with real processes, it
+//! assumes that a node has each value that it received or returned in a read, until a later read lacks the value.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,9 +43,9 @@ pub use values::label_of as label;
 pub struct Recording {
     /// Messages between nodes, ordered by the time at which they were delivered or dropped.
     pub messages: Vec<Message>,
-    /// Messages that did not leave their sender, because they would have waited too long for bandwidth. They are lost, too.
+    /// Indices of the messages that were dropped at the sender, because the wait for bandwidth was too long.
     pub unsent: BTreeSet<u32>,
-    /// The values that nodes learned, including those that they received again.
+    /// Each arrival or loss of a value at a node, including duplicate arrivals.
     pub news: Vec<ValueUpdate>,
     /// Dropped messages with a value that the receiver lacked at that time: the index of the message and the index of the value.
     pub missed: Vec<(u32, u32)>,
@@ -54,7 +53,7 @@ pub struct Recording {
     pub lives: Vec<(Time, NodeId, Lifecycle)>,
     /// Timers that fired. The number is an index into `timers`.
     pub firings: Vec<(Time, NodeId, u16)>,
-    /// Events of nodes about who is alive.
+    /// Membership events: changes in a node's view of which peers are alive.
     pub beliefs: Vec<(Time, NodeId, membership::Event)>,
     /// Other events of nodes that are not about values. The number is an index into `event_texts`.
     pub events: Vec<(Time, NodeId, u16)>,
@@ -80,8 +79,7 @@ pub struct Recording {
     pub ended: Time,
     /// The values themselves, in the order of `values`. Empty if nodes emit events about their values.
     pub given: Vec<Value>,
-    /// When a read of a node first returned a value since the node started. The last number is the value. Empty if nodes emit events about
-    /// their values.
+    /// The first read of each value since a node's last start, as (time, node, value index). Empty if nodes emit events about their values.
     pub shown: Vec<(Time, NodeId, u32)>,
     /// The last successful read of each node. Empty if nodes emit events about their values.
     pub last_reads: BTreeMap<NodeId, LastRead>,
@@ -92,7 +90,7 @@ pub struct Recording {
 pub struct LastRead {
     /// When the client sent the request.
     pub asked: Time,
-    /// The values that the response contains, in ascending order of their indices.
+    /// Sorted indices of the values in the response.
     pub shown: Vec<u32>,
 }
 
@@ -140,7 +138,7 @@ pub enum UpdateKind {
 }
 
 impl UpdateKind {
-    /// Returns whether the node has the value since this event and did not have it before.
+    /// Returns whether this update gives the node a value that it lacked.
     pub const fn is_new(self) -> bool {
         matches!(self, UpdateKind::New | UpdateKind::Repair)
     }

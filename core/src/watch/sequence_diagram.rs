@@ -21,13 +21,11 @@ use crate::workload::ReadOrWrite;
 
 mod draw;
 
-/// Maximum number of lines.
 const MAX_DIAGRAM_LINES: usize = 40;
-/// Maximum number of lines of a diagram that follows values and still shows every event.
+/// A diagram that follows values also shows unrelated delivered messages if everything fits in this many lines.
 const MAX_UNFILTERED_LINES: usize = 20;
-/// A message is folded if it repeats one of this many messages before it.
+/// Number of preceding messages that are checked when repeats are collapsed.
 const FOLD_WINDOW: usize = 6;
-/// Maximum length of a payload's description in characters.
 const MAX_CHARS: usize = 44;
 
 /// An observer that collects the events of a run and draws the relevant ones.
@@ -39,14 +37,12 @@ pub struct SequenceDiagram<'a> {
     holders: BTreeSet<NodeId>,
     /// For each sender and receiver: number of messages with a value that the receiver has not replied to.
     unanswered: BTreeMap<(NodeId, NodeId), u32>,
-    /// Nodes that are down.
     down: BTreeSet<NodeId>,
     /// Nodes that were up at the beginning of the run.
     initially_up: Vec<NodeId>,
     lines: Vec<DiagramLine>,
 }
 
-/// A client operation.
 #[derive(Clone, Copy, Debug)]
 struct DiagramOp {
     rank: Relevance,
@@ -70,7 +66,7 @@ enum Relevance {
     Drop,
     /// A delivered message without a followed value.
     Message,
-    /// A packet with which TCP only keeps its books. It is never shown.
+    /// A TCP control packet, such as an acknowledgement. Never shown.
     Bookkeeping,
 }
 
@@ -114,7 +110,6 @@ enum LaneState {
     Paused,
 }
 
-/// An entry of the diagram.
 #[derive(Clone, Debug)]
 enum DiagramRow<'a> {
     DiagramLine(&'a DiagramLine),
@@ -132,7 +127,7 @@ impl<'a> SequenceDiagram<'a> {
         SequenceDiagram { values, operations, holders, unanswered, down, initially_up, lines: Vec::new() }
     }
 
-    /// Draws the diagram after the run.
+    /// Renders the diagram, omitting the least relevant kinds of events until it fits the line limit.
     pub fn tell(self, members: &Members) -> String {
         let max_unfiltered = if self.values.is_empty() { MAX_DIAGRAM_LINES } else { MAX_UNFILTERED_LINES };
         let choices = [
@@ -191,8 +186,8 @@ impl<'a> SequenceDiagram<'a> {
         (!values.is_empty()).then(|| cut_short(&values.join(", "), MAX_CHARS).into_owned())
     }
 
-    /// Returns a message's label and relevance.
-    fn message(&self, message: &dyn Payload, default: Relevance) -> (String, Relevance) {
+    /// Returns a message's label and relevance: `Key` if it carries a followed value, otherwise `default`.
+    fn label_payload(&self, message: &dyn Payload, default: Relevance) -> (String, Relevance) {
         match self.values_in(message) {
             Some(values) => (format!("{} {values}", kind_of(message)), Relevance::Key),
             None if self.values.is_empty() => (brief(message, MAX_CHARS), default),
@@ -222,14 +217,14 @@ impl<'a> SequenceDiagram<'a> {
         }
     }
 
-    /// Returns the label and relevance of a message, whether it is delivered or dropped.
+    /// Returns a message's label and relevance. After a message with a followed value, the next one back without one ranks as `Reply`.
     fn label_message(
         &mut self,
         envelope: &Envelope,
         message: &dyn Payload,
         default: Relevance,
     ) -> (String, Relevance) {
-        let (label, rank) = self.message(message, default);
+        let (label, rank) = self.label_payload(message, default);
         let Envelope { src, dst, .. } = *envelope;
         match packet_kind(&message.body()) {
             Some(PacketKind::Bookkeeping) => return (label, Relevance::Bookkeeping),
@@ -245,7 +240,7 @@ impl<'a> SequenceDiagram<'a> {
         (label, rank)
     }
 
-    /// Returns the label and relevance of a delivered message.
+    /// Like `label_message`, but also tracks which nodes hold a followed value, and flags messages that could have carried one.
     fn label_delivery(&mut self, envelope: &Envelope, message: &dyn Payload) -> (String, Relevance) {
         let (label, rank) = self.label_message(envelope, message, Relevance::Message);
         let Envelope { src, dst, .. } = *envelope;
@@ -260,13 +255,13 @@ impl<'a> SequenceDiagram<'a> {
         (label, rank)
     }
 
-    /// Returns the followed values as text.
     fn followed_values(&self) -> String {
         let values: Vec<String> = self.values.iter().map(|value| printable(&value.text())).collect();
         cut_short(&values.join(", "), MAX_CHARS).into_owned()
     }
 
-    fn response(&self, response: &dyn Payload, effects: ReadOrWrite) -> (String, Relevance) {
+    /// Returns a response's label and relevance. A read that lacks the followed values is `Key`, too.
+    fn label_response(&self, response: &dyn Payload, effects: ReadOrWrite) -> (String, Relevance) {
         match (self.values_in(response), effects) {
             (Some(values), _) => (format!("{} with {values}", kind_of(response)), Relevance::Key),
             (None, _) if self.values.is_empty() => (brief(response, MAX_CHARS), Relevance::Request),
@@ -341,7 +336,7 @@ impl Observer for SequenceDiagram<'_> {
                 let DiagramOp { effects, .. } = self.operations[operation];
                 let (outcome, rank) = match answer {
                     Ok(response) => {
-                        let (outcome, rank) = self.response(*response, effects);
+                        let (outcome, rank) = self.label_response(*response, effects);
                         (format!("ok: {outcome}"), rank)
                     }
                     Err(rejection) => (describe_rejection(effects, rejection), Relevance::Request),
@@ -414,7 +409,7 @@ impl SequenceDiagram<'_> {
     }
 }
 
-/// Returns the lines that are at least as relevant as `cutoff`, with messages folded that repeat a recent one.
+/// Drops the lines that are less relevant than `cutoff`, and collapses repeats of recent messages into `Folded` rows.
 fn fold_repeats(lines: &[DiagramLine], cutoff: Relevance) -> Vec<DiagramRow<'_>> {
     let mut rows: Vec<DiagramRow<'_>> = Vec::new();
     let mut recent: Vec<&LineKind> = Vec::new();

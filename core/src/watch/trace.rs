@@ -47,7 +47,7 @@ pub struct Header<'a> {
     pub protocol: &'a str,
 }
 
-/// The first line as it is serialized.
+/// The serialized header: the fields of [`Header`] and the engine version.
 #[derive(Serialize)]
 struct HeaderLine<'a> {
     #[serde(flatten)]
@@ -62,7 +62,7 @@ struct HeaderLine<'a> {
 pub struct Tracer<W: Write> {
     out: W,
     line: Vec<u8>,
-    /// The latest timestamp, and the beginning of a line with this timestamp.
+    /// The latest timestamp and its formatted line prefix, `{"at_ns": 123, "kind": "`.
     prefix_cache: (Time, String),
     /// Caches of serialized payloads, indexed by [`CacheKind`].
     payload_caches: [PayloadCache; 2],
@@ -87,7 +87,7 @@ impl<W: Write> Tracer<W> {
 
     /// Writes the last line: the result of the run, which is already JSON.
     pub fn result(&mut self, now: Time, result: &str) {
-        self.begin(now, RESULT);
+        self.begin_line(now, RESULT);
         self.line.extend_from_slice(format!(", \"result\": {result}}}").as_bytes());
         self.end_line();
     }
@@ -103,6 +103,7 @@ impl<W: Write> Tracer<W> {
         }
     }
 
+    /// Writes the buffered line to the output, unless an earlier write failed.
     fn end_line(&mut self) {
         self.line.push(b'\n');
         if self.error.is_none() {
@@ -110,18 +111,19 @@ impl<W: Write> Tracer<W> {
         }
     }
 
-    /// Appends text to the current line. Building a line from such pieces takes a quarter of the time that `format!` needs.
+    /// Appends raw text to the line buffer. Building lines this way is four times as fast as `format!`.
     #[inline]
-    fn add(&mut self, text: &str) {
+    fn push_str(&mut self, text: &str) {
         self.line.extend_from_slice(text.as_bytes());
     }
 
     #[inline]
-    fn digits(&mut self, number: u64) {
-        self.add(itoa::Buffer::new().format(number));
+    fn push_u64(&mut self, number: u64) {
+        self.push_str(itoa::Buffer::new().format(number));
     }
 
-    fn begin(&mut self, now: Time, kind: &str) {
+    /// Resets the line buffer to an unclosed JSON object with the fields `at_ns` and `kind`.
+    fn begin_line(&mut self, now: Time, kind: &str) {
         // Many consecutive events have the same timestamp, so the beginning of the line is reused.
         let (time, prefix) = &mut self.prefix_cache;
         if *time != now || prefix.is_empty() {
@@ -133,115 +135,115 @@ impl<W: Write> Tracer<W> {
         }
         self.line.clear();
         self.line.extend_from_slice(self.prefix_cache.1.as_bytes());
-        self.add(kind);
-        self.add("\"");
+        self.push_str(kind);
+        self.push_str("\"");
     }
 
-    fn endpoint(&mut self, endpoint: Endpoint) {
+    fn push_endpoint(&mut self, endpoint: Endpoint) {
         match endpoint {
             Endpoint::Node(NodeId(id)) => {
-                self.add("n");
-                self.digits(u64::from(id));
+                self.push_str("n");
+                self.push_u64(u64::from(id));
             }
             Endpoint::Client(ClientId(id)) => {
-                self.add("c");
-                self.digits(u64::from(id));
+                self.push_str("c");
+                self.push_u64(u64::from(id));
             }
-            Endpoint::Service(service) => self.add(service.name()),
+            Endpoint::Service(service) => self.push_str(service.name()),
         }
     }
 
-    fn key(&mut self, key: &str) {
-        self.add(", \"");
-        self.add(key);
-        self.add("\": ");
+    fn push_key(&mut self, key: &str) {
+        self.push_str(", \"");
+        self.push_str(key);
+        self.push_str("\": ");
     }
 
-    fn number(&mut self, key: &str, number: u64) {
-        self.key(key);
-        self.digits(number);
+    fn push_u64_field(&mut self, key: &str, number: u64) {
+        self.push_key(key);
+        self.push_u64(number);
     }
 
-    fn json(&mut self, key: &str, value: &(impl Serialize + ?Sized)) {
-        self.key(key);
+    fn push_json_field(&mut self, key: &str, value: &(impl Serialize + ?Sized)) {
+        self.push_key(key);
         serde_json::to_writer(&mut self.line, value).expect("the fields of events can be written as JSON");
     }
 
-    /// Writes a body through the cache, because the same payload is usually written several times.
-    fn cached_body(&mut self, kind: CacheKind, payload: &dyn Payload) {
-        self.add(", \"body\": ");
+    /// Appends the `body` field. Its JSON is cached, because the same payload is usually written several times.
+    fn push_cached_body(&mut self, kind: CacheKind, payload: &dyn Payload) {
+        self.push_str(", \"body\": ");
         self.payload_caches[kind as usize].write(payload, &mut self.line);
     }
 
-    fn node(&mut self, now: Time, kind: &str, node: NodeId) {
-        self.begin(now, kind);
-        self.add(", \"node\": \"n");
-        self.digits(u64::from(node.0));
-        self.add("\"");
+    fn begin_node_line(&mut self, now: Time, kind: &str, node: NodeId) {
+        self.begin_line(now, kind);
+        self.push_str(", \"node\": \"n");
+        self.push_u64(u64::from(node.0));
+        self.push_str("\"");
     }
 
-    fn envelope(&mut self, now: Time, kind: &str, envelope: &Envelope) {
-        self.begin(now, kind);
-        self.add(", \"src\": \"n");
-        self.digits(u64::from(envelope.src.0));
-        self.add("\", \"dst\": \"n");
-        self.digits(u64::from(envelope.dst.0));
-        self.add("\", \"sent_ns\": ");
-        self.digits(envelope.sent.as_nanos());
+    fn begin_message_line(&mut self, now: Time, kind: &str, envelope: &Envelope) {
+        self.begin_line(now, kind);
+        self.push_str(", \"src\": \"n");
+        self.push_u64(u64::from(envelope.src.0));
+        self.push_str("\", \"dst\": \"n");
+        self.push_u64(u64::from(envelope.dst.0));
+        self.push_str("\", \"sent_ns\": ");
+        self.push_u64(envelope.sent.as_nanos());
     }
 
-    /// Writes an event other than a message, a timer or a node's own event.
-    fn rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
+    /// Fills the line buffer, except for the closing brace, for any event other than a message, a timer or an event emitted by a node.
+    fn push_rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
         let EventFields { kind, src, dst, operation, dropped, body } = EventFields::of(event);
-        self.begin(now, kind);
+        self.begin_line(now, kind);
         for (key, endpoint) in [(if dst.is_some() { "src" } else { "node" }, src), ("dst", dst)] {
             if let Some(endpoint) = endpoint {
-                self.key(key);
-                self.add("\"");
-                self.endpoint(endpoint);
-                self.add("\"");
+                self.push_key(key);
+                self.push_str("\"");
+                self.push_endpoint(endpoint);
+                self.push_str("\"");
             }
         }
         if let Some(operation) = operation {
-            self.number("operation", operation as u64);
+            self.push_u64_field("operation", operation as u64);
         }
         match *event {
             TraceEvent::Deviates(index, deviation) => {
-                self.number("deviation", index as u64);
-                self.json("otherwise", deviation);
+                self.push_u64_field("deviation", index as u64);
+                self.push_json_field("otherwise", deviation);
             }
             TraceEvent::FaultBegins(index, fault) | TraceEvent::FaultEnds(index, fault) => {
-                self.number("fault", index as u64);
-                self.json("what", fault);
+                self.push_u64_field("fault", index as u64);
+                self.push_json_field("what", fault);
             }
-            TraceEvent::Start(_, incarnation) => self.number("incarnation", incarnation.into()),
-            TraceEvent::PauseEnds(_) => self.json("down", &true),
-            TraceEvent::Invoke(.., effects) => self.json("changes", &(effects == ReadOrWrite::Changes)),
+            TraceEvent::Start(_, incarnation) => self.push_u64_field("incarnation", incarnation.into()),
+            TraceEvent::PauseEnds(_) => self.push_json_field("down", &true),
+            TraceEvent::Invoke(.., effects) => self.push_json_field("changes", &(effects == ReadOrWrite::Changes)),
             TraceEvent::Response(.., Err(rejection)) => {
                 let (code, text) = rejection.code_and_text();
-                self.number("code", code);
-                self.json("text", text);
+                self.push_u64_field("code", code);
+                self.push_json_field("text", text);
             }
             _ => {}
         }
         if let Some(cause) = dropped {
-            self.json("why", cause_name(cause));
+            self.push_json_field("why", cause_name(cause));
         }
         if let Some(body) = body {
-            self.key("body");
+            self.push_key("body");
             body.write(&mut self.line);
         }
     }
 }
 
-/// Kinds of payloads that occur several times: a node sends the same message to several peers, and several nodes report the same event.
+/// Selects a payload cache. Messages repeat when sent to several peers, and events repeat when several nodes emit them.
 #[derive(Clone, Copy, Debug)]
 enum CacheKind {
     Message,
     Event,
 }
 
-/// A cache of recently serialized payloads of one type. A lookup is faster than serializing the payload again.
+/// A direct-mapped cache of (payload hash, JSON). Empty JSON marks a free slot. A lookup is faster than serializing again.
 #[derive(Debug, Default)]
 struct PayloadCache(Vec<(u64, Vec<u8>)>);
 
@@ -251,7 +253,7 @@ impl PayloadCache {
     /// Maximum length of a cached payload in bytes. Longer payloads rarely repeat.
     const MAX_BYTES: usize = 256;
 
-    /// Appends a payload to `text`. Payloads with the same hash count as equal, as in the digest.
+    /// Appends the payload's JSON to `text`, from the cache if possible. Hash collisions are ignored, as in the digest.
     fn write(&mut self, payload: &dyn Payload, text: &mut Vec<u8>) {
         self.0.resize_with(PayloadCache::SLOTS, Default::default);
         let hash = payload.hashed();
@@ -271,36 +273,36 @@ impl PayloadCache {
 
 impl<W: Write> Observer for Tracer<W> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        // Nearly all events are of these kinds. They skip the branches of `rare_event`, and their bodies are cached.
+        // Fast paths for the most frequent events: they bypass the generic `push_rare_event`, and cache their bodies.
         match event {
             TraceEvent::Deliver(envelope, message) => {
-                self.envelope(now, "deliver", envelope);
-                self.cached_body(CacheKind::Message, *message);
+                self.begin_message_line(now, "deliver", envelope);
+                self.push_cached_body(CacheKind::Message, *message);
             }
             TraceEvent::Drop(envelope, cause, message) => {
-                self.envelope(now, "drop", envelope);
-                self.json("why", drop_cause_name(*message, *cause));
+                self.begin_message_line(now, "drop", envelope);
+                self.push_json_field("why", drop_cause_name(*message, *cause));
                 if let Cause::Cut(fault) = cause {
-                    self.number("fault", *fault as u64);
+                    self.push_u64_field("fault", *fault as u64);
                 }
-                self.cached_body(CacheKind::Message, *message);
+                self.push_cached_body(CacheKind::Message, *message);
             }
             TraceEvent::Timer(node, timer) => {
-                self.node(now, "timer", *node);
-                self.json("timer", &format!("{timer:?}"));
+                self.begin_node_line(now, "timer", *node);
+                self.push_json_field("timer", &format!("{timer:?}"));
             }
             TraceEvent::Event(node, event) => {
-                self.node(now, "event", *node);
-                self.cached_body(CacheKind::Event, *event);
+                self.begin_node_line(now, "event", *node);
+                self.push_cached_body(CacheKind::Event, *event);
             }
-            _ => self.rare_event(now, event),
+            _ => self.push_rare_event(now, event),
         }
         self.line.push(b'}');
         self.end_line();
     }
 }
 
-/// Returns the value of `why` for the cause of a drop.
+/// Returns the name of a drop cause in the trace's `why` field.
 pub fn cause_name(cause: Cause) -> &'static str {
     match cause {
         Cause::Loss => "loss",
@@ -313,10 +315,10 @@ pub fn cause_name(cause: Cause) -> &'static str {
     }
 }
 
-/// The value of `why` for a message that waited too long for bandwidth.
+/// The trace's `why` field for a message that waited too long for bandwidth.
 pub(super) const BANDWIDTH: &str = "bandwidth";
 
-/// Returns the value of `why` for this dropped message.
+/// Returns the trace's `why` field for a dropped message: [`BANDWIDTH`] if it never left its sender, otherwise the cause.
 pub(super) fn drop_cause_name(message: &dyn Payload, cause: Cause) -> &'static str {
     if message.was_sent() { cause_name(cause) } else { BANDWIDTH }
 }

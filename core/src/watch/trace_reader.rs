@@ -134,7 +134,7 @@ impl TraceReader {
     }
 }
 
-/// Passes all events of a trace to an observer, and returns the rest of its contents.
+/// Replays all events of a trace to an observer. Returns the trace's header, result and other metadata.
 ///
 /// # Errors
 /// The first line that is invalid. The observer has then received all events before this line.

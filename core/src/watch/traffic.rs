@@ -22,9 +22,9 @@ pub struct Traffic<'a> {
     regions: Option<Arc<RegionLinks>>,
     /// Bytes that each node sent and received, indexed by node.
     nodes: Vec<(u64, u64)>,
-    /// Number of messages and bytes of each type of message.
+    /// (message count, total bytes) for each message type.
     kinds: IndexMap<String, (u64, u64), BuildWordHasher>,
-    /// Bytes from each region to each other one.
+    /// Bytes sent, keyed by the indices of (source region, destination region).
     between_regions: BTreeMap<(usize, usize), u64>,
     body: Vec<u8>,
 }
@@ -38,9 +38,9 @@ pub struct ByteTotals {
     pub busiest: u64,
     /// Bytes that were sent from one region to another.
     pub between_regions: u64,
-    /// The regions between which the most bytes were sent, by their numbers, with these bytes.
+    /// The link between regions with the most traffic, as ((source index, destination index), bytes).
     pub busiest_regions: Option<((usize, usize), u64)>,
-    /// The types of messages with their numbers of messages and bytes, the largest first.
+    /// (message type, message count, total bytes), in descending order of bytes.
     pub kinds: Vec<(String, u64, u64)>,
 }
 
@@ -61,11 +61,12 @@ impl<'a> Traffic<'a> {
         self.nodes[dst.index()].1 += if is_delivered { bytes } else { 0 };
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
         let kind = tag(body);
-        let totals = match self.kinds.get_mut(&*kind) {
+        let (kind_count, kind_bytes) = match self.kinds.get_mut(&*kind) {
             Some(totals) => totals,
             None => self.kinds.entry(kind.into_owned()).or_default(),
         };
-        *totals = (totals.0 + 1, totals.1 + bytes);
+        *kind_count += 1;
+        *kind_bytes += bytes;
         let region = |node: NodeId| self.regions.as_ref().and_then(|regions| regions.region(node));
         if let Some(link) = region(src).zip(region(dst)).filter(|(from, to)| from != to) {
             *self.between_regions.entry(link).or_default() += bytes;

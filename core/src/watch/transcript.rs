@@ -11,7 +11,6 @@ use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{brief, describe_drop, describe_drop_of, fault};
 use crate::watch::event_fields::EventFields;
 
-/// Maximum length of a payload's description in characters.
 const MAX_CHARS: usize = 100;
 
 /// A filter for events: a time window, and optionally a node.
@@ -21,7 +20,7 @@ pub struct Window {
     pub from: Time,
     /// The last timestamp that is included.
     pub until: Time,
-    /// If set, only events of this node are included. The beginnings and ends of faults always are.
+    /// If set, only this node's events are included, plus the start and end of every fault.
     pub node: Option<NodeId>,
 }
 

@@ -1,10 +1,8 @@
 //! Hashes a value through its `Serialize` implementation.
 //!
-//! Digests use these hashes, because serde defines what a value consists of. What a derived `Hash` feeds to a hasher may change with the
-//! version of Rust.
+//! Digests use this instead of `Hash`, because serde's data model is stable, while `derive(Hash)` may change between Rust versions.
 //!
-//! The hash covers the parts of a value in order: numbers, texts, positions of variants, and lengths of lists. The names of fields and
-//! variants are not part of it.
+//! The hash covers numbers, strings, variant indices and collection lengths, in order. Field and variant names are not hashed.
 
 use std::fmt::Display;
 use std::hash::Hasher;
@@ -13,37 +11,37 @@ use serde::ser::{self, Serialize, Serializer};
 
 use super::{HashState, WordHasher, Words};
 
-/// Returns the 64-bit hash of a value's parts. It is the same on every machine and with every version of Rust.
+/// Hashes a value through `Serialize`. The result is the same on every machine and with every version of Rust.
 pub fn stable_hash<T: Serialize + ?Sized>(value: &T) -> u64 {
     let mut hasher = WordHasher::default();
     absorb(value, &mut hasher);
     hasher.finish()
 }
 
-/// Feeds the parts of a value to a hasher. A value that cannot be serialized counts as the parts before the error, and a mark.
+/// Serializes `value` into `hasher`. If serialization fails, an error marker is hashed after the partial output.
 #[inline(always)]
 pub fn absorb<T: Serialize + ?Sized, C: HashState>(value: &T, hasher: &mut Words<C>) {
-    if value.serialize(Feeder(hasher)).is_err() {
+    if value.serialize(HashSerializer(hasher)).is_err() {
         hasher.write_u64(UNSERIALIZABLE);
     }
 }
 
-/// Stands for the rest of a value whose `Serialize` returned an error.
+/// Hashed when `Serialize` returns an error.
 const UNSERIALIZABLE: u64 = 0x0BAD_5E1A_1121_AB1E;
 
-/// Stands for a field that the type leaves out, so that the values of other fields cannot take its place.
-const LEFT_OUT: u64 = 0x1EF7_0007;
+/// Hashed in place of a skipped field, so that `{a: 1}` and `{b: 1}` get different hashes.
+const SKIPPED: u64 = 0x1EF7_0007;
 
-/// Feeds all parts of a value to a hasher.
-struct Feeder<'a, C>(&'a mut Words<C>);
+/// A serde `Serializer` that writes to a hasher.
+struct HashSerializer<'a, C>(&'a mut Words<C>);
 
-/// Feeds the elements of a list or a map, and then their count, which some lists do not know in advance.
-struct Elements<'a, C> {
+/// Hashes the elements of a sequence or map, then their count. The count comes last because serde may not know it in advance.
+struct SeqHasher<'a, C> {
     hasher: &'a mut Words<C>,
     count: u64,
 }
 
-/// A value that cannot be serialized. Its text is not needed.
+/// A serialization error whose message is discarded.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("the value cannot be serialized")]
 struct Unserializable;
@@ -56,7 +54,7 @@ impl ser::Error for Unserializable {
 
 type HashResult = Result<(), Unserializable>;
 
-/// Feeds numbers of one width as words.
+/// Generates the integer methods of `Serializer`. Each forwards to the `Hasher` method for the same type.
 macro_rules! numbers {
     ($($serialize:ident $write:ident $number:ty),*) => {
         $(#[inline(always)]
@@ -67,16 +65,16 @@ macro_rules! numbers {
     };
 }
 
-impl<'a, C: HashState> Serializer for Feeder<'a, C> {
+impl<'a, C: HashState> Serializer for HashSerializer<'a, C> {
     type Ok = ();
     type Error = Unserializable;
-    type SerializeSeq = Elements<'a, C>;
-    type SerializeTuple = Feeder<'a, C>;
-    type SerializeTupleStruct = Feeder<'a, C>;
-    type SerializeTupleVariant = Feeder<'a, C>;
-    type SerializeMap = Elements<'a, C>;
-    type SerializeStruct = Feeder<'a, C>;
-    type SerializeStructVariant = Feeder<'a, C>;
+    type SerializeSeq = SeqHasher<'a, C>;
+    type SerializeTuple = HashSerializer<'a, C>;
+    type SerializeTupleStruct = HashSerializer<'a, C>;
+    type SerializeTupleVariant = HashSerializer<'a, C>;
+    type SerializeMap = SeqHasher<'a, C>;
+    type SerializeStruct = HashSerializer<'a, C>;
+    type SerializeStructVariant = HashSerializer<'a, C>;
 
     numbers! {
         serialize_i8 write_i8 i8, serialize_i16 write_i16 i16, serialize_i32 write_i32 i32, serialize_i64 write_i64 i64,
@@ -141,8 +139,8 @@ impl<'a, C: HashState> Serializer for Feeder<'a, C> {
         self.0.write_u32(variant);
         value.serialize(self)
     }
-    fn serialize_seq(self, _: Option<usize>) -> Result<Elements<'a, C>, Unserializable> {
-        Ok(Elements { hasher: self.0, count: 0 })
+    fn serialize_seq(self, _: Option<usize>) -> Result<SeqHasher<'a, C>, Unserializable> {
+        Ok(SeqHasher { hasher: self.0, count: 0 })
     }
     fn serialize_tuple(self, _: usize) -> Result<Self, Unserializable> {
         Ok(self)
@@ -160,8 +158,8 @@ impl<'a, C: HashState> Serializer for Feeder<'a, C> {
         self.0.write_u32(variant);
         Ok(self)
     }
-    fn serialize_map(self, _: Option<usize>) -> Result<Elements<'a, C>, Unserializable> {
-        Ok(Elements { hasher: self.0, count: 0 })
+    fn serialize_map(self, _: Option<usize>) -> Result<SeqHasher<'a, C>, Unserializable> {
+        Ok(SeqHasher { hasher: self.0, count: 0 })
     }
     #[inline(always)]
     fn serialize_struct(self, _: &'static str, _: usize) -> Result<Self, Unserializable> {
@@ -183,19 +181,20 @@ impl<'a, C: HashState> Serializer for Feeder<'a, C> {
     }
 }
 
-impl<C: HashState> Elements<'_, C> {
+impl<C: HashState> SeqHasher<'_, C> {
     fn feed<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
         self.count += 1;
-        element.serialize(Feeder(self.hasher))
+        element.serialize(HashSerializer(self.hasher))
     }
 
+    /// Hashes the element count as a length suffix, so that `([1], [2])` and `([1, 2], [])` differ.
     fn finish(self) -> HashResult {
         self.hasher.write_u64(self.count);
         Ok(())
     }
 }
 
-impl<C: HashState> ser::SerializeSeq for Elements<'_, C> {
+impl<C: HashState> ser::SerializeSeq for SeqHasher<'_, C> {
     type Ok = ();
     type Error = Unserializable;
     fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
@@ -206,7 +205,7 @@ impl<C: HashState> ser::SerializeSeq for Elements<'_, C> {
     }
 }
 
-impl<C: HashState> ser::SerializeMap for Elements<'_, C> {
+impl<C: HashState> ser::SerializeMap for SeqHasher<'_, C> {
     type Ok = ();
     type Error = Unserializable;
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> HashResult {
@@ -220,15 +219,15 @@ impl<C: HashState> ser::SerializeMap for Elements<'_, C> {
     }
 }
 
-/// Feeds the fields of structs, tuples and variants. Their number is part of the type, so only the fields count.
+/// Implements serde's traits for structs, tuples and variants. The type fixes the field count, so no length is hashed.
 macro_rules! fields {
     ($($kind:ident $serialize:ident ($($name:ty)?) { $($skip:item)? })*) => {
-        $(impl<C: HashState> ser::$kind for Feeder<'_, C> {
+        $(impl<C: HashState> ser::$kind for HashSerializer<'_, C> {
             type Ok = ();
             type Error = Unserializable;
             #[inline(always)]
             fn $serialize<T: Serialize + ?Sized>(&mut self, $(_: $name,)? field: &T) -> HashResult {
-                field.serialize(Feeder(self.0))
+                field.serialize(HashSerializer(self.0))
             }
             #[inline(always)]
             fn end(self) -> HashResult {
@@ -244,10 +243,10 @@ fields! {
     SerializeTupleStruct serialize_field () {}
     SerializeTupleVariant serialize_field () {}
     SerializeStruct serialize_field (&'static str) {
-        fn skip_field(&mut self, _: &'static str) -> HashResult { self.0.write_u64(LEFT_OUT); Ok(()) }
+        fn skip_field(&mut self, _: &'static str) -> HashResult { self.0.write_u64(SKIPPED); Ok(()) }
     }
     SerializeStructVariant serialize_field (&'static str) {
-        fn skip_field(&mut self, _: &'static str) -> HashResult { self.0.write_u64(LEFT_OUT); Ok(()) }
+        fn skip_field(&mut self, _: &'static str) -> HashResult { self.0.write_u64(SKIPPED); Ok(()) }
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 
-/// The character encoding of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Encoding {
     Utf8,

@@ -1,14 +1,14 @@
 //! File names and arguments as text. On Unix they may contain bytes that are not UTF-8, such as names from a Latin-1 system.
 //!
-//! Each such byte becomes a private character, so that a name can pass through code for text. [`to_os`] restores the bytes.
+//! Each invalid byte is mapped to a private-use character, so that the name fits in a `String`. [`to_os`] restores the bytes.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-/// The private character for a byte is this number plus the byte. These are the last 128 characters of Unicode.
+/// An invalid byte (0x80 to 0xFF) is encoded as this code point plus the byte: U+10FF80 to U+10FFFF.
 const PRIVATE_CHAR_BASE: u32 = 0x10_FF00;
 
-/// Returns a file name as text.
+/// Converts a file name to a `String`, encoding bytes that are not valid UTF-8 as private-use characters.
 pub fn from_os(name: &OsStr) -> String {
     let to_private =
         |byte: u8| char::from_u32(PRIVATE_CHAR_BASE + u32::from(byte)).expect("it is no surrogate");
@@ -20,7 +20,7 @@ pub fn from_os(name: &OsStr) -> String {
     text
 }
 
-/// Returns the file name for a text from [`from_os`].
+/// Restores the original file name: the inverse of [`from_os`].
 pub fn to_os(text: &str) -> OsString {
     #[cfg(unix)]
     if text.chars().any(|c| raw_byte(c).is_some()) {
@@ -41,7 +41,7 @@ pub fn to_path(text: &str) -> PathBuf {
     to_os(text).into()
 }
 
-/// Returns the byte that a private character stands for.
+/// Returns the non-UTF-8 byte that [`from_os`] encodes as `c`, or `None` for an ordinary character.
 pub(super) fn raw_byte(c: char) -> Option<u8> {
     let offset = u32::from(c).checked_sub(PRIVATE_CHAR_BASE);
     offset.and_then(|byte| u8::try_from(byte).ok()).filter(|byte| *byte >= 0x80)

@@ -9,7 +9,6 @@ use crate::base::rng::{Key, Stream};
 /// The neighbours of each node, in ascending order.
 type Links = Vec<BTreeSet<u32>>;
 
-/// Returns the neighbours of all nodes.
 pub(super) fn links(topology: Topology, count: u32) -> Vec<Vec<NodeId>> {
     let mut links: Links = vec![BTreeSet::new(); count as usize];
     let mut stream = Key::new(u64::from(count), "topology").stream();
@@ -19,7 +18,7 @@ pub(super) fn links(topology: Topology, count: u32) -> Vec<Vec<NodeId>> {
             let mut in_degree = vec![0; count as usize];
             for node in 0..count {
                 let mut out_degree = 0;
-                // Most nodes have room until the end, because `inbound` is at least `outbound`.
+                // Rejection sampling with a bounded number of attempts. Free targets rarely run out, because `inbound >= outbound`.
                 for _ in 0..count.saturating_mul(4) {
                     let other = stream.below(count.into()) as u32;
                     let has_room = in_degree[other as usize] < inbound;
@@ -65,13 +64,12 @@ fn unlink(links: &mut Links, a: u32, b: u32) {
     links[b as usize].remove(&a);
 }
 
-/// Adds random links, so that each node has exactly `degree` neighbours. `degree` is smaller than the number of nodes, and one of the two is
-/// even.
+/// Builds a random regular graph. Requires that `degree` is less than the node count, and that their product is even.
 ///
-/// The nodes form a ring in a random order, and each is linked to the nearest others. Then random pairs of links exchange their ends, which
-/// changes no degree. The links of the ring itself stay, so from degree 2 on there is a path between any two nodes.
+/// Starts with a ring lattice over the shuffled nodes, then randomizes it with double-edge swaps, which preserve degrees. The edges of the
+/// ring itself are never swapped, so the graph is connected if `degree >= 2`.
 fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
-    /// Number of attempts to exchange ends, for each link. Each link takes part in twice as many.
+    /// Number of attempted edge swaps per link.
     const SWAPS_PER_LINK: usize = 4;
     let count = links.len();
     let mut ring: Vec<u32> = (0..count as u32).collect();

@@ -88,6 +88,7 @@ impl<'a> Canonicalizer<'a> {
         _ = write!(self.text, "{{{}}}", fields.join(", "));
     }
 
+    /// Consumes a string literal, and returns it with its quotes and with normalized escapes.
     fn read_string(&mut self) -> String {
         let mut escaped = false;
         let end = self.rest[1..].find(|c| {
@@ -167,7 +168,7 @@ fn canonical_number(token: &str) -> String {
     }
 }
 
-/// Normalises a float that is too large for 64 bits: its digits without zeros at either end, and an exponent that keeps the value equal.
+/// Normalises a number that overflows `f64` to `<digits>e<exponent>`, without leading or trailing zeros in the digits.
 fn canonical_huge_float(token: &str) -> String {
     let (digits, exponent) = token.split_once(['e', 'E']).unwrap_or((token, "0"));
     let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));

@@ -6,7 +6,7 @@
 use super::Value;
 use super::set::{FINGERPRINTS, fingerprint};
 
-/// A hash table with separate chaining over the positions of the values. The last bits of a fingerprint select the chain.
+/// A hash table with separate chaining, from fingerprints to positions in the set. The low bits of a fingerprint select the chain.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Index {
     /// Fingerprint of each value, by the value's position in the set.
@@ -15,8 +15,8 @@ pub(super) struct Index {
     heads: Vec<u32>,
     /// For each position, the previous position in its chain.
     prev: Vec<u32>,
-    /// For each group of chains, the sum of its fingerprints modulo 2^64, which is a multiple of [`FINGERPRINTS`]. The last bits of a
-    /// fingerprint select the group.
+    /// The wrapping sum of the fingerprints in each group of chains; the low bits of a fingerprint select the group. Wrapping is harmless,
+    /// because [`FINGERPRINTS`] divides 2^64.
     sums: Vec<u64>,
     /// Buffer for the result of [`sums`](Index::sums).
     bucket_sums: Vec<u64>,
@@ -30,12 +30,11 @@ const END: u32 = u32::MAX;
 /// Maximum number of chains. Up to this number there are more chains than values, so that most contain at most one value.
 const MAX_CHAINS: usize = 8_192;
 
-/// Number of chains for which there is one sum. Peers use a bucket for each eight values, and at most 1,024 buckets, so a bucket consists of
+/// Number of chains that share one entry of `sums`. Peers use one bucket per eight values, up to 1,024 buckets, so each bucket is a union of
 /// whole groups.
 const CHAINS_PER_GROUP: usize = 8;
 
 impl Index {
-    /// Returns the number of indexed values.
     pub(super) fn len(&self) -> usize {
         self.hashes.len()
     }
@@ -137,18 +136,16 @@ impl Index {
 
     /// Stores the positions of all values in the given buckets in `matches`.
     fn find_buckets(&mut self, modulus: u64, buckets: &[u64]) {
-        /// Cost of visiting a chain, and of each value in it, in units of one scanned fingerprint. Chains are slow, because the processor cannot
-        /// predict where they end.
-        const COSTS: (usize, usize) = (16, 4);
+        /// Cost of visiting a chain, relative to scanning one fingerprint. It is high because of branch mispredictions.
+        const COST_PER_CHAIN: usize = 16;
+        const COST_PER_CHAIN_ENTRY: usize = 4;
         /// Maximum number of buckets for a scan.
         const MAX_SCAN_BUCKETS: usize = 1_024;
         let (len, chains) = (self.hashes.len(), self.heads.len() * buckets.len() / modulus as usize);
         let expected = len * buckets.len() / modulus as usize;
         self.matches.clear(len);
-        if self.has_aligned_buckets(modulus)
-            && modulus as usize <= MAX_SCAN_BUCKETS
-            && len <= COSTS.0 * chains + COSTS.1 * expected
-        {
+        let is_scan_cheaper = len <= COST_PER_CHAIN * chains + COST_PER_CHAIN_ENTRY * expected;
+        if self.has_aligned_buckets(modulus) && modulus as usize <= MAX_SCAN_BUCKETS && is_scan_cheaper {
             let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
             let in_range = buckets.iter().filter(|bucket| **bucket < modulus);
             in_range.for_each(|bucket| wanted[*bucket as usize] = 1);
@@ -190,10 +187,10 @@ fn find(hashes: &[u64], heads: &[u32], prev: &[u32], hash: u64) -> Option<u32> {
     Some(pos)
 }
 
-/// Returns the results of `bit` for at most 64 words as the bits of one word.
+/// Returns a bit mask whose bit `i` is `bit(words[i])`. Takes at most 64 words, and `bit` must return 0 or 1.
 #[inline]
 fn pack_bits(words: &[u64], bit: impl Fn(u64) -> u64) -> u64 {
-    // In a group of constant size all shifts are constant, and no result waits for the one before.
+    // Chunks of 8 make the shifts constant and avoid a data dependency between consecutive words.
     let (groups, rest) = words.as_chunks::<8>();
     let pack = |group: &[u64; 8]| (0..8).fold(0, |bits, i| bits | bit(group[i]) << i);
     let bits = (0..).step_by(8).zip(groups).fold(0, |bits, (i, group)| bits | pack(group) << i);

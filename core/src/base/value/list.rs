@@ -14,7 +14,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::Value;
 use crate::base::hash::{WordHasher, absorb};
 
-/// Number of values in a block.
 const BLOCK: usize = 64;
 
 /// An immutable list of values. It compares, prints and serializes like a plain list.
@@ -31,14 +30,12 @@ pub(super) struct Blocks {
     rest: Vec<Value>,
 }
 
-/// The full blocks of a list.
 #[derive(Clone, Debug, Default)]
 struct FullBlocks {
     blocks: Vec<Arc<[Value]>>,
-    /// Hash state after all blocks, once it is asked for. A set is read many times while it grows, and every answer enters the digest. So
-    /// each block is hashed only once.
+    /// Lazily cached hash state after all blocks. Every read response is hashed into the digest; the cache avoids rehashing old blocks.
     hash_state: OnceLock<WordHasher>,
-    /// A number of blocks, and the hash state after them. The hash of all blocks continues from here.
+    /// `(n, hash state after the first n blocks)`, from which hashing resumes when blocks have been added.
     checkpoint: (usize, WordHasher),
 }
 
@@ -101,7 +98,6 @@ impl Blocks {
         self.full.as_ref().map_or(&[], |full| &full.blocks)
     }
 
-    /// Returns the hash of the full blocks.
     fn hash_of_full(&self) -> u64 {
         self.full.as_ref().map_or_else(|| WordHasher::default().finish(), |full| full.hash_state().finish())
     }
@@ -115,12 +111,12 @@ impl Blocks {
         }
     }
 
+    /// Moves the values of `rest` into a new shared block.
     #[inline(never)]
     fn end_block(&mut self) {
         Arc::make_mut(self.full.get_or_insert_default()).push(self.rest.drain(..).collect());
     }
 
-    /// Returns the value at this index.
     #[inline]
     pub(super) fn get(&self, index: usize) -> &Value {
         let full = self.full();
@@ -218,7 +214,7 @@ impl Hash for ValueList {
     }
 }
 
-/// A list in JSON. A format that is not for humans, such as the input of a digest, gets the hash of the full blocks instead of their values.
+/// Writes a JSON array. Serializers that are not human-readable, such as the digest's, get a cached hash in place of the full blocks.
 impl Serialize for ValueList {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {

@@ -11,8 +11,8 @@ use super::index::{self, Index};
 use super::list::{BlockIter, Blocks, ValueList};
 use crate::base::hash::{hash_of, mix};
 
-/// Distinct values in order of arrival, with constant-time lookup, in 16 bytes. A set of one value does not allocate: in a very large
-/// cluster, where memory matters most, nodes often hold a single value.
+/// An insertion-ordered set with constant-time lookup, 16 bytes inline. A set of one value does not allocate, which saves memory in very
+/// large clusters, where nodes often hold a single value.
 #[derive(Clone, Debug, Default)]
 pub struct ValueSet(SetRepr);
 
@@ -27,17 +27,18 @@ enum SetRepr {
 #[derive(Clone, Debug, Default)]
 struct IndexedValues {
     values: Blocks,
-    /// For each small integer, one more than its position, or 0 if it is not in the set. Most workloads number their values, and this is
-    /// several times as fast as the hash table.
+    /// Lookup table for small integers: `small[n]` is the position of `n` in `values` plus 1, or 0 if `n` is absent. Most workloads number
+    /// their values, and this is several times as fast as the hash table.
     small: Vec<u32>,
-    /// Position of each other value, found by the value's hash. The hashes are not stored: an entry takes four bytes and a tag, which matters
-    /// in very large clusters.
+    /// Positions in `values` of all values that `small` does not cover. To save memory in very large clusters, hashes are not stored: an
+    /// entry takes four bytes and a control byte.
     positions: HashTable<u32>,
-    /// The index of the fingerprints, created at the first request for fingerprints. It covers the values up to the last such request.
+    /// Index by fingerprint. Built and updated lazily by `update_index`, so it may lack the newest values.
     index: Option<Box<Index>>,
 }
 
 impl IndexedValues {
+    /// Inserts the value if it is absent. Returns its position, and whether it is new.
     #[inline]
     fn insert_full(&mut self, value: &Value) -> (u32, bool) {
         let Some(number) = value.as_index().filter(|number| *number < self.small.len()) else {
@@ -58,16 +59,16 @@ impl IndexedValues {
         u32::try_from(self.values.len()).expect("a set holds fewer than 2^32 values")
     }
 
-    /// Adds a value for which there is no room in `small`. Makes room for integers that are small in comparison to the size of the set.
+    /// Inserts a value that `small` does not cover. Grows `small` if that table stays dense, and otherwise uses the hash table.
     #[inline(never)]
     fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
-        /// Maximum number of slots in `small` for each value, and initial number of slots.
-        const SLOTS: (usize, usize) = (4, 8);
-        let limit = SLOTS.0 * self.values.len() + SLOTS.1;
+        const MAX_SLOTS_PER_VALUE: usize = 4;
+        const MIN_SLOTS: usize = 8;
+        let limit = MAX_SLOTS_PER_VALUE * self.values.len() + MIN_SLOTS;
         if let Some(number) = value.as_index().filter(|number| *number < limit) {
             let old_len = self.small.len();
-            self.small.resize((number + 1).next_power_of_two().max(SLOTS.1), 0);
-            // These integers also stay in the hash table, but are no longer looked up there.
+            self.small.resize((number + 1).next_power_of_two().max(MIN_SLOTS), 0);
+            // Enter the integers that `small` now covers. Their hash table entries remain, but are no longer used.
             for (pos, member) in (1..).zip(self.values.iter_from(0)) {
                 if let Some(number) = member.as_index().filter(|number| *number >= old_len)
                     && let Some(slot) = self.small.get_mut(number)
@@ -132,6 +133,7 @@ impl ValueSet {
         }
     }
 
+    /// Converts a set of one value to `Many`, and inserts `value`, which must be new.
     #[cold]
     fn insert_second(&mut self, value: &Value) -> (u32, bool) {
         let mut set = IndexedValues::default();

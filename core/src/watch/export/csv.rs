@@ -9,10 +9,8 @@ use crate::watch::event_fields::EventFields;
 use crate::watch::recording::tag;
 use crate::watch::trace::{cause_name, drop_cause_name};
 
-/// The header row.
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 
-/// Returns the row of an event.
 pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
     let EventFields { kind, src, dst, dropped, body, .. } = EventFields::of(event);
     let [src, dst] = [src, dst].map(|end| end.map(|end| end.to_string()).unwrap_or_default());

@@ -8,9 +8,7 @@ use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{brief, describe_drop_of, fault, seconds};
 
-/// Maximum number of events in a diagram.
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
-/// Maximum length of a payload's description in characters.
 const MAX_CHARS: usize = 48;
 
 /// The lines of a diagram so far, and the nodes and clients that they name.
@@ -19,6 +17,7 @@ pub(super) struct Diagram {
     nodes: BTreeSet<NodeId>,
     clients: BTreeSet<ClientId>,
     lines: Vec<String>,
+    /// Number of lines added, including those discarded beyond the limit.
     count: usize,
 }
 
@@ -44,7 +43,7 @@ impl Diagram {
         self.push(format!("Note over ALL: {} {label}: {}", seconds(now), escape(text)));
     }
 
-    fn client_line(&mut self, client: ClientId, node: NodeId, line: String) {
+    fn add_client_line(&mut self, client: ClientId, node: NodeId, line: String) {
         self.nodes.insert(node);
         self.clients.insert(client);
         self.push(line);
@@ -66,28 +65,28 @@ impl Diagram {
             TraceEvent::Resume(node) => self.note(now, *node, "resumes"),
             TraceEvent::PauseEnds(node) => self.note(now, *node, "is not paused any more, but is down"),
             TraceEvent::Invoke(_, client, node, request, _) => {
-                self.client_line(*client, *node, format!("{client}->>{node}: {}", label(*request)));
+                self.add_client_line(*client, *node, format!("{client}->>{node}: {}", label(*request)));
             }
             TraceEvent::Response(_, client, node, Ok(answer)) => {
-                self.client_line(*client, *node, format!("{node}-->>{client}: {}", label(*answer)));
+                self.add_client_line(*client, *node, format!("{node}-->>{client}: {}", label(*answer)));
             }
             TraceEvent::Response(_, client, node, Err(rejection)) => {
                 let text = format!("{node}-->>{client}: error {}", rejection.code_and_text().0);
-                self.client_line(*client, *node, text);
+                self.add_client_line(*client, *node, text);
             }
             TraceEvent::TimedOut(_, client, node) => {
-                self.client_line(*client, *node, format!("{node}--x{client}: no answer in time"));
+                self.add_client_line(*client, *node, format!("{node}--x{client}: no answer in time"));
             }
             TraceEvent::RequestDropped(_, client, node) => {
                 let text = format!("{client}-x{node}: request dropped, {node} is down");
-                self.client_line(*client, *node, text);
+                self.add_client_line(*client, *node, text);
             }
             TraceEvent::RequestUnread(_, client, node) => {
                 let text = format!("{client}-x{node}: request dropped, {node} did not read it");
-                self.client_line(*client, *node, text);
+                self.add_client_line(*client, *node, text);
             }
             TraceEvent::Late(_, client, node) => {
-                self.client_line(*client, *node, format!("{node}--x{client}: answer after the timeout"));
+                self.add_client_line(*client, *node, format!("{node}--x{client}: answer after the timeout"));
             }
             TraceEvent::Deliver(envelope, message) => {
                 self.add_message(envelope, "->>", &brief(*message, MAX_CHARS))

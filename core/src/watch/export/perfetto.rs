@@ -12,7 +12,6 @@ use crate::sim::{Cause, Envelope, TraceEvent};
 use crate::watch::descriptions::{describe_drop, describe_drop_of, fault};
 use crate::watch::recording::tag;
 
-/// The beginning of the file.
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
 
 /// Process ids of the trace: each one is a group of tracks.
@@ -23,11 +22,12 @@ const FAULTS: u32 = 3;
 /// The state of an export: slices that have not ended, and the tracks that are in use.
 #[derive(Debug, Default)]
 pub(super) struct PerfettoEncoder {
+    /// The (process id, thread id) of each track in use.
     tracks: BTreeSet<(u32, u64)>,
-    /// Open operations: send time, client, name and request.
+    /// Open operations by index: (invocation time, client id, slice name, request body).
     pending: BTreeMap<usize, (Time, u64, String, String)>,
     faults: BTreeMap<usize, (Time, String)>,
-    /// The time since which each node is down, and the time since which each node is paused.
+    /// Start times of the open "down" and "paused" slices, by node.
     down: BTreeMap<NodeId, Time>,
     paused: BTreeMap<NodeId, Time>,
     arrows: u64,
@@ -43,7 +43,7 @@ fn line(event: &Json) -> String {
 }
 
 impl PerfettoEncoder {
-    /// Returns a slice: an event with a duration.
+    /// Encodes a slice, which is an event with a duration (phase "X"), as a JSON line.
     fn slice(&mut self, group: u32, track: u64, name: &str, [from, until]: [Time; 2], args: Json) -> String {
         self.tracks.insert((group, track));
         let duration = micros(until) - micros(from);
@@ -52,13 +52,13 @@ impl PerfettoEncoder {
         }))
     }
 
-    /// Returns a slice without a duration on the track of a node.
+    /// Encodes a slice of minimal duration on the track of a node.
     fn instant(&mut self, now: Time, node: NodeId, name: &str, args: Json) -> String {
         self.slice(NODES, node.0.into(), name, [now, now], args)
     }
 
-    /// Returns a message: a slice at the sender, a slice at the receiver, and an arrow between them.
-    fn message(&mut self, now: Time, envelope: &Envelope, name: &str, body: &str) -> String {
+    /// Encodes a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
+    fn encode_message(&mut self, now: Time, envelope: &Envelope, name: &str, body: &str) -> String {
         self.arrows += 1;
         let Envelope { src, dst, sent } = *envelope;
         let (from, to) = (u64::from(src.0), u64::from(dst.0));
@@ -84,11 +84,12 @@ impl PerfettoEncoder {
         self.slice(CLIENTS, client, &name, [invoked_at, now], args)
     }
 
+    /// Encodes a slice from `since` to `now` on the node's track. Returns "" if no slice is open (`since` is `None`).
     fn finish_slice(&mut self, now: Time, node: NodeId, since: Option<Time>, name: &str) -> String {
         since.map_or(String::new(), |since| self.slice(NODES, node.0.into(), name, [since, now], json!({})))
     }
 
-    /// Returns the lines of an event. An event that begins a slice has none, because a slice is written when it ends.
+    /// Encodes an event as JSON lines. Returns "" for an event that only opens a slice, because slices are written when they end.
     pub(super) fn encode(&mut self, now: Time, event: &TraceEvent<'_>) -> String {
         self.last_time = self.last_time.max(now);
         match event {
@@ -141,7 +142,7 @@ impl PerfettoEncoder {
             TraceEvent::TimedOut(operation, ..) => self.finish_op(now, *operation, "no answer in time", ""),
             TraceEvent::Deliver(envelope, message) => {
                 let body = message.body();
-                self.message(now, envelope, &tag(&body), &body)
+                self.encode_message(now, envelope, &tag(&body), &body)
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 let (src, body) = (u64::from(envelope.src.0), message.body());

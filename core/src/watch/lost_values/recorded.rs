@@ -50,6 +50,7 @@ impl<'a> LostValueTraces<'a> {
 }
 
 impl ValueHistory<'_> {
+    /// Fills in this history from a recording. `value` is an index into `run.values`, and the final reads begin at `end`.
     fn load(&mut self, run: &Recording, value: u32, end: Time) {
         let first_write = run.operations.iter().find(|operation| operation.value == Some(value));
         self.origin = first_write.map(|operation| (operation.client, operation.node, operation.asked));
@@ -91,7 +92,7 @@ impl ValueHistory<'_> {
     }
 
     fn apply_node_event(&mut self, run: &Recording, time: Time, node: NodeId, change: Lifecycle) {
-        // In real time the disk of a program counts as lost after a `crash`, too, but no fault deletes its files.
+        // Real-time runs also record a `crash` as `IsWiped`, although no files are deleted. So check for an actual wipe fault.
         let is_wipe = |period: &RecordedFault| match &period.fault.fault {
             FaultKind::Wipe(nodes) => period.from == time && nodes.contains(node),
             _ => false,

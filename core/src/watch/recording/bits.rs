@@ -2,7 +2,6 @@
 
 use crate::base::id::NodeId;
 
-/// A set of nodes with one bit for each.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct NodeBitSet(Vec<u64>);
 

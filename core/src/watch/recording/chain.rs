@@ -7,16 +7,15 @@
 use super::Recording;
 use crate::base::time::{Span, Time};
 
-/// A message counts as a reply if it follows an incoming message sooner than the mean time between incoming messages divided by this
-/// number.
+/// A message counts as a reply if it is sent within `mean inter-arrival time / REPLY_GAP_DIVISOR` of an incoming message.
 const REPLY_GAP_DIVISOR: u64 = 4;
 
-/// Returns whether any chain of messages after `since` is longer than what results if each node forwards a message once.
+/// Returns whether a causal chain of messages after `since` is too long to be explained by each node forwarding once.
 pub fn has_endless_chain(run: &Recording, since: Time, nodes: u32) -> bool {
     let max_length = 2 * nodes + 20;
     let mut indices: Vec<usize> =
         (0..run.messages.len()).filter(|index| run.messages[*index].passage.sent > since).collect();
-    // Messages that were delivered to each node, in order of time.
+    // For each node, the indices of the messages delivered to it, in order of time.
     let mut inboxes: Vec<Vec<usize>> = Vec::new();
     for index in indices.iter().copied().filter(|index| run.messages[*index].dropped.is_none()) {
         let dst = run.messages[index].passage.dst.index();

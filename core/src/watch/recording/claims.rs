@@ -1,6 +1,6 @@
 //! Derives which node had which value and when, from the bodies of messages, requests and reads.
 //!
-//! This happens after the run, because only then is it known which positions in bodies contain values.
+//! This runs after the run, because only then is it known which JSON paths contain values.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,7 @@ use super::{Lifecycle, Recording, UpdateKind, ValueUpdate};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// Maximum number of claims that are kept even if they add nothing new about a node. A protocol that sends its whole state repeatedly
-/// produces millions of such claims.
+/// Number of stored claims above which redundant ones are discarded. A protocol that resends its whole state produces millions.
 pub(super) const MAX_CLAIMS: usize = 1 << 20;
 
 /// An observation that suggests that a node received, missed, has or lacks a value.
@@ -21,12 +20,11 @@ pub(super) struct Claim {
     pub(super) node: NodeId,
     pub(super) value: u32,
     pub(super) message: Option<u32>,
-    /// The position of the value in the body.
+    /// The JSON path of the value in the body.
     pub(super) path: PathHash,
     pub(super) kind: ClaimKind,
 }
 
-/// The kind of a claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ClaimKind {
     /// A message or request with the value is delivered to the node.

@@ -45,7 +45,7 @@ impl Observations {
         Observations { values: run.given.clone(), arrivals, idle_messages, recoveries }
     }
 
-    /// Returns the messages that nodes sent after the last value had reached its last node.
+    /// Counts the messages that were sent after the last arrival of a new value at any node.
     pub fn idle(&self) -> Option<Idle> {
         let (since, ..) = *self.arrivals.last()?;
         Some(Idle { since, messages: self.idle_messages?, is_endless: false })

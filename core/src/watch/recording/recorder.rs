@@ -21,7 +21,7 @@ use crate::watch::transcript::Window;
 use crate::workload::ReadOrWrite;
 use crate::workload::time_to_all::Basis;
 
-/// The input that a node handles.
+/// The input that a node is handling, as an index into `Recording::messages` or `Recording::operations`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Handling {
     Message(u32),
@@ -29,8 +29,7 @@ enum Handling {
     Other,
 }
 
-/// Number of messages from which the positions of values in bodies are learned, if nodes emit events about their values, or if there are no
-/// values yet.
+/// Number of initial messages that are always scanned to learn which JSON paths hold values. Later ones are scanned only if needed.
 const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
@@ -39,25 +38,26 @@ const MAX_EVENT_TEXTS: usize = 10_000;
 #[derive(Debug)]
 pub struct Recorder {
     recording: Recording,
-    /// Indices of operations in the recording, by their index in the schedule.
+    /// Maps an operation's index in the schedule to its index in `Recording::operations`.
     operations: BTreeMap<usize, usize>,
     values: ValueTable,
     paths: ValuePaths,
-    /// Observations that are evaluated at the end, when it is known which positions in bodies contain values.
+    /// Observations that are evaluated at the end, when it is known which JSON paths contain values.
     claims: Vec<Claim>,
     /// The values of each node, for nodes that emit no events about them.
     sightings: Sightings,
     /// The last successful read of each node: when it was sent, and which values it returned.
     last_reads: BTreeMap<NodeId, (Time, ValueMatches)>,
     basis: Basis,
+    /// The node that received the latest input, and that input. Events that the node emits are attributed to it.
     handling: (NodeId, Handling),
     /// The times at which values were acknowledged, in ascending order.
     acknowledged: Vec<Time>,
     /// The time window in which message bodies are kept.
     window: Window,
-    /// Indices in [`Recording::kinds`]. Comparing the addresses of a few names is faster than hashing one for each message.
+    /// Cache of indices into [`Recording::kinds`], searched by string pointer, which is faster than hashing the name of each message.
     kind_cache: Vec<(&'static str, u16)>,
-    /// Buffer for the name of a timer, which saves an allocation for each.
+    /// Reusable buffer for formatting timer names.
     timer_name: String,
 }
 
@@ -97,7 +97,7 @@ impl Recorder {
         self.recording
     }
 
-    /// Derives the values of nodes that emit no events about them.
+    /// Infers which node had which value from messages and reads, for nodes that do not report their values.
     fn infer_values(&mut self) {
         claims::evaluate(&self.claims, &mut self.values, &mut self.recording);
         // If clients mostly send the same few values again, these are not unique values but, for example, increments of a counter.
@@ -123,7 +123,7 @@ impl Recorder {
         self.acknowledged.clear();
     }
 
-    /// Returns the index of a message type.
+    /// Interns a message type, and returns its index in [`Recording::kinds`].
     fn intern_kind(&mut self, name: &'static str) -> u16 {
         if let Some((_, kind)) = self.kind_cache.iter().find(|(cached, _)| std::ptr::eq(*cached, name)) {
             return *kind;
@@ -133,6 +133,7 @@ impl Recorder {
         kind
     }
 
+    /// Records a delivered or dropped message, and scans its body for client values if needed.
     fn record_message(
         &mut self,
         at: Time,
@@ -171,7 +172,7 @@ impl Recorder {
         }
     }
 
-    /// Keeps a claim about a node that emits no events about its values. Drops it if it adds nothing new and the limit is reached.
+    /// Stores a claim, unless it is redundant and [`MAX_CLAIMS`] is reached. Used for nodes that do not report their values.
     fn add_claim(&mut self, claim: Claim) {
         let Claim { at, node, value, path, kind, .. } = claim;
         let is_new = match kind {
@@ -184,13 +185,12 @@ impl Recorder {
         }
     }
 
-    /// Records that a node received a value.
     fn record_arrival(&mut self, at: Time, node: NodeId, value: u32, how: UpdateKind, message: Option<u32>) {
         let how = if self.values.add_holder(node, value) { how } else { UpdateKind::Known };
         self.recording.news.push(ValueUpdate { at, node, value, how, message });
     }
 
-    /// Handles an event of a node, if it has the format of a known workload.
+    /// Records an event that a node emitted: as a value update, as a membership change, or as text if its format is unknown.
     fn record_event(&mut self, at: Time, node: NodeId, event: &dyn Payload) {
         let Some(announced) = read_event(event) else {
             let text =
@@ -202,10 +202,11 @@ impl Recorder {
         }
         if self.basis == Basis::Observed {
             self.basis = Basis::Announced;
-            // Dropped messages stay in the recording.
+            // From now on, events replace inference. Claims about dropped messages are kept, because no event reports those.
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
-        let input = if self.handling.0 == node { self.handling.1 } else { Handling::Other };
+        let (active_node, active_input) = self.handling;
+        let input = if active_node == node { active_input } else { Handling::Other };
         let message = match input {
             Handling::Message(index) => Some(index),
             Handling::Operation(_) | Handling::Other => None,
@@ -236,7 +237,7 @@ impl Recorder {
         }
     }
 
-    /// Evaluates a read of a node that emits no events about its values.
+    /// Adds claims for the values that a read confirms or lacks. Used for nodes that do not report their values.
     fn record_read(&mut self, invoked_at: Time, at: Time, node: NodeId, values: ValueMatches) {
         let diff = self.sightings.read(invoked_at, at, node, &values);
         let claim = |value, path, kind| Claim { at, node, value, message: None, path, kind };
@@ -268,7 +269,6 @@ impl Recorder {
         });
     }
 
-    /// Records that a request reaches its node.
     fn record_request(&mut self, at: Time, index: usize, node: NodeId) {
         let operation = self.operations.get(&index).copied();
         self.handling = (node, operation.map_or(Handling::Other, Handling::Operation));
@@ -286,6 +286,7 @@ impl Recorder {
         }
     }
 
+    /// Completes the operation with this schedule index. For a successful read, counts the acknowledged values that it lacks.
     fn record_outcome(&mut self, at: Time, index: usize, outcome: Outcome, answer: Option<&str>) {
         let Some(&index) = self.operations.get(&index) else { return };
         let operation = &mut self.recording.operations[index];

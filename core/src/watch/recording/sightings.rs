@@ -10,7 +10,7 @@ use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// The values of each node, indexed by node.
+/// For each node id, a map from value index to the evidence that the node has the value.
 #[derive(Debug, Default)]
 pub(super) struct Sightings(Vec<IndexMap<u32, Sighting, BuildWordHasher>>);
 
@@ -19,7 +19,7 @@ pub(super) struct Sightings(Vec<IndexMap<u32, Sighting, BuildWordHasher>>);
 struct Sighting {
     /// When the value was first delivered.
     since: Time,
-    /// The positions in bodies at which it occurred. Some of them may turn out to contain no values.
+    /// The JSON paths at which the value occurred. Some may turn out to be false matches.
     paths: Vec<PathHash>,
     evidence: Evidence,
 }
@@ -61,12 +61,11 @@ impl Sightings {
         is_new
     }
 
-    /// Returns the evidence that a node has a value.
     pub(super) fn evidence(&self, node: NodeId, value: u32) -> Option<Evidence> {
         self.0.get(node.index())?.get(&value).map(|sighting| sighting.evidence)
     }
 
-    /// Evaluates a response to a read that was sent at `invoked_at`. Values that were delivered since then may be missing in it.
+    /// Updates the node's values from a read response, and returns the changes. Values delivered since `invoked_at` need not be in it.
     pub(super) fn read(
         &mut self,
         invoked_at: Time,

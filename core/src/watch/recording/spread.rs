@@ -14,9 +14,9 @@ use crate::workload::time_to_all::{Arrivals, Uptimes};
 pub struct Spread {
     /// The spread of each value, by its index in [`Recording::values`].
     pub values: Vec<ValueSpread>,
-    /// Time after its acknowledgement from which a value counts as old. Ordinary spreading takes less.
+    /// Grace period: a value counts as old this long after its acknowledgement. Normal spreading is faster.
     pub patience: Span,
-    /// Number of missing copies of old values. Each entry holds from its time until that of the next entry.
+    /// Number of missing copies of old values over time, as a step function.
     pub missing: Vec<(Time, u64)>,
     /// The periods in which a node lacked old values, ordered by their beginning.
     pub stale: Vec<Stale>,
@@ -31,7 +31,7 @@ pub struct ValueSpread {
     pub asked: Option<Time>,
     /// When the value was first acknowledged.
     pub acknowledged: Option<Time>,
-    /// Number of nodes that have the value. Each entry holds from its time until that of the next entry.
+    /// Number of nodes that have the value over time, as a step function.
     pub holders: Vec<(Time, u32)>,
     /// Time from the acknowledgement until the last live node had the value. `None` if this did not happen.
     pub to_all: Option<Span>,
@@ -50,7 +50,6 @@ pub struct Stale {
     pub until: Time,
 }
 
-/// Minimum value of [`Spread::patience`].
 const MIN_PATIENCE: Span = Span::from_millis(500);
 
 impl Spread {
@@ -64,7 +63,7 @@ impl Spread {
                 spread.acknowledged = operation.ended;
             }
         }
-        times_to_all(run, members, &mut values);
+        set_times_to_all(run, members, &mut values);
         let patience = patience(run, members, &values);
         let mut holdings = Holdings::new(run, members, values, patience);
         holdings.replay(run);
@@ -97,7 +96,8 @@ fn patience(run: &Recording, members: &Members, values: &[ValueSpread]) -> Span 
     Span::from_millis((median + median).as_millis().next_multiple_of(100)).max(MIN_PATIENCE)
 }
 
-fn times_to_all(run: &Recording, members: &Members, values: &mut [ValueSpread]) {
+/// Sets [`ValueSpread::to_all`] for each value, from its first arrival at each node.
+fn set_times_to_all(run: &Recording, members: &Members, values: &mut [ValueSpread]) {
     let (mut uptimes, mut reached) =
         (Uptimes::default(), vec![(None::<Arrivals>, NodeBitSet::default()); values.len()]);
     let mut recoveries = run
@@ -127,15 +127,17 @@ fn times_to_all(run: &Recording, members: &Members, values: &mut [ValueSpread]) 
 struct Holdings<'a> {
     members: &'a Members,
     values: Vec<ValueSpread>,
-    /// For each value: the nodes that have it, and whether it is old (acknowledged longer ago than [`Spread::patience`]).
-    holders: Vec<(NodeBitSet, bool)>,
+    /// For each value: the nodes that have it.
+    holders: Vec<NodeBitSet>,
+    /// For each value: whether it was acknowledged longer ago than [`Spread::patience`].
+    is_old: Vec<bool>,
     /// For each node: the number of old values that it lacks, and since when it has lacked any.
     lacking: Vec<(u32, Time)>,
     /// Number of copies of old values that are missing.
     missing_copies: u64,
     missing: Vec<(Time, u64)>,
     stale: Vec<Stale>,
-    /// Times at which values become old and disks are lost, in descending order.
+    /// Pending changes, latest first, so that `pop` returns the next one.
     changes: Vec<(Time, HoldingChange)>,
 }
 
@@ -161,7 +163,8 @@ impl Holdings<'_> {
         changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
         Holdings {
             members,
-            holders: vec![(NodeBitSet::default(), false); values.len()],
+            holders: vec![NodeBitSet::default(); values.len()],
+            is_old: vec![false; values.len()],
             values,
             lacking: vec![(0, Time::ZERO); members.count() as usize],
             missing_copies: 0,
@@ -177,9 +180,9 @@ impl Holdings<'_> {
             let index = update.value as usize;
             if update.how == UpdateKind::Gone {
                 self.lose(update.at, index, update.node);
-            } else if self.holders[index].0.insert(update.node) {
-                self.count_holders(update.at, index, 1);
-                if self.holders[index].1 {
+            } else if self.holders[index].insert(update.node) {
+                self.adjust_holder_count(update.at, index, 1);
+                if self.is_old[index] {
                     self.remove_missing(update.at, update.node);
                 }
             }
@@ -193,14 +196,15 @@ impl Holdings<'_> {
         }
     }
 
+    /// Applies the pending changes up to `now`: values become old, and wiped nodes lose their values.
     fn apply_changes_until(&mut self, now: Time) {
         while let Some((time, change)) = self.changes.pop_if(|(time, _)| *time <= now) {
             match change {
                 HoldingChange::Old(index) if self.values[index].is_forgiven => {}
                 HoldingChange::Old(index) => {
-                    self.holders[index].1 = true;
+                    self.is_old[index] = true;
                     let members = self.members;
-                    let lacking = members.iter().filter(|node| !self.holders[index].0.contains(*node));
+                    let lacking = members.iter().filter(|node| !self.holders[index].contains(*node));
                     lacking.collect::<Vec<_>>().into_iter().for_each(|node| self.add_missing(time, node));
                 }
                 HoldingChange::Wipe(node) => {
@@ -216,10 +220,10 @@ impl Holdings<'_> {
 
     /// Records that a node lost a value. Returns whether the node had it.
     fn lose(&mut self, time: Time, index: usize, node: NodeId) -> bool {
-        let was_holder = self.holders[index].0.remove(node);
+        let was_holder = self.holders[index].remove(node);
         if was_holder {
-            self.count_holders(time, index, -1);
-            if self.holders[index].1 {
+            self.adjust_holder_count(time, index, -1);
+            if self.is_old[index] {
                 self.add_missing(time, node);
             }
         }
@@ -235,18 +239,19 @@ impl Holdings<'_> {
             return;
         }
         self.values[index].is_forgiven = true;
-        if std::mem::replace(&mut self.holders[index].1, false) {
+        if std::mem::replace(&mut self.is_old[index], false) {
             let members = self.members;
             members.iter().for_each(|node| self.remove_missing(time, node));
         }
     }
 
-    fn count_holders(&mut self, time: Time, index: usize, delta: i32) {
+    fn adjust_holder_count(&mut self, time: Time, index: usize, delta: i32) {
         let holders = &mut self.values[index].holders;
         let count = holders.last().map_or(0, |(_, count)| *count).saturating_add_signed(delta);
         push_step(holders, time, count);
     }
 
+    /// Records that `node` lacks one more old value. The first one starts a stale period.
     fn add_missing(&mut self, time: Time, node: NodeId) {
         let (count, since) = &mut self.lacking[node.index()];
         if *count == 0 {
@@ -257,6 +262,7 @@ impl Holdings<'_> {
         push_step(&mut self.missing, time, self.missing_copies);
     }
 
+    /// Records that `node` lacks one old value fewer. At zero, the node's stale period ends.
     fn remove_missing(&mut self, time: Time, node: NodeId) {
         let (count, since) = &mut self.lacking[node.index()];
         *count -= 1;

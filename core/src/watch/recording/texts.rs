@@ -1,4 +1,4 @@
-//! Memory-limited storage for names, which are few, and for texts, which may be many.
+//! Bounded string storage for recordings: interned names, and truncated message bodies.
 
 use std::borrow::Cow;
 
@@ -8,17 +8,16 @@ use serde::Deserialize;
 use crate::base::hash::BuildWordHasher;
 use crate::base::text::{cut_short, printable};
 
-/// A list of names, each of which has an index.
+/// A string interner: maps each distinct name to a small index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names(IndexSet<String, BuildWordHasher>);
 
 /// Maximum number of names. All further names are stored as "other".
 const MAX_INTERNED_NAMES: usize = 250;
-/// Maximum length of a name in characters.
 const MAX_NAME_CHARS: usize = 40;
 
 impl Names {
-    /// Returns the index of a name, adding it if it is new.
+    /// Interns a name and returns its index. Once the table is full, all new names share the entry "other".
     pub fn place(&mut self, name: &str) -> u16 {
         let index = match self.0.get_index_of(name) {
             Some(index) => index,
@@ -30,7 +29,7 @@ impl Names {
         index as u16
     }
 
-    /// Returns the index of a name, adding it if it is new. Once there are `max_names` names, a new one is replaced by `fallback`.
+    /// Interns a name and returns its index. If the name is new and the table has `max_names` entries, interns `fallback` instead.
     pub fn place_among(&mut self, max_names: usize, name: &str, fallback: &str) -> u16 {
         let name = cut_short(&printable(name), MAX_NAME_CHARS).into_owned();
         let is_full = self.0.len() >= max_names && !self.0.contains(&name);
@@ -43,29 +42,29 @@ impl Names {
     }
 }
 
-/// The beginnings of consecutive texts, up to a memory limit.
+/// The truncated bodies of a contiguous range of messages, up to a memory limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Texts {
-    /// Index of the first text.
+    /// Index of the message whose body is stored first.
     pub first: usize,
-    /// Number of texts.
+    /// Number of stored bodies.
     pub count: usize,
-    /// The texts, one in each line.
+    /// The bodies, one per line.
     pub lines: String,
 }
 
-/// Length in bytes to which a text is truncated, without the mark at its end.
+/// Length in bytes to which a text is truncated, excluding the " .." suffix.
 const MAX_TEXT_BYTES: usize = 240;
 /// Total length in bytes after which no more texts are kept.
 const MAX_STORED_BYTES: usize = 1 << 20;
 
 impl Texts {
-    /// Returns whether the text with this index is kept: if the limit is not reached, and the index follows that of the last kept one.
+    /// Whether the body of message `index` can be stored: the range must stay contiguous, and the memory limit must not be reached.
     pub(super) fn has_room(&self, index: usize) -> bool {
         self.count == 0 || self.lines.len() < MAX_STORED_BYTES && index == self.first + self.count
     }
 
-    /// Keeps a text if there is [room](Texts::has_room) for it.
+    /// Appends the body of message `index` as one truncated line, if there is [room](Texts::has_room).
     pub(super) fn push(&mut self, index: usize, text: &str) {
         if !self.has_room(index) {
             return;
@@ -79,7 +78,7 @@ impl Texts {
     }
 }
 
-/// Returns a text, truncated if it is too long.
+/// Truncates a text that exceeds [`MAX_TEXT_BYTES`] at a character boundary, and appends " ..".
 pub(super) fn truncate(text: &str) -> Box<str> {
     if text.len() <= MAX_TEXT_BYTES {
         return text.into();
@@ -90,7 +89,7 @@ pub(super) fn truncate(text: &str) -> Box<str> {
 
 /// Returns the type of a message body, or "message" if it has none.
 pub fn tag(body: &str) -> Cow<'_, str> {
-    // Fast path for bodies that this program serialized.
+    // Fast path without a JSON parser: rumormill's own serializer writes `type` as the first key.
     let first = body.strip_prefix("{\"type\": \"").and_then(|rest| rest.split_once('"'));
     if let Some((tag, _)) = first.filter(|(tag, _)| !tag.contains('\\')) {
         return Cow::Borrowed(tag);

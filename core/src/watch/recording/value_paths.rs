@@ -1,8 +1,7 @@
-//! Finds the values that clients sent in message bodies of unknown types, by their position.
+//! Finds client values in message bodies of unknown schema, by learning which JSON paths hold values.
 //!
-//! A position is a path of JSON keys. A position where anything else than a known value has occurred, such as a number of hops, contains no
-//! values. A position where only early values occur although clients send new ones contains no values either, but small numbers, such as
-//! the number of a round or a bucket.
+//! Other numbers can equal a client value by chance, so two heuristics rule out a path. Either it has held a scalar that no client sent, such
+//! as a hop count. Or it keeps matching only the earliest values while clients send new ones, as round or bucket numbers do.
 
 use indexmap::{IndexMap, IndexSet};
 use serde_json::value::RawValue;
@@ -17,7 +16,7 @@ use crate::watch::descriptions::Fields;
 pub(super) struct PathHash(u64);
 
 impl PathHash {
-    /// The position of the value in a client request.
+    /// The root path. Also used for a value that came directly from a client request.
     pub(super) const IN_REQUEST: PathHash = PathHash(0);
 
     fn child(self, key: &str) -> PathHash {
@@ -25,38 +24,38 @@ impl PathHash {
     }
 }
 
-/// Indices of values, each with the position in the body at which it first occurred.
+/// Maps the index of each value found in a body to the JSON path of its first occurrence.
 pub(super) type ValueMatches = IndexMap<u32, PathHash, BuildWordHasher>;
 
-/// What is known about positions.
+/// Statistics that decide which JSON paths hold client values.
 #[derive(Debug, Default)]
 pub(super) struct ValuePaths {
-    /// Positions at which anything else than a value has occurred.
+    /// Paths that have held a non-null scalar that is not a known client value.
     rejected: IndexSet<PathHash, BuildWordHasher>,
-    /// How recent the values at a position are: number of samples and their sum. A sample is 0 for the first value of the run and 100 for
-    /// the latest value at that time.
+    /// For each path, the (count, sum) of the recency scores of its matches. A score ranges from 0 for the first value of the run to 100 for
+    /// the newest value at the time of the match.
     recency: IndexMap<PathHash, (u64, u64), BuildWordHasher>,
 }
 
-/// Number of values that clients must have sent before `ValuePaths::recency` gets samples.
+/// Recency is scored only once clients have sent more than this many values.
 const MIN_VALUES_TO_SAMPLE: u64 = 10;
-/// Minimum mean of the samples in `ValuePaths::recency` at a position that contains values. With a lower mean, the position contains other small
-/// numbers. Where nodes send complete sets of values, the mean is 50.
+/// Minimum mean recency score (0 to 100) of a path that holds client values. A lower mean suggests small numbers that match early values by
+/// chance. A path that carries the complete set of values scores 50.
 const MIN_MEAN_RECENCY: u64 = 25;
 
 /// Fields of the Maelstrom protocol that any body may have.
 pub(super) const RESERVED_KEYS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
-/// Maximum depth at which values are searched in a body.
+/// Maximum JSON nesting depth that is searched for values.
 const MAX_DEPTH: usize = 32;
 
 impl ValuePaths {
-    /// Returns whether a position contains only values.
+    /// Whether a JSON path appears to hold client values: it never held another scalar, and its mean recency score is high enough.
     pub(super) fn has_only_values(&self, path: PathHash) -> bool {
         let (count, sum) = self.recency.get(&path).copied().unwrap_or_default();
         !self.rejected.contains(&path) && sum >= MIN_MEAN_RECENCY * count
     }
 
-    /// Returns the possible values in a body in order of occurrence, each once.
+    /// Returns the known values that occur in a JSON body, in order and without duplicates. Updates the path statistics.
     pub(super) fn values(&mut self, body: &str, values: &ValueTable) -> ValueMatches {
         let mut matches = ValueMatches::default();
         let Ok(fields) = serde_json::from_str::<Fields<'_>>(body) else { return matches };
@@ -66,7 +65,7 @@ impl ValuePaths {
         matches
     }
 
-    /// Adds the known values in `json` to `matches`, and rejects each path that holds another scalar.
+    /// Recursively adds the known values in `json` to `matches` and scores their recency. Rejects paths that hold other non-null scalars.
     fn scan(
         &mut self,
         json: &str,

@@ -16,7 +16,6 @@ use crate::watch::descriptions::Fields;
 use crate::workload::counter::{self, Slot};
 use crate::workload::{deliveries, membership};
 
-/// Maximum length of a label in characters.
 const MAX_VALUE_LABEL_CHARS: usize = 60;
 
 /// Returns the label of a value for reports and pictures.
@@ -36,7 +35,7 @@ pub(super) enum Announced {
     Membership(membership::Event),
 }
 
-/// Reads an event if it has the format of a workload whose values spread. Only events of other Rust types are serialized for that.
+/// Decodes a delivery, membership or counter event. Tries a downcast first, and falls back to a round trip through JSON.
 pub(super) fn read_event(event: &dyn Payload) -> Option<Announced> {
     if let Some(event) = event.as_any() {
         if let Some(event) = event.downcast_ref::<deliveries::Event>() {
@@ -76,7 +75,7 @@ impl From<counter::Event> for Announced {
     }
 }
 
-/// Returns whether an event says which values a node has, in the format of a workload whose values spread.
+/// Returns whether an event reports values or counter increments that a node has.
 pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
     !matches!(read_event(event), None | Some(Announced::Membership(_)))
 }
@@ -86,8 +85,7 @@ pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
 pub(super) struct ValueTable {
     entries: Vec<ValueEntry>,
     by_value: IndexMap<Value, u32, BuildWordHasher>,
-    /// Increments of counters. For each slot: the sum of the absolute values up to and including each increment, and the index of the
-    /// increment.
+    /// The increments of each counter slot in order, as (running sum of absolute deltas, index into `entries`).
     slots: IndexMap<Slot, Vec<(u64, u32)>, BuildWordHasher>,
     /// Number of increments of a slot that a node knows.
     learned: IndexMap<(NodeId, Slot), usize, BuildWordHasher>,
@@ -122,7 +120,7 @@ impl ValueTable {
         self.entries.len() as u32 - 1
     }
 
-    /// Returns the index of a value, adding it if it is new.
+    /// Interns a value and returns its index.
     pub(super) fn intern(&mut self, value: &Value) -> u32 {
         match self.find(value) {
             Some(index) => index,
@@ -138,7 +136,7 @@ impl ValueTable {
         self.by_value.get(value).copied()
     }
 
-    /// Returns the index of the value in a request, if the request has exactly one field of its own.
+    /// Interns the value in a request and returns its index. Returns `None` unless there is exactly one field besides [`RESERVED_KEYS`].
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
@@ -187,7 +185,6 @@ impl ValueTable {
         self.entries[value as usize].holders.insert(node)
     }
 
-    /// Records that a node lost a value.
     pub(super) fn lose(&mut self, node: NodeId, value: u32) {
         self.entries[value as usize].holders.remove(node);
     }

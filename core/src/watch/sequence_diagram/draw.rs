@@ -8,7 +8,6 @@ use super::{DiagramLine, DiagramRow, LaneState, LineKind, format_time};
 use crate::base::id::NodeId;
 use crate::watch::descriptions::seconds;
 
-/// Maximum number of nodes for which columns are drawn. For more nodes the events are a list.
 const MAX_DIAGRAM_LANES: usize = 8;
 /// Maximum total width of the columns in characters.
 const MAX_TOTAL_WIDTH: usize = 76;
@@ -46,7 +45,7 @@ impl Picture {
 
     fn draw_row(&mut self, row: &DiagramRow<'_>) {
         match row {
-            DiagramRow::DiagramLine(line) => self.line(line),
+            DiagramRow::DiagramLine(line) => self.draw_line(line),
             DiagramRow::Folded(count, until) => {
                 let pronoun = if *count == 1 { "this" } else { "these" };
                 let note = format!("... {count} more like {pronoun}, until {}", seconds(*until));
@@ -58,26 +57,26 @@ impl Picture {
         }
     }
 
-    fn line(&mut self, line: &DiagramLine) {
+    fn draw_line(&mut self, line: &DiagramLine) {
         let mut cells = self.empty_cells();
         let note = match &line.kind {
             LineKind::Fault(text) => text.clone(),
             LineKind::State(node, state, text) => {
-                if let Some(lane) = self.lane(*node) {
+                if let Some(lane) = self.lane_index(*node) {
                     cells[lane * self.width] = state_symbol(*state);
                     self.lanes[lane].1 = *state;
                 }
                 text.clone()
             }
             LineKind::Client(node, text) => {
-                if let Some(lane) = self.lane(*node) {
+                if let Some(lane) = self.lane_index(*node) {
                     cells[lane * self.width] = '●';
                 }
                 text.clone()
             }
             LineKind::Message { src, dst, label, dropped, sent } => {
                 let mut notes = Vec::new();
-                match (self.lane(*src), self.lane(*dst)) {
+                match (self.lane_index(*src), self.lane_index(*dst)) {
                     (Some(src), Some(dst)) if src != dst => {
                         let (from, to) = (src * self.width, dst * self.width);
                         if !draw_arrow(&mut cells, from, to, label, dropped.is_some()) {
@@ -96,7 +95,7 @@ impl Picture {
         self.write(&format_time(line.at), cells, &note);
     }
 
-    fn lane(&self, node: NodeId) -> Option<usize> {
+    fn lane_index(&self, node: NodeId) -> Option<usize> {
         self.lanes.iter().position(|(other, _)| *other == node)
     }
 

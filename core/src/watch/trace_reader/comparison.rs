@@ -1,4 +1,4 @@
-//! Compares single lines of traces, also of traces that earlier versions wrote.
+//! Compares individual trace lines, including lines written by older versions.
 
 use serde_json::{Map, Value as Json};
 
@@ -23,13 +23,13 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
         })
 }
 
-/// Returns whether a line describes an event for which this [engine](crate::sim::ENGINE) and earlier ones did not write a line.
+/// Returns whether the line's kind of event was added to traces after this [engine](crate::sim::ENGINE) version.
 pub fn is_newer_than(engine: u32, line: &str) -> bool {
     let line = serde_json::from_str::<TraceLine<'_>>(line);
     engine <= 2 && line.is_ok_and(|line| line.kind == DROP_ANSWER || (line.kind == "resume" && line.down))
 }
 
-/// Has no use since engine 4, whose digests cover all events. Earlier versions had it.
+/// Obsolete since engine 4, whose digests cover all events. Kept for API compatibility.
 #[doc(hidden)]
 pub fn is_outside_digest(line: &str) -> bool {
     is_newer_than(2, line)

@@ -182,7 +182,7 @@ fn parse_client(name: &str) -> Option<ClientId> {
     name.strip_prefix('c')?.parse().ok().map(ClientId)
 }
 
-/// Returns the cause of a drop from the value of `why`.
+/// Parses the `why` field of a drop. The cause "cut" also needs `fault`, the index of the fault that cut the link.
 fn parse_cause(why: &str, fault: Option<usize>) -> Option<Cause> {
     use Cause::{Absent, CrashedWhilePaused, Down, Loss, UnderWay, Unread};
     let causes = [Loss, Down, CrashedWhilePaused, Absent, Unread, UnderWay];
