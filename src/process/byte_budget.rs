@@ -5,10 +5,10 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 /// Maximum number of queued bytes for each direction of a process: enough for two lines of the maximum length.
 pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
 
-/// Bytes that each queued line costs besides its text, so that many short lines also reach the limit.
+/// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the limit.
 const LINE_OVERHEAD: usize = 128;
 
-/// A shared counter of queued bytes with an upper limit.
+/// A shared counter of queued bytes with an upper limit. The condition variable signals that bytes were freed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ByteBudget(Arc<(Mutex<BudgetUsage>, Condvar)>);
 

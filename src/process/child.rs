@@ -43,7 +43,7 @@ pub struct Wire {
     pub received: bool,
 }
 
-/// What kills the processes that a node has started, when the node or the run ends.
+/// How a node's child processes are cleaned up when the node or the run ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Guard {
     /// The runner kills the node's process group. Processes that have left the group survive. If the runner itself is killed, a node that
@@ -80,11 +80,11 @@ pub(super) struct NodeOutput {
     /// Incarnation of the node that printed the output. Output of earlier incarnations is ignored.
     pub(super) incarnation: u32,
     pub(super) event: StdoutEvent,
-    /// The bytes that the output reserves in the process's byte limit until it has been handled.
+    /// Counts this output against the process's byte budget until the runner has handled it.
     pub(super) permit: BytePermit,
 }
 
-/// What the runner learns from the stdout of a process.
+/// An event on the stdout of a process.
 #[derive(Debug)]
 pub(super) enum StdoutEvent {
     /// A line, without its newline.
@@ -186,7 +186,7 @@ impl RealTimeProcess {
         self.exit_status().is_some() && self.stderr_thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
-    /// Kills the process, and returns the last lines that it wrote to stderr if one of them looks like an error.
+    /// Kills the process. Returns the tail of its stderr if any line there looks like an error.
     pub(super) fn kill_and_take_error(mut self) -> Option<Vec<String>> {
         self.kill();
         Some(self.stderr_tail()).filter(|lines| lines.iter().any(|line| looks_like_error(line)))
@@ -235,7 +235,7 @@ fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>,
 /// Splits stdout into lines and passes them to the closure `emit`, until the closure returns false.
 fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
     let (mut buffer, mut chunk) = (Vec::new(), [0; 1 << 16]);
-    let (mut skipping, mut limiter) = (false, OutputRateLimiter::new(super::read_clock()));
+    let (mut in_oversized_line, mut limiter) = (false, OutputRateLimiter::new(super::read_clock()));
     loop {
         let count = match stdout.read(&mut chunk) {
             Ok(0) | Err(_) => break,
@@ -246,7 +246,7 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
             buffer.extend_from_slice(&rest[..end]);
             rest = &rest[end + 1..];
             let line = std::mem::take(&mut buffer);
-            if std::mem::take(&mut skipping) {
+            if std::mem::take(&mut in_oversized_line) {
                 continue;
             }
             let event = match limiter.count_line(super::read_clock()) {
@@ -263,17 +263,17 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
         buffer.extend_from_slice(rest);
         if buffer.len() > LONGEST_LINE {
             buffer.clear();
-            if !std::mem::replace(&mut skipping, true) && !emit(StdoutEvent::TooLong) {
+            if !std::mem::replace(&mut in_oversized_line, true) && !emit(StdoutEvent::TooLong) {
                 return;
             }
         }
-        // Incomplete lines are not reported while lines are skipped.
-        let has_partial_line = !buffer.is_empty() && !skipping && !limiter.is_exceeded();
+        // Do not report a partial line that is oversized or part of a flood.
+        let has_partial_line = !buffer.is_empty() && !in_oversized_line && !limiter.is_exceeded();
         if has_partial_line && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
             return;
         }
     }
-    if !buffer.is_empty() && !skipping && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
+    if !buffer.is_empty() && !in_oversized_line && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
         return;
     }
     emit(StdoutEvent::Eof);

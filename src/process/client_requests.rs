@@ -24,6 +24,7 @@ impl Runner<'_> {
         }
     }
 
+    /// Starts the operation with this index in the schedule, and sends its request.
     pub(super) fn invoke(&mut self, operation: usize) {
         self.counters.invocations += 1;
         let now = self.now();
@@ -43,6 +44,7 @@ impl Runner<'_> {
         self.schedule(now + self.timeout, RunnerEvent::Expire(operation));
     }
 
+    /// Assigns a `msg_id` to an operation's request, and writes the request to its node's stdin.
     pub(super) fn write_request(&mut self, operation: usize) {
         let Entry { client, node, .. } = *self.clients.entry(operation);
         let now = self.now();
@@ -117,8 +119,7 @@ impl Runner<'_> {
         self.dispatch_next_client_op();
     }
 
-    /// Schedules the client's next request after a response or a timeout: a follow-up request of the current operation, or the next
-    /// operation.
+    /// After a response or a timeout, sends the operation's follow-up request or schedules the client's next operation.
     fn dispatch_next_client_op(&mut self) {
         match self.clients.next_action() {
             None => {}
@@ -135,8 +136,7 @@ impl Runner<'_> {
         let (now, client) = (self.now(), self.clients.entry(operation).client);
         self.clients.late += 1;
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
-        // The request may have been queued for a long time, or the node may have been paused. In both cases the delay is not the node's
-        // fault.
+        // Do not blame the node if the request was delayed before delivery, or if the node was paused.
         if now.since(sent_at) <= self.timeout || self.host(node).resumed_at > sent_at {
             return;
         }

@@ -8,6 +8,7 @@ use crate::node::Data;
 use crate::node::wire::Payload as _;
 use crate::workload::{ClientSession, Phase, ResponseAction, Workload};
 
+/// Adapts a session with request type `Q` and response type `A` to JSON bodies.
 #[derive(Debug)]
 struct JsonSession<Q, A>(Box<dyn ClientSession<Q, A>>);
 

@@ -22,7 +22,7 @@ use crate::workload::{
 
 /// A workload whose requests and responses are JSON bodies.
 pub trait ErasedWorkload: Sync {
-    /// Returns the setup of a run.
+    /// Builds the simulator's setup from a scenario, with the clients' requests serialized to JSON.
     ///
     /// # Panics
     /// If the scenario does not fit the workload's types, as in [`Protocol::run`](crate::run::Protocol::run).
@@ -31,14 +31,13 @@ pub trait ErasedWorkload: Sync {
     /// Returns whether nodes get a `topology` message after `init`.
     fn tells_topology(&self) -> bool;
 
-    /// Returns whether a client keeps its name after a timeout. `timed_out` is the kind of the request that timed out.
+    /// Returns whether a client stays connected, under the same id, after a request of the kind `timed_out` has timed out.
     ///
-    /// If the client keeps its name, Maelstrom ignores a late response. If not, the client has disconnected, and after a late response
-    /// Maelstrom ignores all further output of the node.
+    /// Maelstrom ignores a late response to a connected client. After a late response to a disconnected client, it ignores all further output
+    /// of the node.
     fn waits_on(&self, timed_out: ReadOrWrite) -> bool;
 
-    /// Returns the names, or prefixes of names, of the figures that are computed from the nodes' events. External programs report no
-    /// events, so their runs have none of these figures.
+    /// Returns the name prefixes of the figures that need events emitted by nodes. External programs emit none, so they lack these figures.
     fn announced(&self) -> &'static [&'static str] {
         &[]
     }
@@ -48,7 +47,7 @@ pub trait ErasedWorkload: Sync {
         ReadOrWrite::Changes
     }
 
-    /// Parses a response and serializes it again. The result lacks the fields that the workload does not know.
+    /// Normalizes a response of type `tag` by a round trip through the workload's response type, which drops unknown fields.
     ///
     /// # Errors
     /// If the response is malformed or has an unknown type.
@@ -56,8 +55,8 @@ pub trait ErasedWorkload: Sync {
 
     /// Judges a run of a scenario. The summary has no events and no digest.
     ///
-    /// `violations` are problems that were found during the run. They come first in the summary, and a run with such a problem fails. If a node
-    /// loses its disk, the judge forgives the loss of values that the node had acknowledged at most `grace` before.
+    /// `violations` are the problems found during the run. The summary lists them first, and any of them prevents a pass. If a node loses its
+    /// disk, it may lose the values that it acknowledged within the last `grace`.
     fn judged(
         &self,
         scenario: &Scenario,
@@ -67,7 +66,7 @@ pub trait ErasedWorkload: Sync {
     ) -> Summary;
 }
 
-/// Returns the judge of a workload.
+/// Returns the workload `W` as a trait object that can set up and judge runs of external programs.
 pub fn judge_of<W: Workload>() -> &'static dyn ErasedWorkload {
     Typed::<W>::REF
 }
@@ -92,6 +91,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     }
 
     fn tells_topology(&self) -> bool {
+        // `GREETINGS` counts the startup messages per node: 2 for `init` and its reply, 4 if `topology` follows.
         W::GREETINGS > 2
     }
 
@@ -136,8 +136,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let summary = summarize::<W>(&config, &history, &collector, &run_context, observed.counters, None);
         // In Maelstrom, a node that exits or does not start aborts the whole test.
         let aborts = violations.iter().any(|problem| maelstrom_aborts(&problem.kind));
-        // After some violations, Maelstrom ignores all further output of a node. What its verdict on the rest of the run would be is
-        // unknown.
+        // Some violations make Maelstrom ignore all further output of the node, so its verdict cannot be predicted.
         let mutes = !aborts && violations.iter().any(|problem| maelstrom_mutes(&problem.kind));
         let maelstrom = if mutes { Verdict::Unknown } else { summary.maelstrom };
         let verdict = match violations.as_slice() {
@@ -161,8 +160,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     }
 }
 
-/// Adds explanations for lost values to a summary. They are derived from the recorded events, because a run in real time cannot be
-/// repeated.
+/// Adds explanations of lost values to a summary. Uses the recorded events, because a real-time run cannot be replayed.
 pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Members) -> Summary {
     let lost = summary.problems.iter().filter_map(|problem| problem.value.clone());
     let lost: Vec<Value> = lost.take(MAX_TRACED_VALUES).collect();
@@ -171,19 +169,19 @@ pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Membe
     summary
 }
 
-/// Returns what the report shows of the nodes' stderr: the last lines of nodes that ended and, unless the run passes, errors that nodes
-/// survived.
+/// Returns the stderr excerpts for the report: the tails of nodes that exited and, unless the run passed, non-fatal errors.
 pub(crate) fn stderr_excerpts(
     verdict: Verdict,
-    mut last_words: Vec<String>,
+    mut stderr_tails: Vec<String>,
     errors: Vec<String>,
 ) -> Vec<String> {
     if verdict != Verdict::Pass {
-        last_words.extend(errors);
+        stderr_tails.extend(errors);
     }
-    last_words
+    stderr_tails
 }
 
+/// Converts a history entry from JSON bodies to the workload's request and response types.
 fn parse_entry<W: Workload>(entry: Entry<Body, Body>) -> EntryOf<W> {
     let Entry { client, node, request, phase, invoked, completed, outcome } = entry;
     let outcome = match outcome {

@@ -19,23 +19,23 @@ use crate::node::{Call, Context, Interface, Node, Rejection, Source};
 pub struct ExternalNode {
     /// The node's process, and the pool to which the process returns after the run. `None` once the process has exited or hangs.
     pub(super) process: Option<(SteppedProcess, &'static ProgramPool)>,
-    /// Open requests to services, by id. If the node forwarded a client's request, the second field is the client that gets the response.
+    /// Pending service requests by id: the body and, for a forwarded client request, the client that gets the response.
     pub(super) service_requests: BTreeMap<u64, (Body, Option<ClientId>)>,
     /// Messages of the node to itself, by id.
     pub(super) self_messages: BTreeMap<u64, Body>,
     /// Counter for the ids in `service_requests` and `self_messages`.
     pub(super) next_id: u64,
     pub(super) startup: StartupStage,
-    /// Clients' requests that are delivered after the node has started.
+    /// Client requests that are buffered until the node has finished its startup.
     pub(super) queued_requests: Vec<(ClientId, Body, Call)>,
 }
 
 /// The timers of an external program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// A timer that the program has set. The field is the number that the program gave to the timer.
+    /// A timer set by the program, with the id that the program chose.
     Own(u64),
-    /// A periodic wake-up of a traced program, because language runtimes do background work. The program usually prints nothing then.
+    /// A wake-up of a traced program at its next deadline. Often only its language runtime does background work, and nothing is printed.
     Tick,
     /// The arrival of a message that the node sent to itself. The field is the message's number.
     Note(u64),
@@ -121,5 +121,5 @@ impl Node for ExternalNode {
 /// Latency of a message from a node to itself.
 pub(super) const SELF_SEND_LATENCY: Span = Span::from_nanos(1);
 
-/// The sender that messages name if they are packets of simulated sockets. No line of a program can have it.
+/// Sender name that marks a message as a packet of a simulated socket. It is not a valid `src`, so programs cannot forge it.
 pub(super) const PACKET_SENDER: &str = "socket";

@@ -11,10 +11,10 @@ use crate::sim::fault::{FaultKind, TransitionKind, end_pulses, insert_transition
 use crate::sim::network::Override;
 use crate::sim::{Cause, Observer as _, TraceEvent};
 
-/// How long a busy process runs each time, since it cannot be stopped after exactly one input.
+/// Time slice of a process under a `busy` fault. A real process cannot be stopped after exactly one input.
 const BUSY_TIME_SLICE: Span = Span::from_millis(1);
 
-/// State of a node's disk after its process was killed, as the judge assumes it.
+/// Whether the judge assumes that a node's disk survives the kill of its process.
 #[derive(Clone, Copy, Debug)]
 enum DiskAfterKill {
     Kept,
@@ -93,6 +93,7 @@ impl Runner<'_> {
         Ok(())
     }
 
+    /// Adds a pause fault to a node. Pauses may overlap: only the first one sends SIGSTOP.
     fn pause(&mut self, node: NodeId, now: Time) {
         let host = &mut self.hosts[node.index()];
         host.pause_faults += 1;
@@ -103,6 +104,7 @@ impl Runner<'_> {
         }
     }
 
+    /// Removes a pause fault from a node, and sends SIGCONT if no other one remains.
     fn resume(&mut self, node: NodeId, now: Time) {
         let host = &mut self.hosts[node.index()];
         host.pause_faults -= 1;
@@ -122,6 +124,7 @@ impl Runner<'_> {
         }
     }
 
+    /// Records a crash or a wipe, and kills the node's process unless an overlapping fault has already done so.
     fn take_down(&mut self, node: NodeId, now: Time, disk: DiskAfterKill) {
         let host = &mut self.hosts[node.index()];
         host.down_faults += 1;
@@ -144,11 +147,11 @@ impl Runner<'_> {
         (host.process, host.stdout_closed) = (None, None);
         host.incarnation += 1;
         self.counters.crashes += 1;
-        // The node may be killed again before it has answered `init`. Then the messages and requests that were queued until that answer
-        // are lost.
+        // If a restarted node is killed again before it answers `init`, the inputs buffered for it are lost.
         self.backlogs.close_queue(node).iter().for_each(|input| self.drop_input(input, Cause::Down));
     }
 
+    /// Ends one of the faults that keep a node down, and starts a new process if no other one remains.
     fn restart(&mut self, node: NodeId) -> io::Result<()> {
         let host = &mut self.hosts[node.index()];
         host.down_faults -= 1;

@@ -22,7 +22,7 @@ pub use supervisor::{command_of_process, guard, stop_then_exec};
 /// Path of this executable. The path stays valid if the file is replaced during the run.
 const CURRENT_EXE: &str = "/proc/self/exe";
 
-/// Start of the line that a supervisor prints if it cannot start its node. The number of the operating system's error follows.
+/// Prefix of the line that a supervisor prints if it cannot spawn its node. The errno follows.
 const SPAWN_ERROR_PREFIX: &[u8] = b"\0cannot be started: ";
 
 /// Returns the command that starts a program under a supervisor, or `None` if the system does not support supervisors.
@@ -39,7 +39,7 @@ pub(super) fn command(program: &Program) -> Option<Command> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Launch {
     Plain,
-    /// As the program that this process is running. This skips slow launcher scripts.
+    /// With the executable, arguments and environment of the process with this pid. This skips slow launcher scripts.
     Like(i32),
     /// With simulated sockets.
     WithSockets,

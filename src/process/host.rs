@@ -1,4 +1,4 @@
-//! The runner's side of the node processes: starting them, writing to them, handling their output, and reporting their faults.
+//! The runner's side of the node processes: spawns them, writes to them, handles their output, and reports protocol violations.
 
 use std::io::{self, Write as _};
 use std::time::Duration;
@@ -17,22 +17,22 @@ use crate::base::text::{cut_short, printable};
 use crate::base::time::{Span, Time};
 use crate::sim::TraceEvent;
 
-/// Maximum time between the start of a line and its newline, at the end of a run. A node that takes longer is reported.
+/// How long to wait at the end of a run for a node to finish a partial line, before reporting the node.
 const NEWLINE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Minimum time between two samples of a process's CPU use.
 const CPU_SAMPLE_INTERVAL: Span = Span::from_millis(250);
 
-/// The machine counts as too busy if a node waits for a CPU for more than 1/`BUSY_FRACTION` of a run.
+/// The machine counts as overloaded if a node's wait for a CPU exceeds the duration of the run divided by this number.
 ///
-/// Measured: 1/10 with five Python nodes and five other busy programs on two cores; more than 1/2 where nodes cannot keep up.
-const BUSY_FRACTION: u128 = 4;
+/// Measured waits: 1/10 of the run with five Python nodes and five other busy programs on two cores; over 1/2 when nodes fell behind.
+const OVERLOAD_DIVISOR: u128 = 4;
 
 /// Maximum length of a stderr line in a report, in characters.
 pub(super) const MAX_STDERR_CHARS: usize = 500;
 
-/// Offset of clients in the caller ids that services see. The ids of nodes start at 0.
-const FIRST_CLIENT: u32 = 1 << 31;
+/// Added to a client's number to form its caller id at a service, so that it cannot collide with a node's id.
+const CLIENT_CALLER_ID_OFFSET: u32 = 1 << 31;
 
 /// The result of queueing a line for a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,12 +54,14 @@ impl Runner<'_> {
         &self.hosts[node.index()]
     }
 
+    /// Records a protocol violation. `text` is a sentence without its subject, such as "closed its stdin".
     pub(super) fn report_violation(&mut self, node: NodeId, kind: &'static str, text: String) {
         let is_starting = self.run_began.is_none() && self.host(node).stage < StartupStage::Ready;
         let kind = if is_starting { kind_during_startup(kind) } else { kind };
         self.violations.add(node, self.now(), kind, text);
     }
 
+    /// Starts a new process for a node, and resets the state left from its previous process.
     pub(super) fn spawn(&mut self, node: NodeId) -> io::Result<()> {
         let incarnation = self.host(node).incarnation;
         let process = RealTimeProcess::spawn(self.program, node, incarnation, &self.output_sender)?;
@@ -107,7 +109,7 @@ impl Runner<'_> {
         WriteOutcome::Refused
     }
 
-    /// Reports a node that has closed its stdin, after 200 ms. If the node exits within that time, only the exit is reported.
+    /// Reports a node whose stdin has been closed for over 200 ms. The delay avoids a second report for a node that is exiting.
     fn report_closed_stdin(&mut self, node: NodeId) {
         let host = &mut self.hosts[node.index()];
         if host.stdin_closed.get_or_insert_with(read_clock).elapsed() > Duration::from_millis(200) {
@@ -160,9 +162,9 @@ impl Runner<'_> {
         for node in self.members.iter().collect::<Vec<_>>() {
             let host = &mut self.hosts[node.index()];
             let Some(closed_at) = host.stdout_closed else { continue };
-            let is_due =
+            let can_reap =
                 |process: &mut RealTimeProcess| process.is_finished() || closed_at.elapsed() >= EXIT_TIMEOUT;
-            let Some(mut process) = host.process.take_if(is_due) else { continue };
+            let Some(mut process) = host.process.take_if(can_reap) else { continue };
             host.stdout_closed = None;
             let status = process.exit_status();
             let summary = status.map_or("closed its stdout".to_owned(), |status| format!("ended ({status})"));
@@ -177,8 +179,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Waits for the newlines of incomplete lines, because a run may end while a node writes. Reports the nodes that do not complete their
-    /// line in time.
+    /// At the end of a run, waits for nodes to finish their partial lines. Reports the nodes that exceed [`NEWLINE_TIMEOUT`].
     pub(super) fn wait_for_newlines(&mut self) {
         let nodes = self.members.iter().filter(|node| self.host(*node).partial_line.is_some());
         let mut nodes: Vec<_> = nodes.map(|node| (node, ProcessTimeout::start(NEWLINE_TIMEOUT))).collect();
@@ -224,25 +225,24 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns the CPU use of a node's process at present and at the time `earlier`. If there is no sample that old, the second value is
-    /// the oldest sample.
-    fn cpu_usage(&self, node: NodeId, earlier: Time) -> Option<[CpuUsage; 2]> {
+    /// Returns the `[current, past]` CPU usage of a node. `past` is the last sample up to the time `earlier`, or else the oldest sample.
+    fn cpu_usage_now_and_at(&self, node: NodeId, earlier: Time) -> Option<[CpuUsage; 2]> {
         let NodeHost { process, cpu_samples, .. } = self.host(node);
         let before = cpu_samples.iter().rev().find(|(time, _)| *time <= earlier).or(cpu_samples.first())?;
         Some([CpuUsage::sample(process.as_ref()?.handle()), before.1])
     }
 
-    /// Returns a warning if a node or this program waited for a CPU for a large part of the run.
+    /// Returns a warning if a node or the runner spent a large part of the run waiting for a CPU.
     pub(super) fn overload_warning(&self, now: Time) -> Option<String> {
         let cpu_waits = |node: NodeId| {
-            let [usage, before] = self.cpu_usage(node, Time::ZERO)?;
+            let [usage, before] = self.cpu_usage_now_and_at(node, Time::ZERO)?;
             let runner =
                 (usage.runner_cpu_wait.saturating_sub(before.runner_cpu_wait), "rumormill".to_owned());
             Some([(usage.max_cpu_wait.saturating_sub(before.max_cpu_wait), node.to_string()), runner])
         };
         let waits = self.members.iter().filter_map(cpu_waits).flatten();
         let (waited, name) = waits.max_by_key(|(waited, _)| *waited)?;
-        (waited.as_nanos() * BUSY_FRACTION > u128::from(now.as_nanos())).then(|| {
+        (waited.as_nanos() * OVERLOAD_DIVISOR > u128::from(now.as_nanos())).then(|| {
             let waited = Span::from_millis(waited.as_millis() as u64);
             format!(
                 "this machine was too busy for a reliable verdict: {name} waited for a CPU for {waited} of {now}; run fewer nodes, lower --rate, \
@@ -251,25 +251,25 @@ impl Runner<'_> {
         })
     }
 
-    /// Returns whether a late response would have been in time on a less busy machine. If so, this function reports that the machine is too
-    /// busy.
+    /// Returns whether a response is late only because the node or the runner waited for a CPU. If so, records a "starved" warning.
     pub(super) fn is_late_from_starvation(&mut self, node: NodeId, sent_at: Time) -> bool {
-        let Some([usage, before]) = self.cpu_usage(node, sent_at) else { return false };
+        let Some([usage, before]) = self.cpu_usage_now_and_at(node, sent_at) else { return false };
         let latency = self.now().since(sent_at);
         let cpu_wait = usage.cpu_wait.saturating_sub(before.cpu_wait)
             + usage.runner_cpu_wait.saturating_sub(before.runner_cpu_wait);
         let cpu_wait = Span::from_nanos(cpu_wait.as_nanos() as u64);
-        let is_excused = latency <= self.timeout + cpu_wait;
-        if is_excused {
+        let was_starved = latency <= self.timeout + cpu_wait;
+        if was_starved {
             let text = format!(
                 "answers after {latency}, but the node or rumormill waited for a CPU for {cpu_wait} of that time; this machine is too busy for \
                  the run: run fewer nodes, or add --virtual"
             );
             self.report_violation(node, "starved", text);
         }
-        is_excused
+        was_starved
     }
 
+    /// Parses and validates a line that a node has printed, and routes the message to a client, a node or a service.
     fn handle_line(&mut self, node: NodeId, line: &[u8], permit: BytePermit) {
         if self.program.wire.sent {
             log_message(self.now(), "send", node, line);
@@ -303,7 +303,7 @@ impl Runner<'_> {
             }
             // The node forwards a client's request to a service. The service's response goes to the client.
             (Address::Client(client), Address::Service(service)) => {
-                let caller = FIRST_CLIENT.wrapping_add(client.0);
+                let caller = CLIENT_CALLER_ID_OFFSET.wrapping_add(client.0);
                 if let Some(response) = self.call_service(service, caller, &body) {
                     self.handle_reply(node, client, &response.text);
                 }

@@ -43,8 +43,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// A problem with a line: its kind, and a sentence without its subject, such as "printed a blank line". Reports put the node's name before
-/// the sentence.
+/// A protocol violation as `(kind, text)`. Reports put the node's name before the text, such as "printed a blank line".
 pub(super) type Violation = (&'static str, String);
 
 type RawJsonFields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
@@ -152,7 +151,7 @@ pub(super) fn in_reply_to(body: &str) -> Option<u64> {
     as_integer(fields.get("in_reply_to")?.get())?.parse().ok()
 }
 
-/// Parses the body of a response, as strictly as Maelstrom's schemas.
+/// Parses a response body as strictly as Maelstrom's schemas. The inner `Err` is an `error` response; the outer one is an invalid body.
 pub(super) fn parse_response(
     judge: &dyn ErasedWorkload,
     body: &str,
@@ -198,7 +197,7 @@ pub(super) fn check_keys(tag: &str, body: &str, allowed: &[String]) -> Result<()
     })
 }
 
-/// Parses an error response. Without a valid code it counts as a crash: the operation may have happened.
+/// Parses an error response. Without a valid code it gets the code `Crash`, which leaves the operation's outcome indeterminate.
 fn parse_rejection(body: &str) -> Rejection {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let code = body.get("code").and_then(serde_json::Value::as_u64);
@@ -233,6 +232,7 @@ pub(super) fn compact(json: &str) -> String {
     compact
 }
 
+/// Returns the `type` field of a JSON body, or an empty string.
 pub(super) fn type_tag(body: &str) -> String {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     body.get("type").and_then(|tag| tag.as_str()).unwrap_or_default().to_owned()
@@ -256,7 +256,7 @@ fn describe_json_error(error: &dyn std::error::Error) -> String {
 
 /// Maximum number of characters of a line that a message quotes.
 const MAX_EXCERPT_CHARS: usize = 160;
-/// Maximum number of bytes in the quoted part of a line: [`MAX_EXCERPT_CHARS`] characters and one more, at four bytes each.
+/// Number of bytes that always hold [`MAX_EXCERPT_CHARS`] UTF-8 characters, plus one character to detect truncation.
 pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);
 
 /// Shortens a line that a node has printed, so that an error message can quote the line.

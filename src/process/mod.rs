@@ -74,8 +74,7 @@ use startup::StartupStage;
 use stderr::NodeErrors;
 use violations::ViolationLog;
 
-/// Maximum number of process outputs that are queued for the runner. If the queue is full, the pipes fill up, and processes that print
-/// block.
+/// Capacity of the channel from the stdout readers to the runner. When it is full, processes block on writes to stdout.
 ///
 /// The limit exceeds the number of lines that a node may print per second. So a flood is detected even if the runner reads slowly.
 const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
@@ -97,11 +96,11 @@ pub struct Observed {
     pub members: Members,
     /// Faults of the run.
     pub faults: Vec<Fault>,
-    /// For each fault in `faults`, in the same order: the number of messages that the fault dropped because it had cut their links.
+    /// Number of messages that each fault dropped on cut links, indexed like `faults`.
     pub cut_by: Vec<u64>,
     /// Nodes that lost their disks, each with the time of the loss.
     pub wipes: Vec<(NodeId, Time)>,
-    /// The values that each node had, and since when, as far as the node's messages and responses to reads show them.
+    /// Which values each node had and since when, inferred from its messages and its responses to reads.
     pub observations: Observations,
     /// Nodes that were killed but kept their files, each with the time of the kill.
     pub crashes: Vec<(NodeId, Time)>,
@@ -141,7 +140,7 @@ pub fn run<'a>(
     run_with_errors(setup, judge, program, interrupt, observer).map(|(ended, _)| ended)
 }
 
-/// As [`run`]. Also returns the errors that nodes wrote to stderr and survived, such as the stack trace of a failed handler.
+/// Like [`run`], but also returns non-fatal errors from the nodes' stderr, such as the stack trace of a failed handler.
 pub(crate) fn run_with_errors<'a>(
     setup: Setup<ExternalNode>,
     judge: &'a dyn ErasedWorkload,
@@ -151,7 +150,7 @@ pub(crate) fn run_with_errors<'a>(
 ) -> io::Result<(Ended, Vec<String>)> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let count = setup.members.count();
-    // In real time, a client sends its next request only after the response to the last one, so no new client replaces a busy one.
+    // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
     let when_busy = match setup.when_busy {
         WhenBusy::StandIn => WhenBusy::NextFree,
         other => other,
@@ -161,7 +160,7 @@ pub(crate) fn run_with_errors<'a>(
         topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
         network: Network::new(&setup),
         deliverers: Deliverers::for_profile(setup.profile, count),
-        // The first two client numbers for each node belong to the clients that send `init` and `topology`.
+        // With n nodes, the first 2n client ids are reserved for the clients that send `init` and `topology`.
         clients: Clients::new(setup.operations, setup.workers, when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers)
             .numbered_from(2 * setup.members.present(), setup.members.iter().collect())
@@ -203,12 +202,11 @@ pub(crate) fn run_with_errors<'a>(
     Ok(runner.finish(interrupt.load(Ordering::Relaxed)))
 }
 
-/// A scheduled event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RunnerEvent {
     /// The item in this slot of `in_flight` arrives.
     Arrive(u32),
-    /// The item that the deliverer of this node holds arrives.
+    /// This node's deliverer (the model of Maelstrom's delivery thread) finishes delivering its current item.
     FinishDelivery(NodeId),
     /// The operation with this index begins.
     Invoke(usize),
@@ -221,6 +219,7 @@ enum RunnerEvent {
 struct NodeHost {
     process: Option<RealTimeProcess>,
     incarnation: u32,
+    /// Numbers of active faults that keep the node down, and that keep it paused.
     down_faults: u32,
     pause_faults: u32,
     /// When the runner first found the process's stdin closed.
@@ -230,7 +229,6 @@ struct NodeHost {
     stage: StartupStage,
     /// The text that the process has printed after its last newline: the start of an incomplete line.
     partial_line: Option<Vec<u8>>,
-    /// Samples of the process's CPU use.
     cpu_samples: Vec<(Time, CpuUsage)>,
     /// When the process closed its stdout. The process usually exits soon after.
     stdout_closed: Option<Instant>,
@@ -260,13 +258,12 @@ struct Runner<'a> {
     fault_transitions: Vec<FaultTransition>,
     end: Time,
     timeout: Span,
-    /// Scheduled events. Their times count from `startup_began`, because the clock of the run stands at zero while the nodes start.
+    /// Min-heap of `(time, sequence number, event)`. Times count from `startup_began`, because the run's clock stays at 0 during startup.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     sequence: u64,
     in_flight: BTreeMap<u32, InFlight>,
     last_slot: u32,
     services: Services,
-    /// Random numbers for the services.
     service_rng: Stream,
     /// The `id` of the next message to a node.
     next_line_id: u64,
@@ -357,6 +354,7 @@ impl Runner<'_> {
         Ok(())
     }
 
+    /// Kills all nodes. Returns the result of the run, and the non-fatal errors from the nodes' stderr.
     fn finish(mut self, interrupted: bool) -> (Ended, Vec<String>) {
         let now = self.now();
         self.report_in_flight(now);

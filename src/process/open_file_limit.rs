@@ -1,6 +1,6 @@
-//! The limit on open files, and the number of simultaneous runs for which that limit is sufficient.
+//! Manages the limit on open files (RLIMIT_NOFILE), which bounds the number of parallel runs.
 //!
-//! Each node needs some open files. Most systems allow a process 1,024 open files by default, and many more on request.
+//! Each node needs several file descriptors. On most systems the soft limit is 1,024, and the hard limit is much higher.
 
 use std::io;
 use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
@@ -9,22 +9,22 @@ use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Number of open files that are reserved for the rest of the program.
-const RESERVED: u64 = 64;
+const RESERVED_FILES: u64 = 64;
 
 /// Number of open files that the runner needs for each node: the pipes for stdin, stdout and stderr.
 pub(super) const FILES_PER_NODE: u64 = 3;
 
-/// The limit on open files before this program raised the limit. The inner value is `None` if there was no limit, or if it was not raised.
+/// The soft RLIMIT_NOFILE before [`raise`]. Holds `None` if it was unlimited or could not be raised.
 static ORIGINAL_LIMIT: OnceLock<Option<u64>> = OnceLock::new();
 
-/// Raises the limit on open files as far as the system allows. Returns the number of files that are available for nodes.
+/// Raises the soft RLIMIT_NOFILE to the hard limit. Returns the number of file descriptors available for nodes.
 pub(super) fn raise() -> u64 {
     let limit = getrlimit(Resource::Nofile);
     ORIGINAL_LIMIT.get_or_init(|| {
         setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).ok()?;
         limit.current
     });
-    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED)
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED_FILES)
 }
 
 /// Returns the limit on open files for nodes, or `None` if nodes have the same limit as this program.
@@ -51,8 +51,7 @@ pub fn max_parallel_runs(nodes: usize) -> usize {
     usize::try_from(raise() / files_per_run.max(1)).unwrap_or(usize::MAX).max(1)
 }
 
-/// A semaphore that limits the open files of simultaneous runs. If no other run is active, a run may always begin, however many files it
-/// needs.
+/// A semaphore for the file descriptors of parallel runs. A run never blocks if no other run is active.
 #[derive(Debug, Default)]
 pub(super) struct FileSemaphore(Mutex<FileUsage>, Condvar);
 
@@ -73,8 +72,7 @@ pub(super) struct FilePermit<'a> {
 pub(super) const EXCLUSIVE: u64 = 1 << 40;
 
 impl FileSemaphore {
-    /// Reserves `files` open files for a run, out of `limit` files that may be open. Waits until `files` are free, or until no other run is
-    /// active.
+    /// Reserves `files` out of `limit` file descriptors. Blocks until that many are free, or until no other run is active.
     pub(super) fn acquire(&self, files: u64, limit: u64) -> FilePermit<'_> {
         let usage = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_full = |usage: &mut FileUsage| usage.runs > 0 && usage.files + files > limit;

@@ -9,12 +9,9 @@ use super::line::{Violation, shorten_line};
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 
-/// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RequestKind {
-    /// The `init` message.
     Init,
-    /// The `topology` message.
     Topology,
     /// An operation of the workload, by its index.
     Operation(usize),
@@ -24,7 +21,6 @@ pub(super) enum RequestKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct SentRequest {
     pub(super) kind: RequestKind,
-    /// When the request was sent.
     pub(super) sent_at: Time,
 }
 
@@ -46,7 +42,6 @@ pub(super) enum UnmatchedReply {
     NoSuchRequest,
     /// The client has disconnected.
     Disconnected,
-    /// There is no such client.
     NoSuchClient,
 }
 
@@ -132,7 +127,6 @@ impl OpenRequests {
         self.0.remove(&client);
     }
 
-    /// Disconnects a client.
     pub(super) fn disconnect(&mut self, client: ClientId) {
         self.0.entry(client).or_default().is_disconnected = true;
     }
@@ -165,7 +159,6 @@ impl OpenRequests {
         self.0.get(&client).is_some_and(|requests| !requests.is_disconnected)
     }
 
-    /// Returns whether a client has disconnected.
     pub(super) fn is_disconnected(&self, client: ClientId) -> bool {
         self.0.get(&client).is_some_and(|requests| requests.is_disconnected)
     }

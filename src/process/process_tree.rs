@@ -49,10 +49,10 @@ impl CpuUsage {
                 let read_proc = |name: &str| {
                     std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
                 };
-                let counts = read_proc("schedstat");
-                let mut counts = counts.split_whitespace().map(|count| count.parse().unwrap_or_default());
-                usage.cpu_time += Duration::from_nanos(counts.next().unwrap_or_default());
-                let cpu_wait = Duration::from_nanos(counts.next().unwrap_or_default());
+                let schedstat = read_proc("schedstat");
+                let mut schedstat = schedstat.split_whitespace().map(|count| count.parse().unwrap_or_default());
+                usage.cpu_time += Duration::from_nanos(schedstat.next().unwrap_or_default());
+                let cpu_wait = Duration::from_nanos(schedstat.next().unwrap_or_default());
                 usage.cpu_wait += cpu_wait;
                 usage.max_cpu_wait = usage.max_cpu_wait.max(cpu_wait);
                 usage.is_busy |= ['R', 'D'].contains(&state_of(thread));
@@ -64,19 +64,19 @@ impl CpuUsage {
 
 /// Returns the time for which the current thread has waited for a CPU since it started.
 fn current_thread_cpu_wait() -> Duration {
-    let counts = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
-    let waited = counts.split_whitespace().nth(1).and_then(|nanos| nanos.parse().ok());
+    let schedstat = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
+    let waited = schedstat.split_whitespace().nth(1).and_then(|nanos| nanos.parse().ok());
     Duration::from_nanos(waited.unwrap_or_default())
 }
 
 /// Returns the CPU time that a thread has used.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) fn cpu_time(thread: i32) -> Duration {
-    let counts = std::fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
-    Duration::from_nanos(counts.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default())
+    let schedstat = std::fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
+    Duration::from_nanos(schedstat.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default())
 }
 
-/// Returns the letter for the state of a thread, such as `R` for running.
+/// Returns a thread's state from /proc: `R` (running), `D` (disk wait), `T` (stopped), `Z` (zombie) and so on, or a space on failure.
 pub(super) fn state_of(thread: i32) -> char {
     let stat = std::fs::read_to_string(format!("/proc/{thread}/task/{thread}/stat")).unwrap_or_default();
     // The state follows the thread's name, which may contain any character and ends at the last parenthesis.
@@ -102,7 +102,7 @@ impl ProcessTimeout {
         ProcessTimeout { started_at: read_clock(), limit, initial_usage: None, next_check: limit }
     }
 
-    /// Returns whether the process has exceeded its limit.
+    /// Returns whether the limit has passed, not counting waits for a CPU. A busy process must also have used `limit` of CPU time.
     pub(super) fn is_expired(&mut self, process: &ProcessHandle) -> bool {
         let elapsed = self.started_at.elapsed();
         if elapsed >= CHECK_INTERVAL && self.initial_usage.is_none() {
@@ -112,8 +112,7 @@ impl ProcessTimeout {
             let (before, now) = (self.initial_usage.unwrap_or_default(), CpuUsage::sample(process));
             self.next_check = match now.is_busy && now.cpu_time.saturating_sub(before.cpu_time) < self.limit {
                 true => elapsed + CHECK_INTERVAL,
-                // An idle node may wait for input that the runner was too slow to deliver, so subtract the time for which the runner waited
-                // for a CPU, too.
+                // Extend the limit by both CPU waits: an idle node may be waiting for input from a starved runner.
                 false => {
                     let runner_wait = now.runner_cpu_wait.saturating_sub(before.runner_cpu_wait);
                     self.limit + now.cpu_wait.saturating_sub(before.cpu_wait) + runner_wait

@@ -16,7 +16,6 @@ pub(super) struct OutputRateLimiter {
 /// What to do with a line that a process has printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LineAction {
-    /// Handle the line.
     Handle,
     /// Report a flood: this line is the first one above the limit.
     ReportFlood,

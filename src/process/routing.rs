@@ -1,5 +1,4 @@
-//! The way of messages and requests to their nodes. The simulator's network model decides on loss, delay and duplicates; delivery is in
-//! real time.
+//! Routes messages and requests to nodes in real time. The simulator's network model decides on loss, delay and duplication.
 
 use std::sync::Arc;
 
@@ -17,7 +16,7 @@ use crate::sim::deliverer::{Deliverers, DeliveryItem};
 use crate::sim::network::{Delivery, RpcDirection};
 use crate::sim::{Cause, Envelope, Observer as _, TraceEvent};
 
-/// Something that was sent and has not arrived.
+/// A message or request in flight.
 #[derive(Debug)]
 pub(super) enum InFlight {
     Input(NodeInput),
@@ -25,7 +24,7 @@ pub(super) enum InFlight {
     ServiceResponse(ServiceMessage),
 }
 
-/// An input that may wait for a killed or suspended node.
+/// An input for a node. It may be buffered while the node is killed or suspended.
 #[derive(Clone, Debug)]
 pub(super) enum NodeInput {
     Message(PeerMessage),
@@ -37,15 +36,15 @@ pub(super) enum NodeInput {
 #[derive(Clone, Debug)]
 pub(super) struct PeerMessage {
     envelope: Envelope,
-    /// The sender that the message names. As in Maelstrom, faults of links do not affect a message in the name of a client or a service.
+    /// The message's `src` field. As in Maelstrom, link faults do not apply if it names a client or a service.
     sender: Address,
     body: Body,
-    /// The bytes that the message reserves in its sender's byte limit until it arrives.
+    /// Counts the message against its sender's byte budget until it arrives.
     _permit: Arc<BytePermit>,
 }
 
 impl Runner<'_> {
-    /// Sends a message that `node` has printed in the name of `sender`.
+    /// Sends a message printed by `node` through the network model. `sender` is its `src` field, which may differ from `node`.
     pub(super) fn send(
         &mut self,
         node: NodeId,
@@ -79,14 +78,14 @@ impl Runner<'_> {
         }
     }
 
-    /// Stores an item until it arrives, and returns its slot.
+    /// Stores an item in `in_flight`, and returns its key there (its slot).
     pub(super) fn store(&mut self, item: InFlight) -> u32 {
         self.last_slot = self.last_slot.wrapping_add(1);
         self.in_flight.insert(self.last_slot, item);
         self.last_slot
     }
 
-    /// Schedules the arrival of an item at a node. In the profile "maelstrom" it waits for the node's deliverer.
+    /// Schedules an item's arrival at a node. In the "maelstrom" profile, the node's deliverer passes on one item at a time.
     pub(super) fn schedule_delivery(&mut self, dst: NodeId, due: Time, item: InFlight) {
         let slot = self.store(item);
         let Some(deliverers) = &mut self.deliverers else {

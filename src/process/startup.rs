@@ -17,7 +17,7 @@ use crate::base::rng::Key;
 use crate::base::time::Span;
 use crate::base::topology::{Adjacency, Topology};
 
-/// Upper bound for the sum of the pauses between two `init` messages.
+/// Maximum total of the random delays that stagger the nodes' `init` messages.
 const MAX_INIT_STAGGER: Span = Span::from_millis(50);
 
 /// Startup state of a node.

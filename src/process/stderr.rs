@@ -45,7 +45,7 @@ const TAIL_LINES: usize = 32;
 
 /// Reads stderr to its end and writes it to the log, so that the process never blocks on stderr.
 ///
-/// Returns the last non-empty lines. Of a long line, only the end is returned.
+/// Returns the last non-empty lines. Long lines are truncated at the front.
 pub(super) fn copy_stderr(mut stderr: impl Read, node: NodeId, log: LogSink) -> Vec<String> {
     let (mut stderr_log, mut chunk) = (StderrLog::default(), [0; MAX_CHUNK_BYTES]);
     stderr_log.log_to(node, log);
@@ -83,7 +83,7 @@ impl StderrLog {
         unassigned.split_inclusive(|byte| *byte == b'\n').for_each(|chunk| self.write(chunk));
     }
 
-    /// Ends the assignment of the process to a node, and discards the text that is kept.
+    /// Detaches the log from its node, and discards the buffered text.
     pub(super) fn reset(&mut self) {
         self.flush();
         *self = StderrLog::default();
@@ -168,14 +168,14 @@ pub(super) fn format_excerpt(heading: &str, lines: &[String]) -> String {
     format!("{heading}:\n  {}", lines.join("\n  "))
 }
 
-/// Errors that nodes wrote to stderr and survived. Equal errors of several nodes are kept once.
+/// Non-fatal errors from the nodes' stderr, as `(heading, lines)`, deduplicated by their last line.
 #[derive(Debug, Default)]
 pub(super) struct NodeErrors(Vec<(String, Vec<String>)>);
 
 impl NodeErrors {
     /// Adds the lines of an error. `heading` says which node wrote them.
     pub(super) fn add(&mut self, heading: &str, mut lines: Vec<String>) {
-        // A node may repeat an error for each message. Only the last time is kept.
+        // A node may repeat an error for each message. Keep only the last occurrence.
         if let Some((last, before)) = lines.split_last()
             && let Some(earlier) = before.iter().rposition(|line| line == last)
         {

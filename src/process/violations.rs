@@ -66,8 +66,7 @@ fn maelstrom_behaviour(kind: &str) -> MaelstromBehaviour {
     }
 }
 
-/// Kind of an invalid line before the answer to `init`. After such a line Maelstrom ignores all further output, so it never gets the
-/// answer.
+/// Violation kind for an invalid line during startup. Maelstrom then ignores the node's output, so the startup never completes.
 const REFUSED_AT_START: &str = "refused at start";
 
 /// Kind for a node that could not be started because the system has no more processes, files or memory. The node's program is not to blame.

@@ -88,15 +88,13 @@ impl fmt::Display for Unfit {
     }
 }
 
-/// A value that was acknowledged at most this long before its node crashed may be lost without failing the run, because no other node may
-/// have had a copy yet.
+/// Grace period for replication: a node that crashes may lose the values that it acknowledged within this time before the crash.
 const GRACE: Span = Span::from_secs(1);
 
 /// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
 const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
 
-/// Number of template processes for each node that open files are reserved for. A template is a stopped process from which others are
-/// forked.
+/// Number of fork templates (stopped processes to fork from) per node for which file descriptors are reserved.
 const TEMPLATES_PER_NODE: u64 = 3;
 
 /// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
@@ -129,9 +127,9 @@ pub struct ProgramPool {
     program: Program,
     /// How the program is run. Determined when the first cluster is known.
     mode: OnceLock<StepMode>,
-    /// The first process of the program, or why it cannot be traced, until the mode is known.
+    /// The traced probe process, or the error from starting it. Kept only until `mode` is set.
     probe: Mutex<Option<Result<TracedProcess, Unfit>>>,
-    /// Whether the executable contains an instruction that draws real random numbers.
+    /// Whether the executable contains the instruction RDRAND or RDSEED.
     has_rdrand: bool,
     name: String,
     arguments: String,
@@ -141,7 +139,7 @@ pub struct ProgramPool {
     /// Number of open files needed for each node.
     files_per_node: u64,
     file_semaphore: FileSemaphore,
-    /// The system error of a run that lacked processes, files or memory although no other run was active.
+    /// The resource exhaustion error (processes, files or memory) that made a run fail.
     shortage: OnceLock<io::Error>,
     /// Seeds that have been run. Only the first run of a seed writes logs.
     logged_seeds: Mutex<BTreeSet<u64>>,
@@ -155,8 +153,7 @@ enum StepMode {
     /// The program is traced. A single thread of the simulator traces a process from its start to its end, as ptrace requires.
     Traced {
         launch: Launch,
-        /// A process of this program, stopped before it reads its first line. New processes directly execute the program that this process
-        /// ended up with after all its `exec` calls, and so skip wrapper scripts.
+        /// Keeps alive the process that `Launch::Like` refers to. New processes copy its final command line, and so skip wrapper scripts.
         _model: Option<Box<TracedProcess>>,
         /// The server that forks processes from templates. `None` if the program cannot be forked.
         fork_server: Option<ForkServer>,
@@ -164,7 +161,8 @@ enum StepMode {
 }
 
 impl ProgramPool {
-    /// Starts a program. `arguments` is the part of a command line that names the program, for commands in reports.
+    /// Creates the pool, and starts one process to probe the program. `arguments` are the options that select it in commands that reports
+    /// print.
     ///
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
@@ -175,7 +173,7 @@ impl ProgramPool {
     /// As [`gather`](ProgramPool::gather), but the program's UDP and TCP sockets use the simulated network. No process of it runs untraced.
     ///
     /// # Errors
-    /// Also if the system cannot simulate sockets.
+    /// The errors of `gather`, or if the system cannot simulate sockets.
     pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, Unfit> {
         if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
             return Err(Unfit::Unready(
@@ -230,8 +228,7 @@ impl ProgramPool {
         Ok(pool)
     }
 
-    /// Returns how the program is run. If this is not known yet, first sends a process the `init` message of the first member, and checks
-    /// the answer.
+    /// Returns whether the program runs in lockstep or traced. If not yet known, sends `init` to a probe process to find out.
     ///
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
@@ -270,7 +267,7 @@ impl ProgramPool {
         self.probe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns how to start traced processes. `first` is one that waits for its first line.
+    /// Chooses how to launch and fork traced processes. `first` is a probe process that is waiting for its first input line.
     fn traced_mode(&self, mut first: TracedProcess) -> StepMode {
         // A wrapper script that runs other programs is slow. It can be skipped if nothing that it has started is still running.
         let launch = match first.pids()[..] {
@@ -351,7 +348,7 @@ impl ProgramPool {
     }
 
     fn return_to_pool(&self, mut process: Lockstep, resets: bool) {
-        // First read the remaining output: it belongs to the log of the node that the process has served as.
+        // Drain the output first: it belongs in the log of the node that last used this process.
         if resets && process.process.read_output().is_ok() {
             process.process.stderr_log.reset();
             self.idle().push(process);

@@ -149,24 +149,24 @@ pub fn all() -> Protocols {
 #[doc(hidden)]
 pub fn schema(protocols: &Protocols) -> serde_json::Value {
     let mut generator = schemars::generate::SchemaSettings::draft2020_12().into_generator();
-    let (mut by_name, mut workloads) = (serde_json::Map::new(), serde_json::Map::new());
+    let (mut protocol_schemas, mut workload_schemas) = (serde_json::Map::new(), serde_json::Map::new());
     let mut figures: Vec<Figure> = METRICS.to_vec();
     for entry in protocols.iter() {
         let SettingsSchemas { protocol, workload } = (entry.schemas)(&mut generator);
-        by_name.insert(entry.name.to_owned(), settings_schema(protocol));
-        workloads.insert(entry.workload.to_owned(), workload.to_value());
+        protocol_schemas.insert(entry.name.to_owned(), settings_schema(protocol));
+        workload_schemas.insert(entry.workload.to_owned(), workload.to_value());
         let is_new = |figure: &&Figure| !figures.iter().any(|other| other.name == figure.name);
         figures.extend(entry.figures.iter().filter(is_new).collect::<Vec<_>>());
     }
     let mut schema = generator.into_root_schema_for::<crate::scenario::Scenario>().to_value();
-    let choice = |properties: serde_json::Map<String, serde_json::Value>, about: &str| {
+    let exactly_one_of = |properties: serde_json::Map<String, serde_json::Value>, about: &str| {
         serde_json::json!({
             "type": "object", "description": about, "properties": properties,
             "additionalProperties": false, "minProperties": 1, "maxProperties": 1,
         })
     };
-    schema["properties"]["protocol"] = choice(by_name, "The name of the protocol, with its settings.");
-    schema["properties"]["workload"] = choice(workloads, "The name of the workload, with its settings.");
+    schema["properties"]["protocol"] = exactly_one_of(protocol_schemas, "The name of the protocol, with its settings.");
+    schema["properties"]["workload"] = exactly_one_of(workload_schemas, "The name of the workload, with its settings.");
     if let Some(definitions) = schema["$defs"].as_object_mut() {
         definitions.remove("Choice");
     }
@@ -180,15 +180,15 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
     schema
 }
 
-/// Adds a bound on this figure to the schema of an `expect` object.
+/// Adds a property for `figure` to the JSON Schema of an `expect` object. Its value is a bound such as "<= 5".
 fn add_bound(bounds: &mut serde_json::Value, figure: &Figure) {
-    let number = r"^(<|<=|=|>=|>)? ?-?[0-9.]+$";
+    let number_pattern = r"^(<|<=|=|>=|>)? ?-?[0-9.]+$";
     let bound = match figure.unit {
         Unit::Span => {
             serde_json::json!({ "type": "string", "pattern": r"^(<|<=|=|>=|>)? ?[0-9.]+ ?(ns|us|ms|s|m|min|h)$" })
         }
         Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within => {
-            serde_json::json!({ "anyOf": [{ "type": "number" }, { "type": "string", "pattern": number }] })
+            serde_json::json!({ "anyOf": [{ "type": "number" }, { "type": "string", "pattern": number_pattern }] })
         }
     };
     let mut bound = bound;

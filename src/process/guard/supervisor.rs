@@ -1,7 +1,7 @@
 //! The supervisor process of a node. It does not read the node's output, and exits with the node's exit status.
 //!
-//! The kernel makes the supervisor the parent of all orphaned descendants of the node, whatever their group or session, and sends the
-//! supervisor a signal when the runner ends.
+//! The supervisor is a subreaper (PR_SET_CHILD_SUBREAPER): it adopts all orphaned descendants of the node, whatever their group or session. It
+//! gets SIGTERM when the runner exits (PR_SET_PDEATHSIG).
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -36,7 +36,7 @@ const EXIT_NO_NODE: u8 = 1;
 const RUNNING: usize = 0;
 const STOPPED: usize = 1;
 
-/// Starts a node for the process `runner`. Kills all processes that the node has started when the node or the runner ends.
+/// Spawns and supervises a node. Kills it and its descendants when the node or the parent process (pid `runner`) exits.
 ///
 /// Returns the node's exit status. If a signal ended the node, the supervisor ends by the same signal.
 ///
@@ -48,7 +48,7 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
     for signal in [SIGTERM, SIGHUP, SIGINT] {
         flag::register(signal, Arc::clone(&should_exit))?;
     }
-    // If the signals to stop and to continue arrive at the same time, the later signal counts.
+    // If SIGTSTP and SIGCONT both arrive before the loop below wakes up, the later one wins.
     flag::register_usize(SIGTSTP, Arc::clone(&target_state), STOPPED)?;
     flag::register_usize(SIGCONT, Arc::clone(&target_state), RUNNING)?;
     for signal in [SIGTERM, SIGHUP, SIGINT, SIGTSTP, SIGCONT, SIGCHLD] {
@@ -56,7 +56,7 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
     }
     process::set_child_subreaper(Some(process::getpid()))?;
     process::set_parent_process_death_signal(Some(Signal::TERM))?;
-    // The runner may have ended before this process asked the kernel for a signal at the runner's end.
+    // The runner may have exited before the parent-death signal was set.
     if process::getppid().is_none_or(|parent| parent.as_raw_nonzero().get().unsigned_abs() != runner) {
         return Ok(EXIT_NO_NODE);
     }
@@ -67,8 +67,7 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
             return Ok(EXIT_NO_NODE);
         }
     };
-    // If /dev/null cannot be opened, the supervisor keeps the node's pipes open. Then the runner notices later that the node has closed
-    // them.
+    // If this fails, the supervisor keeps the node's pipes open, which only delays EOF for the runner.
     _ = close_pipes();
     let mut state = RUNNING;
     while !should_exit.load(Ordering::Relaxed) {
@@ -89,8 +88,7 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
     Ok(EXIT_NO_NODE)
 }
 
-/// Stops this process with SIGSTOP. After SIGCONT, the process executes the node's program. Returns an error if the program cannot be
-/// executed.
+/// Stops this process with SIGSTOP, and execs the node's program after SIGCONT. Returns only on failure.
 pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     if let Err(error) = kill_process(process::getpid(), Signal::STOP) {
         return error.into();
@@ -129,12 +127,12 @@ pub fn command_of_process(pid: u32) -> Option<Command> {
     Some(command)
 }
 
-/// Sets a variable whose length makes up for the lengths of all other variables and arguments. The kernel puts them at the top of the stack,
-/// and some programs make random numbers from an address on the stack. Without this variable the same run would differ between two shells.
+/// Adds a padding variable, so that the environment and the arguments have a fixed total size. Their size shifts stack addresses, from which
+/// some programs seed random numbers, so without padding a run would differ between two shells.
 fn pad_environment(node: &mut Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total length is rounded up to a multiple of this.
-    const UNIT: usize = 1 << 14;
+    const ALIGNMENT: usize = 1 << 14;
     let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
     for (name, value) in node.get_envs() {
         match value {
@@ -143,12 +141,12 @@ fn pad_environment(node: &mut Command) {
         }
     }
     variables.remove(OsStr::new(PADDING));
-    // Each text ends with a zero byte, and has a pointer. The path of the program is there once more, without a pointer.
+    // Each string takes a NUL terminator and a pointer. The program's path is stored a second time, without a pointer.
     let stack_size = |length: usize| length + 1 + size_of::<usize>();
     let arguments = node.get_args().chain([node.get_program()]).map(|argument| stack_size(argument.len()));
     let variables = variables.iter().map(|(name, value)| stack_size(name.len() + 1 + value.len()));
     let length = arguments.chain(variables).sum::<usize>() + node.get_program().len();
-    node.env(PADDING, "x".repeat(length.next_multiple_of(UNIT) - length));
+    node.env(PADDING, "x".repeat(length.next_multiple_of(ALIGNMENT) - length));
 }
 
 fn report_spawn_error(error: &io::Error, out: &mut dyn Write) -> io::Result<()> {

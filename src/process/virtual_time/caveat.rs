@@ -1,4 +1,4 @@
-//! What virtual time cannot do for a program. Reports name each of these limits when a program meets it.
+//! Limitations of virtual time. The report warns of each one that affects the program under test.
 
 /// A reason why runs of a program may differ from each other, or from real time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl Caveat {
         }
     }
 
-    /// Returns whether only runs that fail mention this, because most programs are not affected.
+    /// Returns whether the caveat is usually harmless, and is therefore omitted from the reports of passing runs.
     pub(super) fn is_minor(self) -> bool {
         self == Caveat::Oversleeps
     }

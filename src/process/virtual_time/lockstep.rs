@@ -29,14 +29,14 @@ pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
         ("PERL_PERTURB_KEYS", "0"),
         ("TZ", "UTC"),
         ("LANG", "C.UTF-8"),
-        // Reading certificates makes the start of Node.js three times as long, and a node has no network.
+        // Loading certificates triples the startup time of Node.js, and nodes have no real network.
         ("NODE_EXTRA_CA_CERTS", ""),
         (java::OPTIONS_VARIABLE, &JAVA_OPTIONS),
     ]
 }
 
-/// In short runs, Java virtual machines spend most of their time on their start. A simple compiler, which compiles a method only after ten
-/// times as many calls, saves a third of that. A compiler in the background would not run while another thread computes.
+/// JVM options that cut startup time, which dominates short runs, by a third: only the C1 JIT compiler, with tenfold compile thresholds.
+/// Background compilation is off, because the compiler thread could not run while another thread computes.
 static JAVA_OPTIONS: LazyLock<String> = LazyLock::new(|| {
     java::options("-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:-BackgroundCompilation")
 });
@@ -52,7 +52,7 @@ pub(in crate::process) struct Lockstep {
     timeout: Duration,
 }
 
-/// What a program's first output after `init` shows.
+/// Classification of a program's reply to its first `init`.
 enum InitReply {
     /// The program could not be started. The guard process that starts the program has printed the error.
     SpawnFailed(io::Error),
@@ -65,14 +65,13 @@ enum InitReply {
 }
 
 impl Lockstep {
-    /// Starts the program.
     pub(super) fn start(program: &Program) -> io::Result<Lockstep> {
         Process::start(program, &deterministic_env())
             .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
-    /// Sends the program the `init` message of the first member, with a field that asks for the lockstep protocol. Returns whether a later
-    /// `init` drops all state, or `None` if the program does not speak the protocol.
+    /// Probes the program with an `init` that offers the lockstep protocol. Returns `None` if the program does not accept, or else
+    /// `Some(resets)`, where `resets` means that a later `init` clears its state.
     ///
     /// # Errors
     /// If the program cannot be started.
@@ -105,41 +104,41 @@ impl Lockstep {
         Ok(StepOutput { stray, lines, done, ..StepOutput::default() })
     }
 
-    /// Writes `input` to the program, and reads its output up to the first line for which `parse_last` returns a value. Returns the lines before
+    /// Writes `input` to the program, and reads its output up to the first line for which `parse_terminator` returns a value. Returns the lines before
     /// that line, and the value.
     fn exchange<T>(
         &mut self,
         mut input: &[u8],
-        parse_last: impl Fn(&[u8]) -> Option<T>,
+        parse_terminator: impl Fn(&[u8]) -> Option<T>,
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
         let (mut limit, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
-        let (mut scanned, mut length) = (0, 0);
+        let (mut scanned, mut line_bytes) = (0, 0);
         // Set if stdin is closed. Output is still read then, because it may show why the program closed stdin.
-        let mut is_closed = false;
+        let mut is_stdin_closed = false;
         loop {
             while !input.is_empty() {
                 match self.process.stdin.write(input) {
                     Ok(count) => input = &input[count..],
                     Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                     Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                    Err(_) => (is_closed, input) = (true, &[]),
+                    Err(_) => (is_stdin_closed, input) = (true, &[]),
                 }
             }
             let (buffer, mut start) = (&mut self.process.output, 0);
             while let Some(end) = buffer[scanned..].iter().position(|byte| *byte == b'\n') {
                 let line = &buffer[start..scanned + end];
-                if let Some(value) = parse_last(line) {
+                if let Some(value) = parse_terminator(line) {
                     buffer.drain(..=scanned + end);
                     return Ok((lines, value));
                 }
-                length += line.len();
+                line_bytes += line.len();
                 lines.push(line.to_vec());
                 scanned += end + 1;
                 start = scanned;
             }
             buffer.drain(..start);
             scanned = buffer.len();
-            let failure = match is_closed {
+            let failure = match is_stdin_closed {
                 true => (limit.elapsed() > EXIT_TIMEOUT).then_some(ProcessFailure::Ended),
                 false => limit.is_expired(&self.process.handle).then_some(ProcessFailure::Hangs),
             };
@@ -149,13 +148,12 @@ impl Lockstep {
                 self.process.read_output()
             });
             if let Err(failure) = result {
-                // Keep the output for the report: it may show why the program failed, or contain an error of the guard process that starts
-                // it.
+                // Keep the output for the report: it may explain the failure, or contain the supervisor's spawn error.
                 lines.push(std::mem::take(&mut self.process.output));
                 self.process.output = lines.join(&b'\n');
                 return Err(failure);
             }
-            if self.process.output.len() + length > MAX_STEP_BYTES || lines.len() > MAX_STEP_LINES {
+            if self.process.output.len() + line_bytes > MAX_STEP_BYTES || lines.len() > MAX_STEP_LINES {
                 return Err(ProcessFailure::Floods);
             }
         }
@@ -200,7 +198,7 @@ fn parse_init_reply(line: &[u8]) -> Option<InitReply> {
     })
 }
 
-/// Parses a `parse_done` message. Returns `None` for any other message.
+/// Parses a `done` message. Returns `None` for any other message.
 fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
     #[derive(Deserialize)]
     struct DoneLine<'a> {

@@ -30,7 +30,7 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
     let path = format!("/proc/{pid}/exe");
     let is_small = std::fs::metadata(&path).is_ok_and(|metadata| metadata.len() <= MAX_EXECUTABLE_BYTES);
     let code = if is_small { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
-    // Three bytes also occur by chance. Real code tests the carry flag next, with a jump, a conditional move or a set.
+    // The 3-byte opcode also occurs by chance, so require a test of the carry flag after it (JC, JNC, CMOVC, CMOVNC or SETC).
     let uses_carry = |bytes: &[u8]| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]);
     let tests_carry =
         |rest: &[u8]| matches!(rest, [0x72 | 0x73, ..]) || rest.windows(2).take(16).any(uses_carry);
@@ -42,7 +42,7 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
 fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     let maps = std::fs::read_to_string(format!("/proc/{pid}/maps")).ok()?;
     let memory = File::open(format!("/proc/{pid}/mem")).ok()?;
-    let pages = File::open(format!("/proc/{pid}/pagemap")).ok();
+    let pagemap = File::open(format!("/proc/{pid}/pagemap")).ok();
     let mut budget = MAX_SCANNED_BYTES;
     let mut chunk = vec![0; CHUNK_BYTES + 2 * word.len()];
     for map in maps.lines() {
@@ -60,7 +60,7 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
         for address in (begin..end).step_by(CHUNK_BYTES) {
             let length = usize::try_from(end - address).unwrap_or(usize::MAX).min(chunk.len());
             // Large parts of a heap are often unused, and reading them would take most of the time.
-            if !is_file_backed && pages.as_ref().is_some_and(|pages| is_unused(pages, address, length)) {
+            if !is_file_backed && pagemap.as_ref().is_some_and(|pagemap| is_unused(pagemap, address, length)) {
                 continue;
             }
             // Some pages that the kernel maps cannot be read.
@@ -73,15 +73,15 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     Some(false)
 }
 
-/// Returns whether the kernel has not allocated any page of this memory, which belongs to no file. `pages` is /proc/PID/pagemap.
-fn is_unused(pages: &File, begin: u64, length: usize) -> bool {
-    /// Bits of a page that is in memory or in the swap space.
+/// Returns whether no page in this range of anonymous memory is present or swapped. `pagemap` is /proc/PID/pagemap.
+fn is_unused(pagemap: &File, begin: u64, length: usize) -> bool {
+    /// The "present" and "swapped" bits of a pagemap entry.
     const ALLOCATED: u64 = 3 << 62;
-    const ENTRY: usize = size_of::<u64>();
-    let size = 4_096;
-    let mut entries = vec![0; length.div_ceil(size) * ENTRY];
-    pages.read_exact_at(&mut entries, begin / size as u64 * ENTRY as u64).is_ok()
-        && entries.as_chunks::<ENTRY>().0.iter().all(|entry| u64::from_le_bytes(*entry) & ALLOCATED == 0)
+    const ENTRY_BYTES: usize = size_of::<u64>();
+    let page_size = 4_096;
+    let mut entries = vec![0; length.div_ceil(page_size) * ENTRY_BYTES];
+    pagemap.read_exact_at(&mut entries, begin / page_size as u64 * ENTRY_BYTES as u64).is_ok()
+        && entries.as_chunks::<ENTRY_BYTES>().0.iter().all(|entry| u64::from_le_bytes(*entry) & ALLOCATED == 0)
 }
 
 /// Returns whether a text contains a word in UTF-8 or UTF-16.

@@ -14,14 +14,14 @@ use crate::process::read_clock;
 /// Time after which the operating system may choose another processor for a run, because the load of the processors changes.
 const REPIN_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Duration of a sleep after which the operating system chooses a processor for the thread.
+/// A minimal sleep, which lets the kernel migrate the thread to another CPU when it wakes up.
 const MIGRATION_SLEEP: Duration = Duration::from_nanos(1);
 
 /// The processor that this thread is pinned to. Dropping it removes the restriction.
 #[derive(Debug)]
 pub(super) struct PinnedCpu {
     cpu: usize,
-    /// Processors that the thread may use without the restriction.
+    /// The thread's original affinity mask.
     allowed: CpuSet,
     pinned_at: Instant,
 }
@@ -33,8 +33,7 @@ impl PinnedCpu {
         Some(PinnedCpu { cpu: pin_to_current_cpu(), allowed, pinned_at: read_clock() })
     }
 
-    /// Returns the number of the processor that this thread is pinned to. If [`REPIN_INTERVAL`] has passed, first lets the operating system choose a
-    /// processor again.
+    /// Returns the CPU that this thread is pinned to. Once per [`REPIN_INTERVAL`], first lets the kernel migrate the thread.
     pub(super) fn cpu(&mut self) -> usize {
         if self.pinned_at.elapsed() > REPIN_INTERVAL {
             _ = sched_setaffinity(None, &self.allowed);

@@ -51,7 +51,6 @@ struct ProgramRunState {
     members: Members,
     /// Number of starts of each node.
     start_counts: BTreeMap<NodeId, u32>,
-    /// Startup stage of each node.
     stages: BTreeMap<NodeId, StartupStage>,
     /// The last, incomplete output line of each node that has not finished its startup.
     partial_lines: BTreeMap<NodeId, Vec<u8>>,
@@ -60,7 +59,7 @@ struct ProgramRunState {
     last_starts: BTreeMap<NodeId, Time>,
     /// Whether processes may be forked from templates.
     may_fork: bool,
-    /// Limits of virtual time, each with the first node that met it.
+    /// Caveats of this run, each with the first node that it affected.
     caveats: Vec<(NodeId, Caveat)>,
     topology: String,
     open_requests: OpenRequests,
@@ -89,7 +88,7 @@ pub(super) struct ProgramFindings {
     pub(super) caveats: Vec<(NodeId, Caveat)>,
     /// The last stderr lines of processes that ended.
     pub(super) stderr_tails: Vec<String>,
-    /// Errors that nodes wrote to stderr and survived.
+    /// Non-fatal errors from the nodes' stderr.
     pub(super) errors: Vec<String>,
     /// The system's error if there were too few processes, files or memory.
     pub(super) shortage: Option<io::Error>,
@@ -129,7 +128,7 @@ impl SharedRunState {
             caveats: Vec::new(),
             kills: setup.faults.iter().filter(is_kill).cloned().collect(),
             last_starts: BTreeMap::new(),
-            // A template's output to stderr is not in the logs of its forks. So there are no forks if logs are kept.
+            // A fork's log would lack what its template wrote to stderr, so fork only if logs are discarded.
             may_fork: spawn_mode == SpawnMode::Fork && program.logs == Logs::Nowhere,
             program,
             topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
@@ -167,7 +166,7 @@ impl SharedRunState {
         self.lock().handle_reply(client, body, ctx);
     }
 
-    /// Ends the run.
+    /// Unpins the CPU, and returns the problems, warnings and stderr excerpts collected during the run.
     pub(super) fn finish(&self) -> ProgramFindings {
         let shared = &mut *self.lock();
         shared.processor = None;

@@ -103,8 +103,8 @@ impl ExternalProtocol {
         let nodes = u64::from(scenario.members().present());
         let files = pool.files_per_node * nodes;
         let (limit, template_files) = (open_file_limit::raise(), TEMPLATES_PER_NODE * files);
-        // Observed runs use new processes: they are compared event by event, and must show every value that differs between processes, such
-        // as the first process id. Forked processes share such values.
+        // Do not fork for runs with an observer: they are compared event by event, and forks would hide nondeterminism, because they inherit
+        // values such as the initial pid from their template.
         let (spawn_mode, available) = match observer {
             _ if files > limit => (SpawnMode::None, limit),
             None if template_files + files <= limit => (SpawnMode::Fork, limit - template_files),

@@ -40,7 +40,7 @@ pub(super) const MAX_STEP_LINES: usize = 100_000;
 /// Maximum resident memory of a node, in KiB. A program that exhausts the memory of the machine would cause other programs to be killed.
 const MAX_RESIDENT_KIB: u64 = 2 << 20;
 
-/// Number of calls of `check_memory` for each actual reading of the memory use, which is slow.
+/// `check_memory` reads the memory usage only once per this many calls, because reading it is slow.
 const MEMORY_CHECK_PERIOD: u32 = 64;
 
 /// The process of a node.
@@ -52,12 +52,12 @@ pub(in crate::process) enum SteppedProcess {
     Traced(Box<TracedProcess>),
 }
 
-/// What a program is given in one step, apart from the time.
+/// The input of one step. Every step advances the clock; `Time` does nothing else.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StepInput<'a> {
     Time,
     Line(&'a [u8]),
-    /// The body of a message for one of its sockets.
+    /// A serialized packet for one of the program's simulated sockets.
     Packet(&'a str),
 }
 
@@ -71,7 +71,7 @@ pub(super) struct StepOutput {
     /// What the program has sent through simulated sockets, with the receivers.
     pub(super) packets: Vec<(NodeId, Body)>,
     pub(super) done: TimerUpdates,
-    /// Limits of virtual time that the program has met for the first time.
+    /// Caveats that first arose in this step.
     pub(super) caveats: Vec<Caveat>,
 }
 
@@ -106,13 +106,11 @@ pub(super) enum ProcessFailure {
 }
 
 impl SteppedProcess {
-    /// Whether the program speaks the lockstep protocol.
     pub(super) fn is_lockstep(&self) -> bool {
         matches!(self, SteppedProcess::Lockstep(_))
     }
 
-    /// Advances the program's clock to `now`, and passes the input on. Returns the output once the program has handled this
-    /// input.
+    /// Advances the program's clock to `now`, delivers the input, and returns the output once the program has handled it.
     pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         self.process().check_memory()?;
         match (self, input) {
@@ -164,7 +162,6 @@ impl SteppedProcess {
         }
     }
 
-    /// Returns the log of the process's stderr.
     pub(super) fn stderr_log(&mut self) -> &mut StderrLog {
         &mut self.process().stderr_log
     }
@@ -252,7 +249,7 @@ impl Process {
                 break;
             }
         }
-        // Stderr comes second, so that everything is read that the program wrote there before its last message.
+        // Read stderr after stdout, to capture everything that the program logged before its last message.
         while let Some(count @ 1..) = try_read(&mut self.stderr, &mut chunk) {
             self.bytes_read += count as u64;
             self.stderr_log.add(&chunk[..count]);

@@ -60,8 +60,9 @@ pub(in crate::process) struct TracedProcess {
     tracer: Ptracer,
     /// Input that did not fit into the pipe yet, because the program has not read the earlier lines.
     pending_input: Vec<u8>,
-    /// Start of the current period of at most one second, in nanoseconds of virtual time, and the number of wake-ups in this period.
-    wakeups: (u64, u32),
+    /// Start of the current one-second window for counting wake-ups, in nanoseconds of virtual time.
+    window_start: u64,
+    wakeups_in_window: u32,
     /// Number of input lines so far.
     input_count: u64,
     /// Keeps the template alive that this process was forked from.
@@ -117,10 +118,10 @@ impl TracedProcess {
             }
         }
         if input != StepInput::Time && (self.flush_input()? | self.exchange_packets()) {
-            self.wakeups.1 = 0;
+            self.wakeups_in_window = 0;
             self.tracer.scheduler.on_input();
             self.run_until_idle(timeout)?;
-            // Threads that poll look for the input now.
+            // `on_input` has restored the original deadlines of polling threads, so some may be due now.
             self.expire_deadlines(timeout)?;
         }
         let mut done = TimerUpdates::default();
@@ -139,9 +140,11 @@ impl TracedProcess {
         while self.tracer.expire_next() {
             self.run_until_idle(timeout)?;
             let now = self.tracer.scheduler.now;
-            let (since, count) = self.wakeups;
-            self.wakeups = if now - since > SECOND { (now, 1) } else { (since, count + 1) };
-            if self.wakeups.1 > MAX_WAKEUPS_PER_SECOND {
+            if now - self.window_start > SECOND {
+                (self.window_start, self.wakeups_in_window) = (now, 0);
+            }
+            self.wakeups_in_window += 1;
+            if self.wakeups_in_window > MAX_WAKEUPS_PER_SECOND {
                 return Err(ProcessFailure::Polls);
             }
         }

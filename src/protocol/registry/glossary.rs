@@ -1,7 +1,6 @@
 //! Generates the glossary: a Markdown page that describes every figure, setting, fault and key of the scenario file.
 //!
-//! The texts are written next to what they describe. The descriptions of figures are in the lists of figures; all others come from the
-//! [schema] of scenario files.
+//! Descriptions of figures come from the `METRICS` lists. All others are doc comments, taken from the JSON [schema] of scenario files.
 
 use std::fmt::Write as _;
 
@@ -22,14 +21,14 @@ pub struct Knob {
     pub name: String,
     /// Default value as JSON.
     pub default: Option<String>,
-    /// Whether the scenario must set it.
+    /// Whether a scenario must provide this setting.
     pub is_required: bool,
-    /// Description of its effect.
+    /// What the setting does, on one line.
     pub about: String,
 }
 
-/// Returns the settings in the schema of an object.
-fn settings_in(schema: &Value) -> Vec<Knob> {
+/// Returns one setting for each property in the JSON Schema of an object.
+fn settings_from_schema(schema: &Value) -> Vec<Knob> {
     let properties = schema["properties"].as_object();
     let is_required =
         |name: &str| schema["required"].as_array().is_some_and(|keys| keys.iter().any(|key| key == name));
@@ -37,21 +36,20 @@ fn settings_in(schema: &Value) -> Vec<Knob> {
         name: name.clone(),
         default: property.get("default").map(Value::to_string),
         is_required: is_required(name),
-        about: single_line(property["description"].as_str().unwrap_or_default()),
+        about: collapse_whitespace(property["description"].as_str().unwrap_or_default()),
     };
     properties.into_iter().flatten().map(setting).collect()
 }
 
-/// Joins a description into one line.
-fn single_line(text: &str) -> String {
+fn collapse_whitespace(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the settings of each protocol, in the order of registration.
 pub fn of_protocols(protocols: &Protocols) -> Vec<(&Named, Vec<Knob>)> {
     let schema = schema(protocols);
-    let settings = |entry: &Named| settings_in(&schema["properties"]["protocol"]["properties"][entry.name]);
-    protocols.iter().map(|entry| (entry, settings(entry))).collect()
+    let settings = |protocol: &Named| settings_from_schema(&schema["properties"]["protocol"]["properties"][protocol.name]);
+    protocols.iter().map(|protocol| (protocol, settings(protocol))).collect()
 }
 
 /// Returns the glossary as Markdown.
@@ -63,26 +61,26 @@ pub fn glossary(protocols: &Protocols) -> String {
             .to_owned();
     write_figures(&mut page, protocols);
     page.push_str("\n## Protocols\n\nThe settings of a protocol are under its name: `\"protocol\": { \"gossip\": { \"fanout\": 3 } }`.\n");
-    for (entry, settings) in of_protocols(protocols) {
-        _ = write!(page, "\n### {}\n\nServes {}: {}.\n", entry.name, entry.workload, entry.about);
+    for (protocol, settings) in of_protocols(protocols) {
+        _ = write!(page, "\n### {}\n\nServes {}: {}.\n", protocol.name, protocol.workload, protocol.about);
         write_settings(&mut page, &settings);
     }
     page.push_str(
         "\n## Workloads\n\nWhat clients do. A workload without a table has the settings of the workload before it.\n",
     );
     let workloads = &schema["properties"]["workload"]["properties"];
-    let (mut listed, mut previous) = (Vec::new(), Vec::new());
-    for entry in protocols.iter() {
-        if listed.contains(&entry.workload) {
+    let (mut already_written, mut previous_settings) = (Vec::new(), Vec::new());
+    for protocol in protocols.iter() {
+        if already_written.contains(&protocol.workload) {
             continue;
         }
-        listed.push(entry.workload);
-        _ = write!(page, "\n### {}\n\n{}.\n", entry.workload, capitalize(entry.workload_about));
-        let settings = settings_in(&workloads[entry.workload]);
-        if settings != previous {
+        already_written.push(protocol.workload);
+        _ = write!(page, "\n### {}\n\n{}.\n", protocol.workload, capitalize(protocol.workload_about));
+        let settings = settings_from_schema(&workloads[protocol.workload]);
+        if settings != previous_settings {
             write_settings(&mut page, &settings);
         }
-        previous = settings;
+        previous_settings = settings;
     }
     page.push_str(
         "\n## Faults\n\nThe kinds of `faults` in a scenario. Each fault also has a start and a duration.\n\n",
@@ -91,52 +89,53 @@ pub fn glossary(protocols: &Protocols) -> String {
     page.push_str("\n### Random faults\n\nThe kinds of `nemesis`, and of `test --nemesis`.\n\n");
     write_variants(&mut page, &schema["$defs"]["NemesisKind"]);
     page.push_str("\n## The scenario file\n");
-    write_settings(&mut page, &settings_in(&schema));
+    write_settings(&mut page, &settings_from_schema(&schema));
     for (title, key) in
         [("network", "NetworkConfig"), ("nemesis", "Nemesis"), ("operations", "ExplicitOperation")]
     {
         _ = write!(page, "\n### `{title}`\n");
-        write_settings(&mut page, &settings_in(&schema["$defs"][key]));
+        write_settings(&mut page, &settings_from_schema(&schema["$defs"][key]));
     }
     page
 }
 
+/// Writes the "Figures" section: one table per group of workloads with the same figures, then the figures common to all runs.
 fn write_figures(page: &mut String, protocols: &Protocols) {
     page.push_str(
         "\n## Figures\n\n`expect`, `--figures` and `--json` use these names. In JSON and CSV, durations are in \
          nanoseconds, and their keys end with `_ns`. The value `never` means that the duration had not ended when the run ended.\n",
     );
-    let mut listed: Vec<&[Figure]> = Vec::new();
-    for entry in protocols.iter() {
-        if listed.contains(&entry.figures) {
+    let mut already_written: Vec<&[Figure]> = Vec::new();
+    for protocol in protocols.iter() {
+        if already_written.contains(&protocol.figures) {
             continue;
         }
-        listed.push(entry.figures);
+        already_written.push(protocol.figures);
         let mut workloads: Vec<&str> = Vec::new();
-        for other in protocols.iter().filter(|other| other.figures == entry.figures) {
+        for other in protocols.iter().filter(|other| other.figures == protocol.figures) {
             if !workloads.contains(&other.workload) {
                 workloads.push(other.workload);
             }
         }
-        let terms = match entry.workload {
+        let definitions = match protocol.workload {
             Membership::NAME => membership::TERMS.to_owned(),
             Broadcast::NAME | GSet::NAME => format!("{} {}", set_figures::TERMS, time_to_all::TERMS),
-            _ if entry.figures.starts_with(time_to_all::FIGURES) => time_to_all::TERMS.to_owned(),
+            _ if protocol.figures.starts_with(time_to_all::FIGURES) => time_to_all::TERMS.to_owned(),
             _ => String::new(),
         };
-        write_figure_table(page, &workloads.join(", "), &terms, entry.figures);
+        write_figure_table(page, &workloads.join(", "), &definitions, protocol.figures);
     }
     write_figure_table(page, "Every run", BYTES_NOTE, METRICS);
 }
 
-/// Explains the figures in bytes.
+/// The glossary's note on how message sizes are counted.
 const BYTES_NOTE: &str = "The bytes of a message are the length of its line in Maelstrom's format, with the end of the line. Messages that the network loses \
      count as sent, and its duplicates count again.";
 
-/// Writes a table of figures, below the terms that their descriptions use.
-fn write_figure_table(page: &mut String, title: &str, terms: &str, figures: &[Figure]) {
-    let terms = if terms.is_empty() { String::new() } else { format!("{terms}\n\n") };
-    _ = write!(page, "\n### {title}\n\n{terms}| figure | unit | meaning |\n|---|---|---|\n");
+/// Writes a heading, the paragraph `definitions` (which may be empty), and a Markdown table of the figures.
+fn write_figure_table(page: &mut String, title: &str, definitions: &str, figures: &[Figure]) {
+    let definitions = if definitions.is_empty() { String::new() } else { format!("{definitions}\n\n") };
+    _ = write!(page, "\n### {title}\n\n{definitions}| figure | unit | meaning |\n|---|---|---|\n");
     for figure in figures {
         let unit = match figure.unit {
             Unit::Count | Unit::Gain => "a count",
@@ -161,13 +160,13 @@ fn write_settings(page: &mut String, settings: &[Knob]) {
     }
 }
 
-/// Writes a list of the values of an enum with their descriptions.
+/// Writes a Markdown list of the variants in an enum's JSON Schema. A variant's name is its `const` or, if it has data, its only key.
 fn write_variants(page: &mut String, schema: &Value) {
     for variant in schema["oneOf"].as_array().into_iter().flatten() {
         let key =
             variant["properties"].as_object().and_then(|fields| fields.keys().next()).map(String::as_str);
         let name = variant["const"].as_str().or(key).unwrap_or_default();
-        let about = single_line(variant["description"].as_str().unwrap_or_default());
+        let about = collapse_whitespace(variant["description"].as_str().unwrap_or_default());
         _ = writeln!(page, "- `{name}`: {about}");
     }
 }

@@ -137,7 +137,7 @@ impl ExternalNode {
                     if shared.program.wire.sent {
                         log_message(now, "send", me, packet.text.as_bytes());
                     }
-                    // No host answers at an address beyond the cluster.
+                    // Drop packets to addresses outside the cluster.
                     if receiver.0 < shared.members.count() {
                         ctx.send(receiver, packet);
                     }
@@ -177,6 +177,7 @@ impl ExternalNode {
         }
     }
 
+    /// Applies the timer changes of a step. A traced program has a single timer, `Timer::Tick`, for its earliest deadline.
     fn set_timers(is_lockstep: bool, done: &TimerUpdates, ctx: &mut Context<'_, ExternalNode>) {
         let timer = |id: u64| if is_lockstep { Timer::Own(id) } else { Timer::Tick };
         // Cancel first, because a timer may be cancelled and set again in one step.
@@ -186,7 +187,7 @@ impl ExternalNode {
         }
     }
 
-    /// Carries out one output line of the program.
+    /// Parses and validates a line that the program has printed, and routes the message to a node, a service or a client.
     fn handle_line(
         &mut self,
         line: &[u8],
@@ -227,8 +228,7 @@ impl ExternalNode {
         }
     }
 
-    /// Sends a request to a service. The service answers `client` if there is one, and otherwise the node. It does not answer requests that
-    /// it does not understand.
+    /// Sends a request to a service, or drops it if unsupported. The response goes to `client` if given, and otherwise to the node.
     fn ask_service(
         &mut self,
         service: Service,

@@ -1,5 +1,4 @@
-//! Timers of a process that send a signal or make a file readable: the timers of alarm(2), setitimer(2), timer_create(2) and
-//! timerfd_create(2).
+//! Emulates the kernel timers of a process: alarm(2), setitimer(2), POSIX timers (timer_create(2)) and timerfds.
 //!
 //! These timers expire in virtual time, so none of them is ever armed in the kernel. Nothing in this module stops a thread or makes a
 //! system call: the [tracer](super::tracer) carries out each [Expiry].
@@ -14,24 +13,23 @@ use super::time::{ClockKind, VdsoClock};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alarms {
     armed: BTreeMap<KernelTimer, ArmedTimer>,
-    /// Timers that were created with timer_create(2), by id.
-    created: BTreeMap<i32, PosixTimer>,
-    /// Id of the next created timer.
+    /// POSIX timers (timer_create(2)) by id, whether armed or not.
+    posix_timers: BTreeMap<i32, PosixTimer>,
+    /// Id of the next POSIX timer.
     next_id: i32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum KernelTimer {
-    /// One of the three timers of setitimer(2), by its argument `which`. alarm(2) uses the first of these timers.
-    OfProcess(u64),
+    /// An interval timer of setitimer(2): ITIMER_REAL (0), ITIMER_VIRTUAL (1) or ITIMER_PROF (2).
+    Itimer(u64),
     /// A timer of timer_create(2), by id.
-    Created(i32),
+    Posix(i32),
     /// A timer of timerfd_create(2), by file descriptor.
     File(i32),
 }
 
-/// When a timer expires next, in virtual time, and the interval after that, in nanoseconds. With an interval of 0 the timer expires only
-/// once.
+/// A running timer: its next deadline in virtual time and its period, in nanoseconds. A one-shot timer has an `interval` of 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct ArmedTimer {
     deadline: u64,
@@ -45,17 +43,17 @@ struct PosixTimer {
     signal: i32,
     /// `sigev_value`, which the program receives with the signal.
     value: u64,
-    /// `None`: there is no signal, and the program polls the timer.
+    /// `None` for SIGEV_NONE: no signal is sent, and the program polls the timer.
     recipient: Option<Recipient>,
 }
 
-/// A system call that concerns timers. The fields `new`, `old`, `address`, `event` and `id` are addresses in the memory of the process.
+/// A decoded timer system call. The fields `new`, `old`, `address`, `event` and `id` are pointers into the traced process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AlarmCall {
-    /// alarm(2): sets the first timer of the process, in seconds.
+    /// alarm(2): arms ITIMER_REAL to expire in this many seconds.
     SetSeconds(u64),
-    /// Sets a timer to the time at `new`, and writes the remaining time to `old`. An address of 0 means that there is no such value.
-    /// `unit`: unit of the fraction of a second in both values, in nanoseconds.
+    /// setitimer(2), timer_settime(2) or timerfd_settime(2): reads the setting from `new`, and writes the previous one to `old`. Either may be
+    /// null. `unit` is nanoseconds per sub-second unit: 1 for a `timespec`, 1,000 for a `timeval`.
     Set {
         timer: KernelTimer,
         is_absolute: bool,
@@ -76,16 +74,16 @@ pub(super) enum AlarmCall {
         id: u64,
     },
     Delete(i32),
-    /// Returns how often a timer has expired while its previous signal was still pending (timer_getoverrun(2)).
-    Overruns(i32),
+    /// timer_getoverrun(2) for the POSIX timer with this id. The emulation always reports 0 overruns.
+    GetOverrun(i32),
 }
 
-/// Result of a system call that concerns timers.
+/// Result of an emulated timer system call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AlarmResult {
     Returns(i64),
-    /// The kernel disarms the timerfd, so that its file descriptor is not readable until the timer expires in virtual time.
-    Disarms,
+    /// The tracer must disarm the real timerfd, so that it is not readable until the timer expires in virtual time.
+    DisarmTimerfd,
 }
 
 /// Effect of a timer that expires.
@@ -104,53 +102,54 @@ pub(super) enum Expiry {
 
 const SECOND: u64 = 1_000_000_000;
 
-/// Error results of system calls.
+/// Negated errno values, as raw system calls return them.
 const EFAULT: i64 = -14;
 const EINVAL: i64 = -22;
 
 impl Alarms {
-    /// Carries out a system call that concerns timers. `file_clock` returns the clock of a timerfd, by file descriptor.
+    /// Emulates a timer system call. `timerfd_clock` returns the clock of a timerfd, given its file descriptor.
     pub(super) fn emulate(
         &mut self,
         call: &AlarmCall,
         memory: &Memory,
         clock: &VdsoClock,
-        file_clock: impl FnOnce(i32) -> ClockKind,
+        timerfd_clock: impl FnOnce(i32) -> ClockKind,
     ) -> AlarmResult {
-        self.try_emulate(call, memory, clock, file_clock).unwrap_or_else(AlarmResult::Returns)
+        self.try_emulate(call, memory, clock, timerfd_clock).unwrap_or_else(AlarmResult::Returns)
     }
 
+    /// Emulates a timer system call. An `Err` holds the negated errno for the program.
     fn try_emulate(
         &mut self,
         call: &AlarmCall,
         memory: &Memory,
         clock: &VdsoClock,
-        file_clock: impl FnOnce(i32) -> ClockKind,
+        timerfd_clock: impl FnOnce(i32) -> ClockKind,
     ) -> Result<AlarmResult, i64> {
         let now = clock.now();
         let result = match *call {
             AlarmCall::SetSeconds(seconds) => {
-                let previous = self.remaining(ALARM, now).value;
-                self.arm(ALARM, now, TimerSpec { value: seconds * SECOND, interval: 0 });
+                let previous = self.remaining(ITIMER_REAL, now).value;
+                self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * SECOND, interval: 0 });
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
                 ((previous + SECOND / 2) / SECOND).max(u64::from(previous > 0)).cast_signed()
             }
             AlarmCall::Set { timer, is_absolute, new, old, unit } => {
-                let mut time = TimerSpec::read(memory, new, unit)?;
+                let mut spec = TimerSpec::read(memory, new, unit)?;
                 let clock_kind = match timer {
-                    KernelTimer::OfProcess(_) => ClockKind::Monotonic,
-                    KernelTimer::Created(id) => self.created.get(&id).ok_or(EINVAL)?.clock,
-                    KernelTimer::File(fd) => file_clock(fd),
+                    KernelTimer::Itimer(_) => ClockKind::Monotonic,
+                    KernelTimer::Posix(id) => self.posix_timers.get(&id).ok_or(EINVAL)?.clock,
+                    KernelTimer::File(fd) => timerfd_clock(fd),
                 };
-                if is_absolute && time.value > 0 {
+                if is_absolute && spec.value > 0 {
                     // A deadline in the past expires at once.
-                    time.value = clock.to_virtual_time(clock_kind, time.value).saturating_sub(now).max(1);
+                    spec.value = clock.to_virtual_time(clock_kind, spec.value).saturating_sub(now).max(1);
                 }
                 let previous = self.remaining(timer, now);
-                self.arm(timer, now, time);
+                self.arm(timer, now, spec);
                 previous.write(memory, old, unit)?;
                 if let KernelTimer::File(_) = timer {
-                    return Ok(AlarmResult::Disarms);
+                    return Ok(AlarmResult::DisarmTimerfd);
                 }
                 0
             }
@@ -159,17 +158,17 @@ impl Alarms {
                 0
             }
             AlarmCall::Create { clock, event, id } => {
-                let created = PosixTimer::read(memory, event, clock, self.next_id)?;
+                let timer = PosixTimer::read(memory, event, clock, self.next_id)?;
                 memory.write(id, &self.next_id.to_le_bytes()).map_err(|_| EFAULT)?;
-                self.created.insert(self.next_id, created);
+                self.posix_timers.insert(self.next_id, timer);
                 self.next_id += 1;
                 0
             }
             AlarmCall::Delete(id) => {
-                self.armed.remove(&KernelTimer::Created(id));
-                self.created.remove(&id).map(|_| 0).ok_or(EINVAL)?
+                self.armed.remove(&KernelTimer::Posix(id));
+                self.posix_timers.remove(&id).map(|_| 0).ok_or(EINVAL)?
             }
-            AlarmCall::Overruns(id) => self.created.get(&id).map(|_| 0).ok_or(EINVAL)?,
+            AlarmCall::GetOverrun(id) => self.posix_timers.get(&id).map(|_| 0).ok_or(EINVAL)?,
         };
         Ok(AlarmResult::Returns(result))
     }
@@ -177,7 +176,7 @@ impl Alarms {
     /// Returns the timers of a fork of the process. The fork has a single thread, whose id is `pid`.
     pub(super) fn for_fork(&self, pid: i32) -> Alarms {
         let mut alarms = self.clone();
-        let recipients = alarms.created.values_mut().filter_map(|created| created.recipient.as_mut());
+        let recipients = alarms.posix_timers.values_mut().filter_map(|timer| timer.recipient.as_mut());
         for recipient in recipients.filter(|recipient| matches!(recipient, Recipient::Thread(_))) {
             *recipient = Recipient::Thread(pid);
         }
@@ -197,15 +196,15 @@ impl Alarms {
             self.armed.insert(timer, ArmedTimer { deadline: deadline + interval, interval });
         }
         match timer {
-            KernelTimer::OfProcess(number) => {
+            KernelTimer::Itimer(which) => {
                 // SIGALRM, SIGVTALRM, SIGPROF
                 const SIGNALS: [i32; 3] = [14, 26, 27];
                 const SI_KERNEL: i32 = 128;
-                let signal = SIGNALS[number as usize];
+                let signal = SIGNALS[which as usize];
                 let info = siginfo(signal, SI_KERNEL, 0, 0);
                 Expiry::Signal { signal, recipient: Recipient::Process, info }
             }
-            KernelTimer::Created(id) => match self.created.get(&id) {
+            KernelTimer::Posix(id) => match self.posix_timers.get(&id) {
                 Some(PosixTimer { signal, value, recipient: Some(recipient), .. }) => {
                     const SI_TIMER: i32 = -2;
                     let info = siginfo(*signal, SI_TIMER, id, *value);
@@ -218,21 +217,22 @@ impl Alarms {
     }
 
     /// Removes the timers of closed files, because their descriptors may be reused.
-    pub(super) fn forget_closed(&mut self, is_open: impl Fn(i32) -> bool) {
+    pub(super) fn remove_closed_timerfds(&mut self, is_open: impl Fn(i32) -> bool) {
         self.armed.retain(|timer, _| if let KernelTimer::File(fd) = timer { is_open(*fd) } else { true });
     }
 
     /// Updates the timers after exec: timers of timer_create(2) are deleted, and those of timerfd_create(2) and setitimer(2) stay.
     pub(super) fn on_exec(&mut self) {
-        self.armed.retain(|timer, _| !matches!(timer, KernelTimer::Created(_)));
-        self.created.clear();
+        self.armed.retain(|timer, _| !matches!(timer, KernelTimer::Posix(_)));
+        self.posix_timers.clear();
     }
 
-    /// Adapts all deadlines after virtual time has been reset to 0. `elapsed` is the virtual time before the reset, in nanoseconds.
+    /// Moves all deadlines back by `elapsed` nanoseconds, when virtual time is reset from `elapsed` to 0.
     pub(super) fn rebase(&mut self, elapsed: u64) {
         self.armed.values_mut().for_each(|armed| armed.deadline = armed.deadline.saturating_sub(elapsed));
     }
 
+    /// Arms a timer to expire `value` nanoseconds after `now`. A `value` of 0 disarms it, as in setitimer(2).
     fn arm(&mut self, timer: KernelTimer, now: u64, TimerSpec { value, interval }: TimerSpec) {
         if value == 0 {
             self.armed.remove(&timer);
@@ -241,6 +241,7 @@ impl Alarms {
         }
     }
 
+    /// Returns a timer's remaining time and interval. An armed timer reports at least 1 ns, because 0 means disarmed.
     fn remaining(&self, timer: KernelTimer, now: u64) -> TimerSpec {
         let Some(armed) = self.armed.get(&timer) else { return TimerSpec::default() };
         TimerSpec { value: armed.deadline.saturating_sub(now).max(1), interval: armed.interval }
@@ -248,7 +249,7 @@ impl Alarms {
 }
 
 /// The timer of alarm(2).
-const ALARM: KernelTimer = KernelTimer::OfProcess(0);
+const ITIMER_REAL: KernelTimer = KernelTimer::Itimer(0);
 
 /// The value of a timer, in nanoseconds: the time until it expires, and the interval after that.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -267,6 +268,7 @@ impl TimerSpec {
         Ok(TimerSpec { interval: nanos(address)?, value: nanos(address + 16)? })
     }
 
+    /// Writes a `struct itimerspec` (`unit` is 1) or `struct itimerval` (`unit` is 1,000), unless `address` is null.
     fn write(self, memory: &Memory, address: u64, unit: u64) -> Result<(), i64> {
         if address == 0 {
             return Ok(());
@@ -282,9 +284,11 @@ impl PosixTimer {
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
             let value = u64::from(id.cast_unsigned());
-            return Ok(PosixTimer { clock, signal: 14, value, recipient: Some(Recipient::Process) });
+            return Ok(PosixTimer { clock, signal: nix::libc::SIGALRM, value, recipient: Some(Recipient::Process) });
         }
+        // Byte offsets: `sigev_value` at 0, `sigev_signo` at 8, `sigev_notify` at 12, the thread id at 16.
         let word = |offset| memory.read_u32(address + offset).ok_or(EFAULT);
+        // SIGEV_SIGNAL is 0, SIGEV_NONE is 1, and SIGEV_THREAD_ID is 4.
         let recipient = match word(12)? {
             0 => Some(Recipient::Process),
             1 => None,
@@ -298,11 +302,11 @@ impl PosixTimer {
 
 /// Returns the `siginfo_t` of a timer's signal.
 fn siginfo(signal: i32, code: i32, timer: i32, value: u64) -> Vec<u8> {
-    /// Size of `siginfo_t`, in bytes.
-    const SIZE: usize = 128;
+    const SIGINFO_BYTES: usize = 128;
+    // `si_signo`, `si_errno`, `si_code`, padding, `si_timerid`, `si_overrun`; then `si_value`.
     let mut info: Vec<u8> =
         [signal, 0, code, 0, timer, 0].iter().flat_map(|word| word.to_le_bytes()).collect();
     info.extend(value.to_le_bytes());
-    info.resize(SIZE, 0);
+    info.resize(SIGINFO_BYTES, 0);
     info
 }

@@ -11,14 +11,12 @@ use super::time::ClockKind;
 
 mod timers;
 
-/// A system call with its arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Syscall {
     pub(super) number: i64,
     pub(super) arguments: [u64; 6],
 }
 
-/// The timeout of a system call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SyscallTimeout {
     None,
@@ -28,7 +26,7 @@ pub(super) enum SyscallTimeout {
     At(ClockKind, u64),
 }
 
-/// What a system call asks of the virtual environment. `address` is the address for the result. For calls that return a time it may be 0.
+/// A system call that the virtual environment emulates. `address` points to the result buffer, and may be null in time queries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EnvironmentRequest {
     /// Random bytes. `is_for_malloc`: the C library uses them for its allocator, and the program never sees them.
@@ -37,7 +35,6 @@ pub(super) enum EnvironmentRequest {
     Time { clock: ClockKind, address: u64, unit: u64 },
     /// The time of a clock in seconds, which is also the result of the call.
     Seconds { clock: ClockKind, address: u64 },
-    /// The process id.
     Pid,
     /// The CPU time of the process, in the format of times(2).
     CpuTime { address: u64 },
@@ -45,7 +42,7 @@ pub(super) enum EnvironmentRequest {
     Rusage { address: u64, is_own: bool },
 }
 
-/// Calls that the simulator answers, or has to know of.
+/// Calls that the simulator emulates or must observe.
 #[rustfmt::skip]
 const EMULATED: &[i64] = &[
     libc::SYS_getpid, libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_clock_gettime, libc::SYS_getrandom,
@@ -92,7 +89,7 @@ pub(super) const PID_CALLS: &[i64] = &[
     libc::SYS_rt_tgsigqueueinfo, libc::SYS_prlimit64, libc::SYS_pidfd_open,
 ];
 
-/// Calls that open something that a forked process would share. An eventfd is not shared, because each fork gets a new one.
+/// Calls that create a file descriptor whose state forks would share. eventfd(2) is not listed, because each fork gets a new eventfd.
 #[rustfmt::skip]
 const OPEN_SHARED: &[i64] = &[
     libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_socket, libc::SYS_socketpair, libc::SYS_epoll_create,
@@ -111,10 +108,10 @@ const PREVENT_FORK: &[i64] = &[
 pub(super) const ALWAYS_TRAPPED: [&[i64]; 7] =
     [READS, POLLS, WAITS, EMULATED, SIGNAL_CALLS, OPEN_SHARED, PREVENT_FORK];
 
-/// Number of bytes that a pipe takes all at once or not at all (PIPE_BUF). Only longer writes are trapped.
+/// PIPE_BUF: the maximum size of an atomic write to a pipe. Only longer writes are trapped.
 pub(super) const ATOMIC_WRITE_BYTES: u64 = 4_096;
 
-/// The protection with which libraries map their code. Only such calls of mmap(2) are trapped.
+/// The `prot` flags with which the code of shared libraries is mapped. mmap(2) is trapped only with these flags.
 pub(super) const CODE_PROTECTION: u64 = (libc::PROT_READ | libc::PROT_EXEC) as u64;
 
 /// Arguments of getrandom(2) in the first call of glibc: 8 bytes, without blocking (GRND_NONBLOCK). glibc uses them for its allocator only.
@@ -145,14 +142,13 @@ impl Syscall {
         call
     }
 
-    /// Whether the process cannot be forked after this call, because the process then has more threads, or would share a resource
-    /// with the new process.
+    /// Whether the call makes the process unusable as a fork template: it creates a thread, a child, or a resource that forks would share.
     pub(super) fn prevents_fork(&self) -> bool {
-        self.only_opens() || PREVENT_FORK.contains(&self.number)
+        self.opens_shared_fd() || PREVENT_FORK.contains(&self.number)
     }
 
-    /// Whether the call only opens a file. The process may close this file soon, and can then be forked again.
-    pub(super) fn only_opens(&self) -> bool {
+    /// Whether the call creates a file descriptor that forks would share. This prevents forking only until the descriptor is closed.
+    pub(super) fn opens_shared_fd(&self) -> bool {
         OPEN_SHARED.contains(&self.number)
     }
 
@@ -166,8 +162,8 @@ impl Syscall {
         self.number == libc::SYS_getrandom && self.arguments[1] == SEED_LENGTH
     }
 
-    /// Whether the call returns as many random bytes as Ruby's hash function has for its salt (`hash_salt` in Ruby's random.c).
-    pub(super) fn salts_ruby(&self) -> bool {
+    /// Whether this is a getrandom(2) call with the size of Ruby's hash salt (`hash_salt` in Ruby's random.c).
+    pub(super) fn has_ruby_salt_size(&self) -> bool {
         const SALT_LENGTH: u64 = 24;
         self.number == libc::SYS_getrandom && self.arguments[1] == SALT_LENGTH
     }
@@ -176,7 +172,7 @@ impl Syscall {
         self.arguments[1..3] == MALLOC_RANDOM_ARGS
     }
 
-    /// Returns what the call asks of the virtual environment, if anything.
+    /// Decodes a query for the time, the pid, random bytes or resource usage. Returns `None` for any other call.
     pub(super) fn environment_request(&self) -> Option<EnvironmentRequest> {
         let [first, second, ..] = self.arguments;
         match self.number {
@@ -195,8 +191,8 @@ impl Syscall {
             libc::SYS_time => Some(EnvironmentRequest::Seconds { clock: ClockKind::Wall, address: first }),
             libc::SYS_times => Some(EnvironmentRequest::CpuTime { address: first }),
             libc::SYS_getrusage => {
-                const CHILDREN: i32 = -1;
-                Some(EnvironmentRequest::Rusage { address: second, is_own: first as i32 != CHILDREN })
+                const RUSAGE_CHILDREN: i32 = -1;
+                Some(EnvironmentRequest::Rusage { address: second, is_own: first as i32 != RUSAGE_CHILDREN })
             }
             _ => None,
         }
@@ -274,7 +270,7 @@ impl Syscall {
         (self.is_read() && self.arguments[0] == 0) || (POLLS.contains(&self.number) && !self.only_sleeps())
     }
 
-    /// Returns the call for the remaining bytes, if this one should transfer its whole buffer and has transferred only `count` bytes.
+    /// After a short write or a short MSG_WAITALL read of `count` bytes, returns the call that transfers the rest of the buffer.
     pub(super) fn rest_after(&self, count: i64) -> Option<Syscall> {
         let [_, buffer, length, flags, ..] = self.arguments;
         let transfers_all = matches!(self.number, libc::SYS_write | libc::SYS_sendto)
@@ -283,7 +279,7 @@ impl Syscall {
         Some(self.with_argument(1, buffer + count).with_argument(2, length - count))
     }
 
-    /// Returns the address of the call's timeout, and the unit of its fraction of a second in nanoseconds.
+    /// Returns the call's timeout pointer, and the nanoseconds per sub-second unit: 1 for a `timespec`, 1,000 for a `timeval`.
     fn timeout_address(&self) -> Option<(u64, u64)> {
         let (index, unit) = match self.number {
             libc::SYS_nanosleep => (0, 1),
@@ -296,6 +292,7 @@ impl Syscall {
         (self.arguments[index] != 0).then_some((self.arguments[index], unit))
     }
 
+    /// Returns the timeout argument of poll(2) or epoll_wait(2). `None` for other calls, or if it is negative (infinite).
     fn timeout_millis(&self) -> Option<u64> {
         let index = match self.number {
             libc::SYS_poll => 2,
@@ -329,7 +326,7 @@ impl Syscall {
         }
     }
 
-    /// Writes what the call writes when its timeout expires, and returns its result.
+    /// Returns the call's result after a timeout. For select(2), also clears the descriptor sets, as the kernel would.
     pub(super) fn time_out(&self, memory: &Memory) -> i64 {
         match self.number {
             libc::SYS_futex => (-libc::ETIMEDOUT).into(),
@@ -344,7 +341,7 @@ impl Syscall {
         }
     }
 
-    /// Returns where the call reports the rest of its timeout, and the unit of the fraction of a second in nanoseconds.
+    /// Returns the pointer to which the call writes its remaining time, and the unit as in `timeout_address`.
     pub(super) fn remainder_address(&self) -> Option<(u64, u64)> {
         let [_, second, _, fourth, ..] = self.arguments;
         let address = match self.number {

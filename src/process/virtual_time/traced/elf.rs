@@ -3,7 +3,7 @@
 /// A shared library in memory. All numbers in its methods are offsets from its ELF header.
 pub(super) struct ElfImage(pub(super) Vec<u8>);
 
-/// Sizes of ELF records in bytes (the first two constants), then the types and tags of the needed entries.
+/// Sizes of `Elf64_Phdr` and `Elf64_Sym` in bytes, followed by constants from elf(5).
 const PROGRAM_HEADER_SIZE: u64 = 56;
 const SYMBOL_SIZE: u64 = 24;
 const PT_LOAD: u64 = 1;
@@ -25,6 +25,7 @@ impl ElfImage {
 
     /// Returns the offset of an exported function.
     pub(super) fn find_function(&self, name: &str) -> Option<u64> {
+        // `e_phoff` and `e_phnum` of the ELF header.
         let (headers, count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
         let headers = (0..count).map(|index| headers + index * PROGRAM_HEADER_SIZE);
         let find_header = |kind: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(kind));
@@ -48,7 +49,7 @@ impl ElfImage {
         self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(base))
     }
 
-    /// Follows jumps to the actual code of a function. Keeps the marker for indirect jump targets (endbr64) at its start.
+    /// Follows up to three `jmp rel32` stubs to a function's body. Skips a leading `endbr64`, so that patching does not overwrite it.
     fn follow_jumps(&self, mut offset: u64) -> Option<u64> {
         const ENDBR64: u64 = 0xfa1e_0ff3;
         const JUMP: u64 = 0xe9;

@@ -23,7 +23,7 @@ pub(super) struct VirtualEnvironment {
     pub(super) pid: i32,
     /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
     pub(super) number: u64,
-    /// Number of programs that the process has executed, and of its reads of the time-stamp counter.
+    /// Numbers of exec calls and of emulated RDTSC instructions so far.
     exec_count: u64,
     rdtsc_count: u64,
     pub(super) incarnation: Incarnation,
@@ -36,24 +36,24 @@ pub(super) struct VirtualEnvironment {
     /// Python's random number generators, if the process is a template for several seeds.
     pub(super) generators: Option<Generators>,
     is_go: bool,
-    /// Whether the program is Ruby's interpreter, and has not asked for random numbers.
+    /// Whether the program is the Ruby interpreter and has yet to make its first request for random bytes, which is for its hash salt.
     awaits_ruby_salt: bool,
-    /// Number of random bytes that the process got for hash functions, which have the same salt for all seeds.
+    /// Number of bytes of `rng` consumed by requests for a hash salt. A fork for another seed skips as many bytes of its own stream.
     salt_bytes: u64,
-    /// Whether the process may be computing a seed: it has asked for random bytes, and since then only for more random bytes, its process
-    /// id and its resource usage.
+    /// Whether the process may be seeding a random number generator. Set by a request for random bytes, and kept across queries of the pid and
+    /// of resource usage.
     may_compute_seed: bool,
-    /// Whether the process always sees its invented id. Servers seed their random numbers with it.
+    /// Whether getpid(2) always returns the virtual pid. Needed for servers that seed their random numbers with the pid.
     pub(super) hides_pid: bool,
 }
 
 /// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
 const CLOCK_OFFSET_RANGE: u64 = 40_000;
 
-/// First process id that the simulator invents. It is larger than any real process id (pid_max).
+/// Smallest virtual pid. It exceeds every real pid (pid_max).
 pub(super) const FIRST_VIRTUAL_PID: u64 = 1 << 23;
 
-/// Number of invented process ids for each node. Each restart of a node uses the next id.
+/// Number of virtual pids per node. Each restart of a node uses the next one.
 const PIDS_PER_NODE: u64 = 1 << 10;
 
 /// Maximum number of random bytes that one system call writes.
@@ -67,7 +67,6 @@ const TIMER_SLACK: u64 = 50_000;
 const AT_RANDOM: u64 = 25;
 
 impl VirtualEnvironment {
-    /// Creates the environment of a traced process.
     pub(super) fn new(pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
         // The offset does not depend on the seed, because the process may be a [template](super::fork_server) for several seeds.
         let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE)
@@ -100,8 +99,7 @@ impl VirtualEnvironment {
     /// Creates the environment of a process that was forked from this one.
     pub(super) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
         let memory = Memory::open(pid)?;
-        // A process is only forked for another seed if it has drawn no random numbers, except to salt its hashes and to seed Python's
-        // generators.
+        // For another seed, replay the template's draws on the new stream. They can only be hash salts and seeds of Python's generators.
         let rng = if incarnation == self.incarnation {
             self.rng.clone()
         } else {
@@ -141,11 +139,11 @@ impl VirtualEnvironment {
         self.init_program()
     }
 
-    /// Whether the program was built by Go's compiler.
     pub(super) fn is_go(&self) -> bool {
         self.is_go
     }
 
+    /// Prepares a newly loaded executable: detects Go and Ruby, sets the clock, and makes the AT_RANDOM bytes deterministic.
     fn init_program(&mut self) -> io::Result<()> {
         self.is_go = is_go_binary(self.pid)?;
         let program = std::fs::read_link(format!("/proc/{}/exe", self.pid))?;
@@ -161,42 +159,41 @@ impl VirtualEnvironment {
         }
     }
 
-    /// Whether a program only salts its hash function with the random numbers of this call. Like the hash seeds of [other
-    /// languages](crate::process::virtual_time::lockstep::deterministic_env), Ruby's salt does not depend on the seed of the run.
-    fn salts_hashes(&self, call: &Syscall) -> bool {
-        self.awaits_ruby_salt && call.salts_ruby()
+    /// Whether this call requests Ruby's hash salt. Like PYTHONHASHSEED, the salt is the same for every seed of the simulator.
+    fn is_hash_salt_request(&self, call: &Syscall) -> bool {
+        self.awaits_ruby_salt && call.has_ruby_salt_size()
     }
 
-    /// Whether a template for several seeds can go on after this call, although it returns random numbers.
+    /// Whether a fork template stays valid for all seeds after this random draw: Ruby's salt is fixed, and forks reseed Python's generators.
     pub(super) fn is_same_for_all_seeds(&self, call: &Syscall) -> bool {
-        self.salts_hashes(call) || (call.seeds_python() && self.generators.is_some())
+        self.is_hash_salt_request(call) || (call.seeds_python() && self.generators.is_some())
     }
 
-    /// Returns the invented process id, which the process sees while `may_compute_seed` is true. At other times it sees the real id,
-    /// because programs such as Java create files that are named after it.
+    /// Returns the deterministic pid that getpid(2) reports while `may_compute_seed` or `hides_pid` is set. Otherwise the process sees its
+    /// real pid, because programs such as Java name files after it.
     fn virtual_pid(&self) -> u64 {
         FIRST_VIRTUAL_PID * (1 + self.number % 128)
             + u64::from(self.incarnation.node.0) * PIDS_PER_NODE
             + u64::from(self.incarnation.number) % PIDS_PER_NODE
     }
 
-    /// If a system call contains the invented process id, returns this call with the real process id.
+    /// If a system call targets this process's virtual pid, returns the call with the real pid instead.
     pub(super) fn with_real_pid(&self, call: &Syscall) -> Option<Syscall> {
         call.replace_pid(self.virtual_pid(), self.pid as u64)
     }
 
-    /// Carries out a system call for timers. Returns `None` for any other call.
+    /// Emulates a timer system call. Returns `None` for any other call.
     pub(super) fn emulate_alarm(&mut self, call: &Syscall) -> Option<AlarmResult> {
-        if call.opens_timer() {
+        if call.creates_timerfd() {
             let is_timer = |fd| {
                 let path = std::fs::read_link(format!("/proc/{}/fd/{fd}", self.pid));
                 path.is_ok_and(|path| path.as_os_str() == "anon_inode:[timerfd]")
             };
-            self.alarms.forget_closed(is_timer);
+            self.alarms.remove_closed_timerfds(is_timer);
         }
-        let clock_of = |fd| ClockKind::from_id(file_info(self.pid, fd, "clockid:", 10));
+        let clock_of = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
         let call = call.as_alarm_call()?;
-        self.clock.charge_reads(&self.memory, 0);
+        self.clock.charge_for_reads(&self.memory, 0);
         Some(self.alarms.emulate(&call, &self.memory, &self.clock, clock_of))
     }
 
@@ -206,9 +203,9 @@ impl VirtualEnvironment {
         self.alarms.rebase(elapsed);
     }
 
-    /// Advances the clock to `now`, unless reads have moved it further.
+    /// Advances the clock to `now` (nanoseconds), unless the time charged for clock reads has already moved it past `now`.
     pub(super) fn advance_to(&mut self, now: u64) {
-        self.clock.charge_reads(&self.memory, 0);
+        self.clock.charge_for_reads(&self.memory, 0);
         // This fails only if the process has ended.
         _ = self.clock.set(&self.memory, now.max(self.clock.now()));
     }
@@ -218,7 +215,7 @@ impl VirtualEnvironment {
         let deadline = match call.timeout(&self.memory) {
             SyscallTimeout::None => return None,
             SyscallTimeout::After(nanos) => {
-                self.clock.charge_reads(&self.memory, 0);
+                self.clock.charge_for_reads(&self.memory, 0);
                 self.clock.now().saturating_add(nanos)
             }
             SyscallTimeout::At(clock, nanos) => {
@@ -228,7 +225,7 @@ impl VirtualEnvironment {
         Some(deadline.saturating_add(TIMER_SLACK))
     }
 
-    /// Returns the rest of a timeout with this deadline, in nanoseconds.
+    /// Returns the nanoseconds until `deadline`, without the timer slack.
     pub(super) fn time_until(&self, deadline: u64) -> u64 {
         deadline.saturating_sub(self.clock.now() + TIMER_SLACK)
     }
@@ -247,7 +244,7 @@ impl VirtualEnvironment {
             || (call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name)))
     }
 
-    /// Carries out a read of /dev/urandom or /dev/random, and returns its result.
+    /// Emulates a read of /dev/urandom or /dev/random. Returns the number of bytes, or a negated errno.
     pub(super) fn read_random(&mut self, call: &Syscall) -> i64 {
         let [_, address, count, ..] = call.arguments;
         let buffers = match call.number {
@@ -266,22 +263,22 @@ impl VirtualEnvironment {
         total
     }
 
-    /// Makes `std::random_device` of C++ call getrandom(2) instead of the instruction RDRAND, if this call of mmap(2) has mapped its code.
+    /// If this mmap(2) call has mapped libstdc++ at `address`, patches `std::random_device` to call getrandom(2) instead of RDRAND.
     pub(super) fn on_code_mapped(&self, call: &Syscall, address: i64) {
         // push rax; mov rdi, rsp; mov esi, 4; xor edx, edx; mov eax, SYS_getrandom; syscall; pop rax; ret
-        const CODE: &[u8] = b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
-        let [_, length, _, _, fd, start] = call.arguments;
+        const GETRANDOM_STUB: &[u8] = b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
+        let [_, length, _, _, fd, file_offset] = call.arguments;
         if let Ok(address) = u64::try_from(address)
             && let Some(path) = self.file_name(fd).filter(|path| path.contains("/libstdc++.so"))
             && let Ok(library) = std::fs::read(path)
             && let Some(offset) = ElfImage(library).find_function("_ZNSt13random_device9_M_getvalEv")
-            && (start..start + length).contains(&offset)
+            && (file_offset..file_offset + length).contains(&offset)
         {
-            _ = self.memory.write(address + offset - start, CODE);
+            _ = self.memory.write(address + offset - file_offset, GETRANDOM_STUB);
         }
     }
 
-    /// Carries out the instruction RDTSC or RDTSCP, if a thread has stopped at one. The counter runs at 1 GHz of virtual time.
+    /// Emulates RDTSC or RDTSCP with a 1 GHz counter of virtual time. Returns false if the thread is at another instruction.
     pub(super) fn emulate_rdtsc(&mut self, tracee: Tracee) -> bool {
         let Some(mut registers) = tracee.registers() else { return false };
         match self.memory.read(registers.rip, 3).as_deref() {
@@ -290,14 +287,14 @@ impl VirtualEnvironment {
             _ => return false,
         }
         self.rdtsc_count += 1;
-        self.clock.charge_reads(&self.memory, 1);
+        self.clock.charge_for_reads(&self.memory, 1);
         let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
         (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
         tracee.set_registers(registers);
         true
     }
 
-    /// Carries out a system call, and returns its result. Returns `None` if the call does not concern the environment.
+    /// Emulates a query for the time, the pid, random bytes or resource usage. Returns its result, or `None` to leave it to the kernel.
     pub(super) fn emulate(&mut self, call: &Syscall) -> Option<i64> {
         let request = call.environment_request();
         // Ruby, for example, computes its seed from random bytes and the process id.
@@ -312,7 +309,7 @@ impl VirtualEnvironment {
         };
         let reads_clock = !matches!(request?, EnvironmentRequest::Pid | EnvironmentRequest::Random { .. });
         if reads_clock {
-            self.clock.charge_reads(&self.memory, 1);
+            self.clock.charge_for_reads(&self.memory, 1);
         }
         let result = match request? {
             EnvironmentRequest::Pid if !self.may_compute_seed && !self.hides_pid => return None,
@@ -325,7 +322,7 @@ impl VirtualEnvironment {
                 {
                     generators.seed(&bytes, self.pid, &self.memory);
                 }
-                let bytes = if self.salts_hashes(call) {
+                let bytes = if self.is_hash_salt_request(call) {
                     self.awaits_ruby_salt = false;
                     self.salt_bytes += length;
                     let seedless = Incarnation { seed: 0, ..self.incarnation };
@@ -347,17 +344,16 @@ impl VirtualEnvironment {
             }
             EnvironmentRequest::CpuTime { address } => {
                 /// Unit of times(2), in nanoseconds.
-                const TICK: u64 = 10_000_000;
-                let cpu_time = [self.clock.read(ClockKind::Cpu) / TICK, 0, 0, 0];
+                const NANOS_PER_TICK: u64 = 10_000_000;
+                let cpu_time = [self.clock.read(ClockKind::Cpu) / NANOS_PER_TICK, 0, 0, 0];
                 let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &cpu_time) };
-                result.map(|()| (self.clock.read(ClockKind::Monotonic) / TICK).cast_signed())
+                result.map(|()| (self.clock.read(ClockKind::Monotonic) / NANOS_PER_TICK).cast_signed())
             }
             EnvironmentRequest::Rusage { address, is_own } => {
-                /// Number of words in a `struct rusage`.
-                const LENGTH: usize = 18;
+                const RUSAGE_WORDS: usize = 18;
                 let cpu_time = if is_own { self.clock.read(ClockKind::Cpu) } else { 0 };
                 // Memory, page faults and context switches are reported as 0, because their real values differ from run to run.
-                let mut rusage = [0; LENGTH];
+                let mut rusage = [0; RUSAGE_WORDS];
                 (rusage[0], rusage[1]) = (cpu_time / 1_000_000_000, cpu_time % 1_000_000_000 / 1_000);
                 self.memory.write_words(address, &rusage).map(|()| 0)
             }
@@ -367,15 +363,14 @@ impl VirtualEnvironment {
     }
 }
 
-/// Returns a number that the kernel reports about an open file (proc_pid_fdinfo(5)), or 0.
-pub(super) fn file_info(pid: i32, fd: i32, key: &str, radix: u32) -> u64 {
+/// Parses the numeric field `key` of /proc/PID/fdinfo/FD. Returns 0 on failure.
+pub(super) fn read_fdinfo(pid: i32, fd: i32, key: &str, radix: u32) -> u64 {
     let text = std::fs::read_to_string(format!("/proc/{pid}/fdinfo/{fd}")).unwrap_or_default();
     let value = text.lines().find_map(|line| line.strip_prefix(key));
     value.and_then(|value| u64::from_str_radix(value.trim(), radix).ok()).unwrap_or(0)
 }
 
-/// Whether the executable of a process has the ELF note of Go's compiler near its beginning. The note consists of the length of its owner's
-/// name, the length of its text, its type (4 for the build id), and the name.
+/// Whether the first 64 KiB of the executable contain Go's build id: an ELF note with `namesz` 4, any `descsz`, type 4 and name "Go".
 fn is_go_binary(pid: i32) -> io::Result<bool> {
     let mut header = vec![0; 1 << 16];
     let length = File::open(format!("/proc/{pid}/exe"))?.read_at(&mut header, 0)?;

@@ -37,7 +37,7 @@ fn install_filter() -> Result<(), seccompiler::Error> {
     };
     let mut rules = BTreeMap::new();
     for number in PID_CALLS {
-        // Process ids that the simulator has invented must be translated before the kernel sees them.
+        // Virtual pids must be translated to real ones before the kernel sees them.
         rules.insert(*number, only_if(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
     }
     rules.insert(SYS_write, only_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
@@ -63,7 +63,7 @@ fn trap(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), seccompiler::Error
     apply_filter(&BpfProgram::try_from(filter)?)
 }
 
-/// Returns whether the system has refused the seccomp filter or the fixed memory addresses for a process.
+/// Returns a caveat if the process runs without the seccomp filter, or with address space randomization (ASLR).
 pub(super) fn sandbox_caveat(pid: i32) -> Option<Caveat> {
     let read_proc = |process: &str, name: &str| std::fs::read_to_string(format!("/proc/{process}/{name}"));
     let pid = pid.to_string();

@@ -47,7 +47,7 @@ const EVICTION_AGE: u64 = 1_000;
 /// Maximum number of requested incarnations that are remembered, to detect repeated requests.
 const MAX_REMEMBERED_REQUESTS: usize = 10_000;
 
-/// Maximum number of calls that open something, past which a template is moved.
+/// Maximum number of times that a template is advanced past a call that opens a file descriptor. See `ForkTemplate::successor`.
 const MAX_SUCCESSORS: usize = 8;
 
 /// A handle to the fork server. A single thread traces all templates, as ptrace requires.
@@ -105,7 +105,6 @@ struct ForkServerState {
     requested: BTreeSet<Incarnation>,
     /// Replaced templates whose forks are still running.
     retired: Vec<ForkTemplate>,
-    /// Number of requests so far.
     request_count: u64,
 }
 
@@ -158,7 +157,7 @@ impl ForkServerState {
         entry.template.as_mut()
     }
 
-    /// Adds a template, or a successor of it that has got further.
+    /// Advances a template as far through the program's startup as possible, and caches it under `key`.
     fn add_template(&mut self, key: TemplateKey, mut template: Option<ForkTemplate>) {
         for _ in 0..MAX_SUCCESSORS {
             let Some(successor) = template.as_mut().and_then(ForkTemplate::successor) else { break };
@@ -191,7 +190,7 @@ impl ForkServerState {
 }
 
 impl TracedProcess {
-    /// Returns whether the program can be forked. Go programs cannot, because they take their seed from the kernel's random bytes at exec.
+    /// Returns whether the program can be forked. Go programs cannot, because they seed their runtime from AT_RANDOM at exec.
     pub(in crate::process::virtual_time) fn can_fork(&mut self) -> bool {
         !self.tracer.root().is_go()
     }
@@ -228,7 +227,7 @@ impl ForkTemplate {
         }
         let fds = std::fs::read_dir(proc_path("fd")).ok()?;
         let fds = fds.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        // Ignore files that the simulator itself has open and passes on to all its child processes.
+        // Ignore file descriptors inherited from the simulator.
         let file = |process: &str, fd| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
         let pid = stopped.tracee.0.to_string();
         let is_own = |fd: &u64| *fd > 2 && file(&pid, *fd) != file("self", *fd);
@@ -241,10 +240,10 @@ impl ForkTemplate {
         KeepAlive::strong_count(&self.keep_alive) > 1
     }
 
-    /// Returns a template that has got past the call at which this one is stopped. For example, asyncio opens files while it is loaded, and
-    /// closes them again.
+    /// If this template is stopped at a call that opens a file descriptor, runs a fork of it on to the next fork point. This succeeds if the
+    /// descriptor is closed again by then, as happens while Python imports asyncio.
     fn successor(&mut self) -> Option<ForkTemplate> {
-        let point = self.traced.tracer.fork_point.filter(|_| self.stopped.call.only_opens())?;
+        let point = self.traced.tracer.fork_point.filter(|_| self.stopped.call.opens_shared_fd())?;
         let incarnation = self.traced.tracer.root().incarnation;
         let mut process = self.fork_and_trace(incarnation)?;
         process.tracer.root().generators.clone_from(&self.traced.tracer.root().generators);

@@ -24,7 +24,7 @@ pub(super) enum FutexOp {
     Wake { count: u32, mask: u32 },
     /// Wakes some threads, and moves others to a second futex. `expected`: does nothing unless the word at the first futex has this value.
     Requeue { wake: u32, requeue: u32, to: Futex, expected: Option<u32> },
-    /// Changes the word of the second futex, and wakes threads at both futexes.
+    /// FUTEX_WAKE_OP: wakes threads at the first futex, modifies the word of `other` and, depending on its old value, wakes threads there.
     WakeAndChange { wake: u32, wake_other: u32, other: Futex, change: WakeOp },
 }
 
@@ -32,10 +32,10 @@ pub(super) enum FutexOp {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WakeOp(u32);
 
-const PRIVATE: u64 = 128;
+const PRIVATE_FLAG: u64 = 128;
 const CLOCK_REALTIME: u64 = 256;
 
-/// The mask that matches every other mask.
+/// FUTEX_BITSET_MATCH_ANY.
 pub(super) const MATCH_ANY: u32 = u32::MAX;
 
 impl FutexOp {
@@ -45,25 +45,26 @@ impl FutexOp {
         if call.number != nix::libc::SYS_futex {
             return None;
         }
-        let [address, operation, value, fourth, second, third] = call.arguments;
-        let is_shared = operation & PRIVATE == 0;
-        let (value, fourth, third) = (value as u32, fourth as u32, third as u32);
-        let other = Futex { pid, address: second, is_shared };
+        let [address, operation, value, val2, address2, val3] = call.arguments;
+        let is_shared = operation & PRIVATE_FLAG == 0;
+        let (value, val2, val3) = (value as u32, val2 as u32, val3 as u32);
+        let other = Futex { pid, address: address2, is_shared };
         // The kernel wakes one thread even if the count is 0.
         let count = value.cast_signed().max(1).cast_unsigned();
-        let is_valid = value.cast_signed() >= 0 && fourth.cast_signed() >= 0;
-        let requeue = |expected| FutexOp::Requeue { wake: value, requeue: fourth, to: other, expected };
-        let operation = match u64::from(operation as u32) & !(PRIVATE | CLOCK_REALTIME) {
+        let is_valid = value.cast_signed() >= 0 && val2.cast_signed() >= 0;
+        let requeue = |expected| FutexOp::Requeue { wake: value, requeue: val2, to: other, expected };
+        // FUTEX_WAIT is 0, WAKE 1, REQUEUE 3, CMP_REQUEUE 4, WAKE_OP 5, WAIT_BITSET 9, WAKE_BITSET 10.
+        let operation = match u64::from(operation as u32) & !(PRIVATE_FLAG | CLOCK_REALTIME) {
             0 => FutexOp::Wait { value, mask: MATCH_ANY },
             1 => FutexOp::Wake { count, mask: MATCH_ANY },
             3 if is_valid => requeue(None),
-            4 if is_valid => requeue(Some(third)),
+            4 if is_valid => requeue(Some(val3)),
             5 => {
-                let wake_other = fourth.cast_signed().max(1).cast_unsigned();
-                FutexOp::WakeAndChange { wake: count, wake_other, other, change: WakeOp(third) }
+                let wake_other = val2.cast_signed().max(1).cast_unsigned();
+                FutexOp::WakeAndChange { wake: count, wake_other, other, change: WakeOp(val3) }
             }
-            9 if third != 0 => FutexOp::Wait { value, mask: third },
-            10 if third != 0 => FutexOp::Wake { count, mask: third },
+            9 if val3 != 0 => FutexOp::Wait { value, mask: val3 },
+            10 if val3 != 0 => FutexOp::Wake { count, mask: val3 },
             _ => return None,
         };
         Some((Futex { pid, address, is_shared }, operation))
@@ -71,10 +72,10 @@ impl FutexOp {
 }
 
 impl WakeOp {
-    /// Returns the new value of a word, and whether threads that wait at this word are woken.
+    /// Applies the encoded operation (`FUTEX_OP` in futex(2)). Returns the new word, and whether the old word passes the comparison.
     pub(super) fn apply(self, word: u32) -> (u32, bool) {
-        let signed = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
-        let (operand, compared) = (signed(12), signed(0));
+        let signed_12_bits_at = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
+        let (operand, compared) = (signed_12_bits_at(12), signed_12_bits_at(0));
         let (operation, comparison) = (self.0 >> 28, self.0 >> 24 & 15);
         // The highest bit means that the operand is a shift count.
         let operand = if operation & 8 == 0 { operand.cast_unsigned() } else { 1 << (operand & 31) };
@@ -98,7 +99,7 @@ impl WakeOp {
     }
 }
 
-/// All threads that wait at futexes. In each queue, the longest wait comes first.
+/// A FIFO queue of waiting threads for each futex.
 #[derive(Debug, Default)]
 pub(super) struct Futexes {
     queues: BTreeMap<Futex, VecDeque<Waiter>>,
@@ -114,13 +115,11 @@ struct Waiter {
 }
 
 impl Futexes {
-    /// Adds a waiting thread.
     pub(super) fn add(&mut self, thread: i32, futex: Futex, value: u32, mask: u32) {
         self.by_thread.insert(thread, futex);
         self.queues.entry(futex).or_default().push_back(Waiter { thread, value, mask });
     }
 
-    /// Removes a waiting thread.
     pub(super) fn remove(&mut self, thread: i32) {
         if let Some(futex) = self.by_thread.remove(&thread) {
             self.retain(futex, |waiter| waiter.thread != thread);

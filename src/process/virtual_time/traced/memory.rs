@@ -18,7 +18,6 @@ impl Memory {
         Ok(bytes)
     }
 
-    /// Reads a word of four bytes, if the address is valid.
     pub(super) fn read_u32(&self, address: u64) -> Option<u32> {
         let mut bytes = [0; 4];
         self.0.read_exact_at(&mut bytes, address).ok()?;
@@ -45,13 +44,12 @@ impl Memory {
         Ok(self.read_words(address, 2 * count.min(IOV_MAX) as usize)?.as_chunks().0.to_vec())
     }
 
-    /// Writes a time in the form that [`read_nanos`](Memory::read_nanos) reads.
+    /// Writes `nanos` as a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000).
     pub(super) fn write_nanos(&self, address: u64, nanos: u64, unit: u64) -> io::Result<()> {
         self.write_words(address, &[nanos / 1_000_000_000, nanos % 1_000_000_000 / unit])
     }
 
-    /// Reads a time of two words, and returns it in nanoseconds. The first word has seconds, the second a fraction in units of `unit`
-    /// nanoseconds.
+    /// Reads a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000), and returns it in nanoseconds.
     pub(super) fn read_nanos(&self, address: u64, unit: u64) -> Option<u64> {
         let bytes = self.read(address, 16).ok()?;
         let word = |offset: usize| {

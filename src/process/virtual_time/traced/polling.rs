@@ -1,21 +1,22 @@
-//! Recognizes threads that poll, so that virtual time passes for them, and passes quickly.
+//! Detects busy-polling threads, and forces or lengthens their sleeps so that virtual time advances quickly.
 //!
 //! Everything here counts system calls, and nothing measures time. So the decisions are the same in every run.
 
 use super::calls::Syscall;
 
-/// Number of polls in a row after which a thread is put to sleep, and the number that it may make after each such sleep.
+/// After `FREE_POLLS` consecutive polls, a thread is forced to sleep once every `POLLS_PER_SLEEP` polls.
 const FREE_POLLS: u32 = 2_000;
 const POLLS_PER_SLEEP: u32 = 4;
 
 /// Duration of the sleep of a thread that polls without pause, in nanoseconds.
 pub(super) const FORCED_SLEEP: u64 = 100_000;
 
-/// Longest sleep between two polls that is part of a polling loop, and the longest wait that is one even without polls, in nanoseconds.
+/// Longest sleep after a poll that counts as an iteration of a polling loop, in nanoseconds.
 const MAX_POLL_SLEEP: u64 = 2_500_000;
+/// Any wait with a timeout up to this many nanoseconds counts as an iteration of a polling loop, even without a poll.
 const MAX_TINY_WAIT: u64 = 200_000;
 
-/// Number of iterations after which a polling loop may oversleep, and by how much at most, in nanoseconds.
+/// After `EXACT_ITERATIONS` iterations, the sleeps of a polling loop are extended by up to `MAX_OVERSLEEP` nanoseconds.
 const EXACT_ITERATIONS: u32 = 100;
 const MAX_OVERSLEEP: u64 = 20_000_000;
 
@@ -40,7 +41,7 @@ impl PollHistory {
         must_sleep
     }
 
-    /// Counts a wait with this timeout in nanoseconds.
+    /// Records a wait. A short `timeout` (nanoseconds) counts as an iteration of a polling loop; any other wait resets the count.
     pub(super) fn count_wait(&mut self, call: &Syscall, timeout: Option<u64>) {
         let max_timeout = if self.polls > 0 && call.only_sleeps() { MAX_POLL_SLEEP } else { MAX_TINY_WAIT };
         let is_iteration = timeout.is_some_and(|timeout| timeout <= max_timeout);

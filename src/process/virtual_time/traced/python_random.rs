@@ -21,7 +21,7 @@ pub(super) const SEED_LENGTH: u64 = 4 * WORDS as u64;
 /// Maximum size of the memory in which a state is searched for, in bytes. A larger program stops before its first random number.
 const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
-/// The index of an unused generator, and its state.
+/// A freshly seeded MT19937 in CPython's memory layout: the index of the next word, followed by the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Generator([u32; WORDS + 1]);
 
@@ -81,11 +81,12 @@ impl Generators {
         self.has_lost_track |= self.last.is_none();
     }
 
-    /// Forgets the memory of a process that has executed another program.
+    /// Marks the generators seeded so far as lost, because exec has replaced the memory of the process.
     pub(super) fn on_exec(&mut self) {
         self.has_lost_track |= self.last.is_some() || !self.located.is_empty();
     }
 
+    /// Searches the process's memory for the most recently seeded generator, and records its address.
     fn locate_last(&mut self, pid: i32, memory: &Memory) {
         if let Some(generator) = self.last.take() {
             match find(&generator, pid, memory) {
@@ -95,8 +96,7 @@ impl Generators {
         }
     }
 
-    /// Returns whether all generators are still in the state in which they were seeded. Only then the process can be forked for another
-    /// seed of the run.
+    /// Returns whether no generator has been used since it was seeded. Only then can the process be forked for another seed.
     pub(super) fn are_unused(&mut self, pid: i32, memory: &Memory) -> bool {
         self.locate_last(pid, memory);
         let is_unused = |(index, (address, generator)): (usize, &(u64, Generator))| {
@@ -119,7 +119,6 @@ impl Generators {
     }
 }
 
-/// Returns `length` random bytes.
 pub(super) fn random_bytes(length: u64, rng: &mut Stream) -> Vec<u8> {
     let words = (0..length.div_ceil(8)).flat_map(|_| rng.word().to_le_bytes());
     words.take(length as usize).collect()

@@ -10,7 +10,7 @@ use super::futex::Futexes;
 use super::polling::PollHistory;
 use super::tracee::Tracee;
 
-/// The number of a thread in the order of creation. Unlike the kernel's ids, it is the same in every run.
+/// A thread's sequence number in order of creation. Unlike the kernel's thread id, it is the same in every run.
 pub(super) type ThreadId = i32;
 
 /// The threads of all processes of a node.
@@ -25,11 +25,11 @@ pub(super) struct Scheduler {
     deadlines: BTreeSet<(u64, ThreadId)>,
     /// Threads that wait with [`WaitKind::Blocked`], with the epoch of their last attempt.
     blocked: BTreeMap<ThreadId, u64>,
-    /// Increases with everything that may unblock a thread.
+    /// Incremented by every event that may unblock a thread. A blocked thread retries its call at most once per epoch.
     epoch: u64,
-    /// Polling threads that sleep for longer than they asked for, with the deadlines that they asked for.
+    /// The original deadline of each polling thread whose sleep was extended.
     oversleeping: BTreeMap<ThreadId, u64>,
-    last_input: u64,
+    last_input_at: u64,
     /// Whether any thread has overslept.
     pub(super) has_overslept: bool,
 }
@@ -43,7 +43,7 @@ pub(super) struct Thread {
     /// Whether the thread stops at its next system call even if the filter does not trap it.
     pub(super) stops_at_call: bool,
     pub(super) polls: PollHistory,
-    /// What the thread waits for, and until when.
+    /// The kind of the current wait, and its deadline in nanoseconds of virtual time.
     pub(super) wait: Option<(WaitKind, Option<u64>)>,
 }
 
@@ -62,11 +62,11 @@ pub(super) struct PendingCall {
 pub(super) enum WaitKind {
     /// A sleep or a futex. The simulator knows when these end.
     Parked,
-    /// Anything else that would block. Only another attempt shows whether it is over.
+    /// Any other blocking call. The call must be retried to find out whether it can complete.
     Blocked,
-    /// A sleep that the thread did not ask for.
+    /// A forced sleep of a thread that busy-polls or spins on the clock.
     Throttled,
-    /// The exec or the exit of this process.
+    /// Waits on the process with this pid: a vfork(2) parent for its exec or exit, or an exiting main thread for its other threads.
     Process(i32),
 }
 
@@ -81,14 +81,14 @@ pub(super) enum Action {
     Return(i64),
     /// The kernel carries out the system call, unless it would block.
     Attempt,
-    /// The system call returns as after its timeout.
+    /// The system call times out.
     TimeOut,
     /// The thread waits, has yielded or has ended. Another one runs.
     Switch,
 }
 
 impl Scheduler {
-    /// Adds a thread, which is ready.
+    /// Registers a new thread, and appends it to the ready queue.
     pub(super) fn add(&mut self, tracee: Tracee, pid: i32) {
         let polls = PollHistory::default();
         let thread = Thread { tracee, pid, pending: None, stops_at_call: false, polls, wait: None };
@@ -117,7 +117,7 @@ impl Scheduler {
         !self.ready.is_empty()
     }
 
-    /// Returns the thread that runs next.
+    /// Pops the next ready thread with its action. If none is ready, picks a blocked thread that is due for a retry.
     pub(super) fn take_next(&mut self) -> Option<(ThreadId, Action)> {
         if self.ready.is_empty() {
             self.queue_retry(|_| true);
@@ -125,10 +125,10 @@ impl Scheduler {
         self.ready.pop_front()
     }
 
-    /// Queues a blocked thread whose call matches and may succeed now. Returns whether there is one.
+    /// Wakes the oldest blocked thread whose call `matches` and has not been tried in this epoch. Returns whether there was one.
     pub(super) fn queue_retry(&mut self, matches: fn(&Syscall) -> bool) -> bool {
-        let has_match = |id| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
-        let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && has_match(*id))
+        let call_matches = |id| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
+        let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && call_matches(*id))
         else {
             return false;
         };
@@ -136,7 +136,7 @@ impl Scheduler {
         true
     }
 
-    /// Lets all other threads run before this one goes on with `action`.
+    /// Queues this thread behind all ready threads and all blocked threads that are due for a retry. It then resumes with `action`.
     pub(super) fn yield_to_others(&mut self, id: ThreadId, action: Action) -> Action {
         while self.queue_retry(|_| true) {}
         self.ready.push_back((id, action));
@@ -148,7 +148,7 @@ impl Scheduler {
         self.ready.push_back((id, action));
     }
 
-    /// Lets a thread wait for its pending call.
+    /// Suspends a thread in its pending system call. Only the call's first wait, not its retries, counts for detecting polling loops.
     pub(super) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
         let now = self.now;
         let thread = self.thread(id);
@@ -160,9 +160,10 @@ impl Scheduler {
         self.wait(id, kind, deadline)
     }
 
+    /// Suspends a thread until it is woken or `deadline` (nanoseconds) passes. Extends the deadline if the thread is in a polling loop.
     pub(super) fn wait(&mut self, id: ThreadId, kind: WaitKind, mut deadline: Option<u64>) -> Action {
         if let Some(deadline) = &mut deadline {
-            let idle_time = self.now - self.last_input;
+            let idle_time = self.now - self.last_input_at;
             let oversleep = self.thread(id).polls.oversleep(idle_time);
             if oversleep > 0 {
                 self.oversleeping.insert(id, *deadline);
@@ -178,6 +179,7 @@ impl Scheduler {
         Action::Switch
     }
 
+    /// Clears a thread's wait, and removes the thread from all wait queues. Does not make it ready.
     fn end_wait(&mut self, id: ThreadId) {
         let Some((kind, deadline)) = self.thread(id).wait.take() else { return };
         if let Some(deadline) = deadline {
@@ -191,19 +193,19 @@ impl Scheduler {
         }
     }
 
-    /// Records that blocked calls may succeed now.
+    /// Starts a new epoch, which makes every blocked thread due for a retry of its call.
     pub(super) fn retry_blocked(&mut self) {
         self.epoch += 1;
     }
 
-    /// Records new input. Polling threads see it no later than they would have without oversleeping.
+    /// Records that input has arrived. Restores the original deadlines of polling threads, so that extended sleeps do not delay the input.
     pub(super) fn on_input(&mut self) {
         self.retry_blocked();
-        self.last_input = self.now;
+        self.last_input_at = self.now;
         while let Some((id, requested)) = self.oversleeping.pop_first() {
             if let Some((_, Some(deadline))) = &mut self.thread(id).wait {
-                let late = std::mem::replace(deadline, requested);
-                self.deadlines.remove(&(late, id));
+                let extended = std::mem::replace(deadline, requested);
+                self.deadlines.remove(&(extended, id));
                 self.deadlines.insert((requested, id));
             }
         }
@@ -224,7 +226,7 @@ impl Scheduler {
     pub(super) fn restart_time(&mut self) {
         self.on_input();
         let elapsed = std::mem::take(&mut self.now);
-        self.last_input = 0;
+        self.last_input_at = 0;
         self.deadlines.clear();
         for (id, thread) in &mut self.threads {
             if let Some((_, Some(deadline))) = &mut thread.wait {

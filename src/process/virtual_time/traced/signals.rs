@@ -1,6 +1,5 @@
 //! Signals of a traced process: which thread receives one, and whether one is pending for a stopped thread.
 
-/// The recipient of a signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Recipient {
     /// Any thread that does not block the signal, preferably the main thread.

@@ -30,7 +30,7 @@ pub(super) use names::address_of;
 use packet::{Packet, PacketType};
 use tcp::Connection;
 
-/// The ports that sockets get unless they ask for one, as on Linux.
+/// Linux's default range of ephemeral ports.
 const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
 
 /// Distance between the first ephemeral ports of two incarnations of a node, so that a restarted node does not reuse old connections.
@@ -54,11 +54,11 @@ type Endpoints = (SocketAddrV4, SocketAddrV4);
 #[derive(Debug)]
 pub(super) struct SocketTable {
     node: NodeId,
-    /// All sockets so far. One whose connection has ended may still be open in the program.
+    /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
     by_name: BTreeMap<String, SocketId>,
-    /// The simulator's ends of the open sockets. That of a TCP connection belongs to the connection.
+    /// The simulator's end of each open socket pair. For a TCP connection, the `Connection` owns it instead.
     ends: BTreeMap<SocketId, UnixStream>,
     connections: BTreeMap<Endpoints, Connection>,
     /// Counter from which ephemeral ports are taken.
@@ -76,7 +76,7 @@ struct Socket {
     remote: Option<SocketAddrV4>,
     /// Datagrams that have arrived, or for a listener the packets that completed new connections.
     queue: VecDeque<Packet>,
-    /// The error that the next call reports.
+    /// The pending errno (SO_ERROR), which the next call reports.
     error: Option<i32>,
     /// What the program has set with setsockopt(2): the level, the name and the value.
     options: Vec<(i32, i32, Vec<u8>)>,
@@ -115,7 +115,7 @@ impl SocketTable {
 
     /// Moves data between the program's sockets and the network, and retransmits what is due. Returns whether the program may see a change.
     pub(super) fn exchange(&mut self, now: u64) -> bool {
-        let mut has_changed = self.read_ends();
+        let mut has_changed = self.drain_simulator_ends();
         loop {
             while let Some(packet) = self.unrouted.pop_front() {
                 has_changed |= self.route(packet, now);
@@ -146,13 +146,13 @@ impl SocketTable {
 
     /// Sends the datagrams that the program has written with write(2), and releases the sockets that it has closed. Returns whether there
     /// were datagrams.
-    fn read_ends(&mut self) -> bool {
+    fn drain_simulator_ends(&mut self) -> bool {
         let count_before = self.unrouted.len();
         self.ends.retain(|id, end| {
             let (socket, events) = (&mut self.sockets[*id], poll_now(end));
             if let Some(remote) = socket.remote.filter(|_| events.contains(PollFlags::IN)) {
                 let mut buffer = vec![0; MAX_PAYLOAD];
-                // If the program has closed the socket with unread datagrams, the first read would only report that.
+                // Clear the ECONNRESET left by a close with unread datagrams; it would fail the first read.
                 _ = end.take_error();
                 while let Ok(length @ 1..) = end.read(&mut buffer) {
                     let packet = Packet::datagram(socket.local, remote, buffer[..length].to_vec());
@@ -232,7 +232,7 @@ impl SocketTable {
 }
 
 impl Socket {
-    /// Takes over the state of the socket's connection.
+    /// Updates the socket's error and role from the state of its TCP connection.
     fn update(&mut self, connection: &Connection) {
         self.error = connection.error;
         if self.role == SocketRole::Connecting && connection.is_established {
@@ -247,12 +247,12 @@ impl Socket {
     }
 }
 
-/// Returns whether two local addresses are the same, where 0.0.0.0 stands for every address.
+/// Returns whether two addresses have the same port and IP address, treating 0.0.0.0 as a wildcard.
 fn overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
     a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
 }
 
-/// Returns whether a socket is readable, writable, or closed at its other end.
+/// Polls a socket without blocking, and returns its events (`IN`, `OUT`, `HUP`).
 fn poll_now(end: &UnixStream) -> PollFlags {
     let mut files = [PollFd::new(end, PollFlags::IN | PollFlags::OUT)];
     _ = poll(&mut files, Some(&Timespec::default()));

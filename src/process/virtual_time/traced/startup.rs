@@ -22,10 +22,10 @@ use crate::process::virtual_time::{Incarnation, Unfit};
 /// Maximum number of sleeps before a program is given its first line.
 const MAX_STARTUP_SLEEPS: u32 = 1_000;
 
-/// Settings of runtimes for a world in which one thread runs at a time.
-const VARIABLES: [(&str, &str); 5] = [
+/// Environment variables that adapt language runtimes to tracing, where only one thread runs at a time.
+const RUNTIME_ENV: [(&str, &str); 5] = [
     ("GOMAXPROCS", "1"),
-    // The kernel would do the I/O of Node.js on threads of its own.
+    // With io_uring, the I/O of Node.js would run on kernel threads, which are not traced.
     ("UV_USE_IO_URING", "0"),
     // Hides the instructions RDRAND and RDSEED from OpenSSL.
     ("OPENSSL_ia32cap", "~0x4000000000000000:~0x40000"),
@@ -54,7 +54,7 @@ impl TracedProcess {
         launch: Launch,
         incarnation: Incarnation,
     ) -> Result<TracedProcess, Unfit> {
-        let mut variables = [&deterministic_env()[..], &VARIABLES].concat();
+        let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
         let (name, address) = (incarnation.node.to_string(), address_of(incarnation.node).to_string());
         if launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
@@ -113,13 +113,14 @@ impl TracedProcess {
             process,
             tracer,
             pending_input: Vec::new(),
-            wakeups: (0, 0),
+            window_start: 0,
+            wakeups_in_window: 0,
             input_count: 0,
             keep_alive: None,
         })
     }
 
-    /// Runs the program until it looks for its first line, or sends a packet. Sleeps before that take no time of the run.
+    /// Runs the program until it waits for input or sends a packet. Sleeps before that are skipped, and do not count as run time.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.

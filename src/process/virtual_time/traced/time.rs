@@ -9,28 +9,24 @@ use std::io;
 use super::elf::ElfImage;
 use super::memory::Memory;
 
-/// Start of virtual time on a program's monotonic clock, in nanoseconds. The value is about three years, which is longer than machines
-/// usually run, so that no wait for a deadline ends in real time.
+/// CLOCK_MONOTONIC at virtual time 0, in nanoseconds: about three years. This exceeds the uptime of most machines, so absolute deadlines do
+/// not expire on the kernel's real clock.
 const MONOTONIC_START: u64 = 100_000_000 * 1_000_000_000;
 
-/// Start of virtual time on a program's wall clock, in nanoseconds: the beginning of 2037. This time lies in the future, and its number of
-/// seconds still fits into 32 bits.
+/// CLOCK_REALTIME at virtual time 0, in nanoseconds: 2037-01-01, which is in the future but still fits a 32-bit `time_t`.
 const WALL_START: u64 = 2_114_380_800 * 1_000_000_000;
 
-/// Virtual time that a read of the clock takes, in nanoseconds. .NET doubles the length of a loop until it has measured more than 1 us.
+/// Virtual nanoseconds charged for each clock read. Above 1 us, because .NET doubles a calibration loop until it measures that much.
 const READ_TIME: u32 = 2_000;
 
-/// Number of reads after which a thread sleeps until the rest of the node has reached its time.
+/// Maximum number of clock reads by which a process may run ahead of its node. The reading thread then sleeps until the node catches up.
 const MAX_READS_AHEAD: u32 = 1_000;
 
-/// Result of an unsupported system function (ENOSYS).
 const ENOSYS: i64 = -38;
 
-/// Set of the clock ids that show the time of day, with one bit each: CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM,
-/// CLOCK_TAI.
+/// Bit mask of the wall clock ids: CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM and CLOCK_TAI.
 const WALL_CLOCK_IDS: u32 = 1 | 1 << 5 | 1 << 8 | 1 << 11;
 
-/// A kind of clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ClockKind {
     Wall,
@@ -49,7 +45,7 @@ impl ClockKind {
         }
     }
 
-    /// Returns the kind of a clock id. Ids of the CPU clocks of other threads and processes are negative.
+    /// Classifies a `clockid_t`. CPU clocks are 2 (this process), 3 (this thread) and negative ids (other threads and processes).
     pub(super) fn from_id(id: u64) -> ClockKind {
         match id as u32 as i32 {
             ..0 | 2 | 3 => ClockKind::Cpu,
@@ -59,7 +55,6 @@ impl ClockKind {
     }
 }
 
-/// A vDSO function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum VdsoFunction {
     /// `int clock_gettime(clockid_t clock, struct timespec *at)`
@@ -76,23 +71,21 @@ enum VdsoFunction {
 /// The clock of a process.
 #[derive(Clone, Debug)]
 pub(super) struct VdsoClock {
-    /// Address of the virtual time in the code of the vDSO functions.
+    /// Address of the immediate operand that holds the time in the patched `clock_gettime`.
     now_address: u64,
-    /// Address of the number of reads since the clock was set. These are the last eight bytes of the stack, which neither the kernel nor a
-    /// program uses.
+    /// Address of the counter of clock reads since the last `set`: the top eight bytes of the stack, which are otherwise unused.
     reads_address: u64,
     /// Offset of this node's clock in nanoseconds. Clocks differ between nodes as between real machines, because some programs seed their
     /// random numbers with the time.
     skew: u64,
     /// The virtual time, in nanoseconds.
     now: u64,
-    /// Number of reads that `now` includes.
-    reads: u64,
+    /// Number of clock reads whose cost has already been added to `now`.
+    charged_reads: u64,
 }
 
 impl VdsoClock {
-    /// Finds the functions that read the clock in the vDSO of a process, which is a small shared library (ELF), and overwrites them. The
-    /// clock shows virtual time plus `skew` nanoseconds.
+    /// Patches the time functions in the vDSO of a process, so that they return virtual time plus `skew` nanoseconds.
     ///
     /// # Errors
     /// If the memory of the process cannot be accessed, or contains no functions that read the clock.
@@ -107,44 +100,44 @@ impl VdsoClock {
         };
         let (start, end) = range_of("[vdso]").ok_or_else(|| missing("vDSO"))?;
         let (_, stack_end) = range_of("[stack]").ok_or_else(|| missing("stack"))?;
-        let library = ElfImage(memory.read(start, (end - start) as usize)?);
+        let vdso = ElfImage(memory.read(start, (end - start) as usize)?);
         let clock_gettime =
-            library.find_function(VdsoFunction::SYMBOLS[0].0).ok_or_else(|| missing("clock functions"))?;
+            vdso.find_function(VdsoFunction::SYMBOLS[0].0).ok_or_else(|| missing("clock functions"))?;
         let reads_address = stack_end - 8;
         for (name, function) in VdsoFunction::SYMBOLS {
-            let Some(offset) = library.find_function(name) else { continue };
+            let Some(offset) = vdso.find_function(name) else { continue };
             let code = function.code(reads_address, clock_gettime.wrapping_sub(offset));
             memory.write(start + offset, &code)?;
         }
         let now_address = start + clock_gettime + NOW_OFFSET;
-        Ok(VdsoClock { now_address, reads_address, skew, now: 0, reads: 0 })
+        Ok(VdsoClock { now_address, reads_address, skew, now: 0, charged_reads: 0 })
     }
 
-    /// Returns this clock for the new memory of the process after exec. It has to be set before the process runs.
+    /// Patches the new vDSO after exec, keeping the time and the skew. Call `set` on the result before the process runs.
     pub(super) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
         Ok(VdsoClock { now: self.now, ..VdsoClock::install(pid, memory, self.skew)? })
     }
 
-    /// Sets the virtual time that the process sees.
+    /// Sets the virtual time that the process sees, in nanoseconds, and resets its counter of clock reads.
     pub(super) fn set(&mut self, memory: &Memory, now: u64) -> io::Result<()> {
         self.now = now;
-        if std::mem::take(&mut self.reads) > 0 {
+        if std::mem::take(&mut self.charged_reads) > 0 {
             memory.write(self.reads_address, &[0; 8])?;
         }
         memory.write(self.now_address, &(now + self.skew).to_le_bytes())
     }
 
-    /// Returns the time of this clock if reads have moved it too far ahead of the node.
-    pub(super) fn lead(&self) -> Option<u64> {
-        (self.reads >= MAX_READS_AHEAD.into()).then_some(self.now)
+    /// Returns the time until which a thread must sleep, if the process has read the clock [`MAX_READS_AHEAD`] times since it was set.
+    pub(super) fn throttle_deadline(&self) -> Option<u64> {
+        (self.charged_reads >= MAX_READS_AHEAD.into()).then_some(self.now)
     }
 
-    /// Advances the clock by the program's reads through the vDSO, and by `other_reads`.
-    pub(super) fn charge_reads(&mut self, memory: &Memory, other_reads: u64) {
-        let reads = u64::from(memory.read_u32(self.reads_address).unwrap_or(0)) + other_reads;
-        self.now += reads.saturating_sub(self.reads) * u64::from(READ_TIME);
-        self.reads = reads;
-        if other_reads > 0 {
+    /// Advances the clock by [`READ_TIME`] for each new vDSO read, and for each of the `emulated_reads` (system calls or RDTSC).
+    pub(super) fn charge_for_reads(&mut self, memory: &Memory, emulated_reads: u64) {
+        let reads = u64::from(memory.read_u32(self.reads_address).unwrap_or(0)) + emulated_reads;
+        self.now += reads.saturating_sub(self.charged_reads) * u64::from(READ_TIME);
+        self.charged_reads = reads;
+        if emulated_reads > 0 {
             // This fails only if the process has ended.
             _ = memory.write(self.reads_address, &reads.to_le_bytes());
         }
@@ -172,7 +165,7 @@ impl VdsoClock {
     }
 }
 
-/// Position of the virtual time in the code of `clock_gettime`.
+/// Byte offset of the immediate operand that holds the time in the patched `clock_gettime`.
 const NOW_OFFSET: u64 = 40;
 
 impl VdsoFunction {
@@ -183,12 +176,12 @@ impl VdsoFunction {
         ("__vdso_getrandom", VdsoFunction::Getrandom),
     ];
 
-    /// Returns the machine code for a function. In the calling convention (System V, x86-64) the first argument is in rdi, the second in
-    /// rsi, and the result in rax. `clock_gettime`: distance from this function to `clock_gettime`, which the others call.
+    /// Assembles the replacement for this function (System V x86-64 ABI: arguments in rdi and rsi, result in rax). `reads_address` points to
+    /// the counter of clock reads. `clock_gettime` is the offset of that function from this one.
     fn code(self, reads_address: u64, clock_gettime: u64) -> Vec<u8> {
         let mut code = Vec::with_capacity(128);
         let mut emit = |bytes: &[u8]| code.extend_from_slice(bytes);
-        // A call instruction that begins at `offset`. Its argument counts from its end.
+        // Encodes `call clock_gettime` at byte `offset`. The displacement is relative to the end of the 5-byte instruction.
         let call = |offset: u32| {
             let distance = (clock_gettime as u32).wrapping_sub(offset + 5);
             [&[0xe8][..], &distance.to_le_bytes()].concat()
@@ -209,7 +202,7 @@ impl VdsoFunction {
                 emit(&[0x48, 0xb9]);
                 emit(&[0; 8]);
                 emit(&[0x48, 0x01, 0xc8]);
-                // lea ecx, [rdi - 2]; cmp ecx, 1; jbe divide; test edi, edi; js divide: clocks of the processor start at 0
+                // lea ecx, [rdi - 2]; cmp ecx, 1; jbe divide; test edi, edi; js divide: CPU-time clocks start at 0
                 emit(&[0x8d, 0x4f, 0xfe, 0x83, 0xf9, 0x01, 0x76, 37, 0x85, 0xff, 0x78, 33]);
                 // mov rdx, MONOTONIC_START; mov ecx, WALL_CLOCK_IDS; bt ecx, edi; jnc add; mov rdx, WALL_START; add: add rax, rdx
                 emit(&[0x48, 0xba]);

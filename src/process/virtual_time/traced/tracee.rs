@@ -1,4 +1,4 @@
-//! A traced thread: its stops, its registers, and system calls that the tracer makes in its name.
+//! A traced thread: its ptrace stops, its registers, and the injection of system calls.
 //!
 //! Requests fail only if the thread has been killed. Such errors are ignored, because the next wait reports the end of the thread.
 
@@ -60,7 +60,7 @@ const INTERRUPTED: i64 = -libc::EINTR as i64;
 /// Length of the `syscall` instruction, in bytes.
 const SYSCALL_LENGTH: u64 = 2;
 
-/// Distance below the stack pointer from which on memory is free, in bytes: the red zone of the ABI.
+/// Size of the x86-64 red zone: the bytes below the stack pointer that the program may be using.
 const RED_ZONE: u64 = 128;
 
 /// Returns whether a thread is stopped before the kernel has begun its system call.
@@ -115,7 +115,7 @@ impl Tracee {
         }
     }
 
-    /// Releases a thread that has ended.
+    /// Reaps the thread if it is a zombie, without blocking.
     pub(super) fn reap(self) {
         _ = waitpid(rustix::process::Pid::from_raw(self.0), WaitOptions::NOHANG);
     }
@@ -174,7 +174,7 @@ impl Tracee {
         self.stop_outside_call(user_regs_struct { rax: RESTART_AFTER_HANDLER.cast_unsigned(), ..registers });
     }
 
-    /// Moves the thread from a stop in a system call to the only kind of stop from which the kernel restarts calls.
+    /// Moves the thread from a syscall stop to a PTRACE_INTERRUPT stop, from which the kernel can restart calls, and sets its registers.
     fn stop_outside_call(self, registers: user_regs_struct) {
         self.interrupt();
         self.resume(0);
@@ -182,12 +182,12 @@ impl Tracee {
         self.set_registers(registers);
     }
 
-    /// Returns an address with `length` free bytes, which can be used as long as the thread is stopped.
+    /// Returns the 16-byte aligned address of `length` scratch bytes below the stack's red zone. Valid while the thread is stopped.
     pub(super) fn scratch(self, length: usize) -> u64 {
         self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE - length as u64) & !15)
     }
 
-    /// Makes a system call in a thread that is stopped in another one. Afterwards the other call counts as interrupted.
+    /// Injects `call` into a thread that is stopped in a system call. The original call is left as interrupted, ready to restart.
     ///
     /// # Errors
     /// The error of the call, or an error if the thread has ended.
@@ -201,7 +201,7 @@ impl Tracee {
         self.execute(call, rewound(saved), saved)
     }
 
-    /// Executes a system call. `before` are registers just before a `syscall` instruction, and `after` those that the thread gets in the end.
+    /// Makes the thread execute `call`. `before.rip` must point to a `syscall` instruction. Leaves the thread with the registers `after`.
     fn execute(self, call: &Syscall, before: user_regs_struct, after: user_regs_struct) -> io::Result<i64> {
         let mut registers = user_regs_struct { rax: call.number.cast_unsigned(), ..before };
         call.write_arguments(&mut registers);

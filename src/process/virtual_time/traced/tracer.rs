@@ -32,7 +32,6 @@ pub(super) struct Ptracer {
     root: i32,
     /// The processes that have not ended, by process id.
     processes: BTreeMap<i32, VirtualEnvironment>,
-    /// Number of child processes so far.
     pub(super) child_count: u64,
     pub(super) scheduler: Scheduler,
     /// The thread whose turn it is.
@@ -50,15 +49,16 @@ pub(super) struct Ptracer {
     pub(super) sockets: Option<SocketTable>,
     /// Where the process stops if it is to become a [template](super::fork_server).
     pub(super) fork_point: Option<ForkPoint>,
-    /// Reasons why runs may differ or mislead, and how many of them have been reported.
-    caveats: (Vec<Caveat>, usize),
+    /// Reasons why runs may be nondeterministic or misleading. `take_caveats` has returned the first `reported_caveats` of them.
+    caveats: Vec<Caveat>,
+    reported_caveats: usize,
     /// Why a process could not be given a virtual environment.
     pub(super) error: Option<io::Error>,
     /// Exit status of the node's first process, if it has ended.
     pub(super) exit_status: Option<ExitStatus>,
 }
 
-/// The last system call before which a process can be forked.
+/// Where to stop a process that becomes a fork template: just before the first system call that makes forking unsafe.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ForkPoint {
     /// Whether forks serve several seeds, so that the process must not draw random numbers.
@@ -99,7 +99,8 @@ impl Ptracer {
             watchdog,
             sockets: None,
             fork_point: None,
-            caveats: (Vec::new(), 0),
+            caveats: Vec::new(),
+            reported_caveats: 0,
             error: None,
             exit_status: None,
         })
@@ -118,7 +119,7 @@ impl Ptracer {
         self.scheduler.threads.values().for_each(|thread| pin_thread(thread.tracee.0, processor));
     }
 
-    /// Runs threads for at most `max_stops` stops, or for some milliseconds of computing.
+    /// Runs threads for at most `max_stops` ptrace stops. Returns early if the watchdog interrupts a thread that is computing.
     pub(super) fn run(&mut self, max_stops: u32) -> Progress {
         for _ in 0..max_stops {
             if self.exit_status.is_some() || self.error.is_some() {
@@ -173,7 +174,7 @@ impl Ptracer {
         } else {
             tracee.resume(signal);
         }
-        // A thread that only repeats its call changes nothing for the others.
+        // A thread that runs program code may unblock others. A thread that only retries a blocked call cannot.
         if thread.pending.is_none() {
             self.scheduler.retry_blocked();
         }
@@ -187,7 +188,7 @@ impl Ptracer {
         self.processes.get_mut(&pid).expect("a process outlives its threads")
     }
 
-    /// Makes a waiting thread execute a system call. `data` is written to free memory, and `call` receives its address.
+    /// Injects a system call into a waiting thread. Copies `data` to the thread's stack, and passes its address to the builder `call`.
     fn inject(&mut self, id: ThreadId, data: &[u8], call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
         let tracee = self.scheduler.thread(id).tracee;
         let address = tracee.scratch(data.len());
@@ -195,7 +196,7 @@ impl Ptracer {
         tracee.inject(&call(address))
     }
 
-    /// Finds out whether the system has refused the seccomp filter or the fixed memory addresses.
+    /// Records a caveat if the system has refused to install the seccomp filter or to disable ASLR.
     pub(super) fn check_sandbox(&mut self) {
         let caveat = sandbox_caveat(self.root);
         self.has_filter = caveat != Some(Caveat::NoSeccomp);
@@ -203,8 +204,8 @@ impl Ptracer {
     }
 
     fn add_caveat(&mut self, caveat: Caveat) {
-        if !self.caveats.0.contains(&caveat) {
-            self.caveats.0.push(caveat);
+        if !self.caveats.contains(&caveat) {
+            self.caveats.push(caveat);
         }
     }
 
@@ -213,8 +214,8 @@ impl Ptracer {
         if self.scheduler.has_overslept {
             self.add_caveat(Caveat::Oversleeps);
         }
-        let (all, reported) = &mut self.caveats;
-        all[std::mem::replace(reported, all.len())..].to_vec()
+        let first_new = std::mem::replace(&mut self.reported_caveats, self.caveats.len());
+        self.caveats[first_new..].to_vec()
     }
 
     /// Kills and reaps all processes.

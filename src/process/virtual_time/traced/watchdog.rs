@@ -15,16 +15,16 @@ use super::tracee::{TraceStop, Tracee};
 use crate::process::child::spawn_io_thread;
 use crate::process::process_tree::{state_of, threads};
 
-/// Real time between two looks at the waits.
+/// Real time between two checks by the watchdog thread.
 const INTERVAL: Duration = Duration::from_millis(3);
 
-/// All watched waits. The thread runs while there are any.
+/// One entry per tracer. The watchdog thread exits when the list is empty.
 static WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
 
 /// A tracer's handle to the watchdog.
 #[derive(Debug)]
 pub(super) struct Watchdog {
-    /// The current wait: its sequence number in the upper half, and the id of its thread in the lower. 0 between two waits.
+    /// The waitpid(2) call in progress, packed as `seq << 32 | thread id`, or 0 if there is none.
     current: Arc<AtomicU64>,
     seq: u64,
 }
@@ -70,20 +70,20 @@ fn watch() {
 }
 
 impl WatchedWait {
-    /// Ends the wait if it has lasted since the last check. Returns whether its tracer still exists.
+    /// Interrupts the tracee if the tracer has been in the same waitpid(2) call since the last check. Returns false if the tracer is gone.
     fn check(&mut self) -> bool {
         let Some(current) = self.current.upgrade() else { return false };
         let wait = current.load(Ordering::Relaxed);
-        let (is_long, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
-        if is_long && self.was_signalled && state_of(thread) != 'R' {
+        let (is_stalled, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
+        if is_stalled && self.was_signalled && state_of(thread) != 'R' {
             // The kernel reports an exit or an exec only after the other threads of the process have been reaped.
             let others = threads(thread).into_iter().skip(1);
             let zombies = others.filter(|other| *other != thread && state_of(*other) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());
-        } else if is_long {
+        } else if is_stalled {
             _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
         }
-        (self.last_seen, self.was_signalled) = (wait, is_long);
+        (self.last_seen, self.was_signalled) = (wait, is_stalled);
         true
     }
 }

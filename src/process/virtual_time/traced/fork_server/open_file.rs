@@ -17,15 +17,14 @@ pub(super) struct OpenFile {
 
 #[derive(Clone, Copy)]
 pub(super) enum FileKind {
-    /// A file on a disk, with the position in it.
+    /// A regular file, with its offset.
     Regular(u64),
-    /// A counter for events (eventfd(2)), with its value.
+    /// An eventfd, with the value of its counter.
     EventFd(u64),
 }
 
 impl OpenFile {
-    /// Reads the state and the flags of an open file of a process. Returns `None` if the file cannot be opened again, because it is neither
-    /// a regular file nor a counter.
+    /// Reads the state of a file descriptor from /proc. Returns `None` unless it is a regular file or a non-semaphore eventfd.
     pub(super) fn from_proc(pid: i32, fd: u64) -> Option<OpenFile> {
         let path = format!("/proc/{pid}/fd/{fd}");
         let fdinfo = std::fs::read_to_string(format!("/proc/{pid}/fdinfo/{fd}")).ok()?;
@@ -50,7 +49,7 @@ impl OpenFile {
         self.replace(&Syscall::new(libc::SYS_open, &[address, self.flags]), process)
     }
 
-    /// Makes a process open a file with `call`, and replace this file with it.
+    /// Injects `call`, which must return a new file descriptor, and moves that descriptor to `self.fd`.
     pub(super) fn replace(&self, call: &Syscall, process: &StoppedBeforeCall) -> io::Result<()> {
         const O_CLOEXEC: u64 = 0o2_000_000;
         let new_fd = process.make_call(call)?.cast_unsigned();

@@ -1,4 +1,4 @@
-//! The thread that makes a socket call: the addresses in its memory, and the files of its process.
+//! Access to the memory and the file descriptors of a thread that makes a socket call.
 
 use std::io;
 use std::net::SocketAddrV4;
@@ -8,7 +8,7 @@ use nix::libc;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
 use super::super::calls::Syscall;
-use super::super::environment::{VirtualEnvironment, file_info};
+use super::super::environment::{VirtualEnvironment, read_fdinfo};
 use super::super::tracee::Tracee;
 
 /// A thread that is stopped at the entry of a socket call.
@@ -53,7 +53,7 @@ impl Caller<'_> {
         self.write_sized(buffer, length, &bytes)
     }
 
-    /// Writes a value to `buffer`, unless that is null. `length` points to the size of the buffer, and gets the size of the value.
+    /// Writes `value` to `buffer`, unless null. `length` points to a value-result `socklen_t`: the capacity in, the value's size out.
     pub(super) fn write_sized(&self, buffer: u64, length: u64, value: &[u8]) -> io::Result<()> {
         if buffer == 0 {
             return Ok(());
@@ -63,21 +63,21 @@ impl Caller<'_> {
         self.write(length, &(value.len() as u32).to_le_bytes())
     }
 
-    /// Opens a pair of Unix sockets. Returns the descriptor of one end in the program, and the other end.
+    /// Injects socketpair(2) into the program. Returns the program's file descriptor and the simulator's end of the pair.
     pub(super) fn open_pair(&self, type_and_flags: i32) -> io::Result<(u64, UnixStream)> {
         let address = self.tracee.scratch(8);
         let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, address];
         self.tracee.inject(&Syscall::new(libc::SYS_socketpair, &arguments))?;
         let pair = self.environment.memory.read_words(address, 1)?[0];
-        let (first, second) = (pair & 0xffff_ffff, pair >> 32);
-        let end = duplicate_file(self.environment.pid, second);
-        self.tracee.inject(&Syscall::new(libc::SYS_close, &[second]))?;
+        let (program_fd, simulator_fd) = (pair & 0xffff_ffff, pair >> 32);
+        let end = duplicate_file(self.environment.pid, simulator_fd);
+        self.tracee.inject(&Syscall::new(libc::SYS_close, &[simulator_fd]))?;
         let end = end?;
         end.set_nonblocking(true)?;
-        Ok((first, end))
+        Ok((program_fd, end))
     }
 
-    /// Replaces the socket that the call is for by one of a new pair, with the same descriptor and flags. Returns the other end.
+    /// Replaces the call's socket with a new socket pair, keeping its descriptor and flags. Returns the simulator's end.
     pub(super) fn replace_socket(&self) -> io::Result<UnixStream> {
         let flags = self.file_flags();
         let (fd, end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
@@ -86,18 +86,18 @@ impl Caller<'_> {
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| end)
     }
 
-    /// Returns the program's end of the socket that the call is for. Keeping it would hide that the program closes the socket.
+    /// Duplicates the program's descriptor of the call's socket. Drop it soon: while it is open, the program's close(2) goes unnoticed.
     pub(super) fn program_end(&self) -> io::Result<UnixStream> {
         duplicate_file(self.environment.pid, self.call.arguments[0])
     }
 
-    /// Returns whether the socket that the call is for blocks.
+    /// Returns whether the call's socket is in blocking mode.
     pub(super) fn is_blocking(&self) -> bool {
         self.file_flags() & libc::O_NONBLOCK == 0
     }
 
     fn file_flags(&self) -> i32 {
-        file_info(self.environment.pid, self.call.arguments[0] as i32, "flags:", 8) as i32
+        read_fdinfo(self.environment.pid, self.call.arguments[0] as i32, "flags:", 8) as i32
     }
 }
 

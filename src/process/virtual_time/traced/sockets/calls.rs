@@ -1,4 +1,4 @@
-//! The socket calls of a program, with the results and errors that Linux gives.
+//! Emulates the socket system calls of a traced program, with the results and errors of Linux.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -30,9 +30,9 @@ const SOCKET_FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in super::super) enum SocketOutcome {
     Returns(i64),
-    /// The kernel carries the call out, and it waits for at most this many nanoseconds.
+    /// The call is passed through to the kernel, with an optional timeout in nanoseconds.
     Kernel(Option<u64>),
-    /// The thread waits for at most this many nanoseconds, and repeats the call when something has changed.
+    /// The thread blocks and retries the call later, with an optional timeout in nanoseconds.
     Blocks(Option<u64>),
 }
 
@@ -49,12 +49,12 @@ impl SocketTable {
         match number {
             libc::SYS_socket => return self.open(caller),
             libc::SYS_uname => return self.uname(caller),
-            // Its operations open sockets without a system call.
+            // io_uring could open real sockets without a trapped system call.
             libc::SYS_io_uring_setup => return fail(libc::ENOSYS),
             _ => {}
         }
         let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.by_name.get(&name)) else {
-            let is_daemon = number == libc::SYS_connect && is_system_daemon(caller)?;
+            let is_daemon = number == libc::SYS_connect && connects_to_system_daemon(caller)?;
             return if is_daemon { fail(libc::ENOENT) } else { Ok(Kernel(None)) };
         };
         let socket = &mut self.sockets[id];
@@ -76,8 +76,8 @@ impl SocketTable {
                 Some(remote) => caller.write_address(address, length, remote)?,
                 None => return fail(libc::ENOTCONN),
             },
-            (libc::SYS_getsockopt, _) => return socket.read_option(caller),
-            (libc::SYS_setsockopt, _) => socket.set_option(caller)?,
+            (libc::SYS_getsockopt, _) => return socket.getsockopt(caller),
+            (libc::SYS_setsockopt, _) => socket.setsockopt(caller)?,
             (_, SocketRole::Udp) if is_send => return self.send_datagrams(id, caller),
             (_, SocketRole::Udp) => return self.receive_datagrams(id, caller),
             (_, SocketRole::Unconnected | SocketRole::Listening) => {
@@ -92,6 +92,7 @@ impl SocketTable {
         Ok(Returns(0))
     }
 
+    /// Emulates socket(2). An IPv4 TCP or UDP socket is backed by a Unix socket pair; AF_UNIX is left to the kernel.
     fn open(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let [family, kind, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
         let (role, unix_type) = match (family, kind & !SOCKET_FLAGS, protocol) {
@@ -99,7 +100,7 @@ impl SocketTable {
             (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => {
                 (SocketRole::Unconnected, libc::SOCK_STREAM)
             }
-            // Unlike SOCK_DGRAM, this type shows when its other end is closed.
+            // Unlike SOCK_DGRAM, SOCK_SEQPACKET reports POLLHUP when the other end is closed.
             (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
                 (SocketRole::Udp, libc::SOCK_SEQPACKET)
             }
@@ -112,7 +113,7 @@ impl SocketTable {
         Ok(Returns(fd))
     }
 
-    /// Opens a socket in the program. Returns its descriptor there, its id, and the simulator's end.
+    /// Creates a simulated socket. Returns the program's file descriptor, the socket's id, and the simulator's end of the socket pair.
     fn add_socket(
         &mut self,
         caller: &Caller<'_>,
@@ -127,13 +128,14 @@ impl SocketTable {
         Ok((fd.cast_signed(), id, end))
     }
 
-    /// Answers uname(2) with the node's name as the name of the host.
+    /// Emulates uname(2): runs the real call, then overwrites the 65-byte `nodename` field with the node's name.
     fn uname(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         caller.tracee.inject(&caller.call)?;
         let address = caller.call.arguments[0] + std::mem::offset_of!(libc::utsname, nodename) as u64;
         caller.write(address, format!("{:\0<65}", self.node.to_string()).as_bytes()).map(|()| Returns(0))
     }
 
+    /// Emulates bind(2). Port 0 selects the next free ephemeral port.
     fn bind(&mut self, id: SocketId, mut address: SocketAddrV4) -> io::Result<()> {
         if self.sockets[id].local.port() != 0 {
             return fail(libc::EINVAL);
@@ -141,31 +143,31 @@ impl SocketTable {
         if !address.ip().is_unspecified() && !self.is_local(*address.ip()) {
             return fail(libc::EADDRNOTAVAIL);
         }
-        // Closed sockets release their ports.
-        self.read_ends();
+        // First release the ports of sockets that the program has closed.
+        self.drain_simulator_ends();
         if address.port() == 0 {
             for _ in EPHEMERAL_PORTS {
                 address
                     .set_port((EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32) as u16);
                 self.next_port = self.next_port.wrapping_add(1);
-                if !self.is_in_use(id, address)
+                if !self.is_address_in_use(id, address)
                     && self.connections.keys().all(|(local, _)| local.port() != address.port())
                 {
                     break;
                 }
             }
         }
-        if self.is_in_use(id, address) {
+        if self.is_address_in_use(id, address) {
             return fail(libc::EADDRINUSE);
         }
         self.sockets[id].local = address;
         Ok(())
     }
 
-    /// Returns whether another socket keeps this one from binding to an address.
-    fn is_in_use(&self, id: SocketId, address: SocketAddrV4) -> bool {
+    /// Returns whether another socket of the same protocol is bound to `address` (EADDRINUSE), unless both have set SO_REUSEPORT.
+    fn is_address_in_use(&self, id: SocketId, address: SocketAddrV4) -> bool {
         let is_udp = |socket: &Socket| socket.role == SocketRole::Udp;
-        let shares = |socket: &Socket| {
+        let has_reuse_port = |socket: &Socket| {
             socket.option(libc::SOL_SOCKET, libc::SO_REUSEPORT).is_some_and(|value| value != [0; 4])
         };
         let socket = &self.sockets[id];
@@ -173,7 +175,7 @@ impl SocketTable {
         others.any(|other| {
             is_udp(other) == is_udp(socket)
                 && overlap(other.local, address)
-                && !(shares(other) && shares(socket))
+                && !(has_reuse_port(other) && has_reuse_port(socket))
         })
     }
 
@@ -181,7 +183,7 @@ impl SocketTable {
         if self.sockets[id].local.port() == 0 { self.bind(id, UNBOUND) } else { Ok(()) }
     }
 
-    /// Returns the source and the destination of a socket's packets to `remote`.
+    /// Returns the source and destination addresses for packets to `remote`, or ENETUNREACH. Binds the socket if it is unbound.
     pub(super) fn find_route(
         &mut self,
         id: SocketId,
@@ -192,9 +194,9 @@ impl SocketTable {
         }
         self.ensure_bound(id)?;
         let Socket { mut local, role, .. } = self.sockets[id];
-        let is_query = role == SocketRole::Udp && remote.port() == names::DNS_PORT;
+        let is_dns_query = role == SocketRole::Udp && remote.port() == names::DNS_PORT;
         let reaches_node = names::node_at(*remote.ip()).is_some() && !local.ip().is_loopback();
-        if !self.is_local(*remote.ip()) && !reaches_node && !is_query {
+        if !self.is_local(*remote.ip()) && !reaches_node && !is_dns_query {
             return fail(libc::ENETUNREACH);
         }
         if local.ip().is_unspecified() {
@@ -203,6 +205,7 @@ impl SocketTable {
         Ok((local, remote))
     }
 
+    /// Emulates connect(2). UDP only stores the peer. TCP starts a handshake, and a later retry of the call reports the result.
     fn connect(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let socket = &mut self.sockets[id];
         socket.error.take().map_or(Ok(()), fail)?;
@@ -224,6 +227,7 @@ impl SocketTable {
         Ok(Returns(0))
     }
 
+    /// Sends the first TCP segment, and keeps the program's socket unwritable until the connection is established.
     fn begin_handshake(
         &mut self,
         id: SocketId,
@@ -236,10 +240,10 @@ impl SocketTable {
         let end = self.ends.remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
         let mut connection = Connection::open(endpoints, caller.now, &mut self.unrouted);
         (connection.socket, connection.end) = (Some(id), Some(end));
-        // A Unix socket is not writable once a quarter of its buffer is in use.
+        // Pad the send buffer until POLLOUT clears, at a quarter of its size. The connection discards the padding once established.
         let mut program_end = caller.program_end()?;
         while poll_now(&program_end).contains(PollFlags::OUT) {
-            connection.filler += program_end.write(&[0; 1 << 14])?;
+            connection.padding_bytes += program_end.write(&[0; 1 << 14])?;
         }
         self.sockets[id].role = SocketRole::Connecting;
         self.connections.insert(endpoints, connection);
@@ -253,11 +257,12 @@ impl SocketTable {
         Ok(end)
     }
 
+    /// Emulates accept(2) and accept4(2): creates a socket for the oldest connection in the listener's backlog.
     fn accept(&mut self, listener: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let [_, address, length, flags, ..] = caller.call.arguments;
         let flags = if caller.call.number == libc::SYS_accept4 { flags as i32 & SOCKET_FLAGS } else { 0 };
         let Some(Packet { from, to, .. }) = self.sockets[listener].dequeue(caller)? else {
-            // The program has shut the listener down.
+            // The backlog is empty. Wait, unless the program has shut the listener down.
             let is_open = self.ends.get(&listener).is_some_and(|end| !poll_now(end).contains(PollFlags::HUP));
             return if is_open { self.sockets[listener].wait_for_queue(caller) } else { fail(libc::EINVAL) };
         };
@@ -272,7 +277,7 @@ impl SocketTable {
 }
 
 impl Socket {
-    /// Takes the oldest packet from the queue. After the last one the socket is no longer readable.
+    /// Pops the oldest queued packet. If it is the last one, drains the marker bytes that make the program's socket readable.
     pub(super) fn dequeue(&mut self, caller: &Caller<'_>) -> io::Result<Option<Packet>> {
         if self.queue.len() == 1 {
             let mut end = caller.program_end()?;
@@ -281,12 +286,12 @@ impl Socket {
         Ok(self.queue.pop_front())
     }
 
-    /// Returns the outcome of a call that finds the queue empty.
+    /// Handles an empty receive queue: a blocking socket waits up to SO_RCVTIMEO, and a non-blocking one fails with EAGAIN.
     pub(super) fn wait_for_queue(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         if caller.is_blocking() { Ok(Blocks(self.timeout(libc::SO_RCVTIMEO))) } else { fail(libc::EAGAIN) }
     }
 
-    /// Returns the timeout that an option sets, in nanoseconds.
+    /// Returns the `timeval` of the option `name` (SO_RCVTIMEO or SO_SNDTIMEO) in nanoseconds. `None` if it is unset or zero.
     fn timeout(&self, name: i32) -> Option<u64> {
         let ([seconds, micros], _) = self.option(libc::SOL_SOCKET, name)?.as_chunks::<8>() else {
             return None;
@@ -297,12 +302,12 @@ impl Socket {
         (micros > 0).then_some(micros.saturating_mul(1_000))
     }
 
-    /// Stores an option. Only timeouts and SO_REUSEPORT have an effect.
-    fn set_option(&mut self, caller: &Caller<'_>) -> io::Result<()> {
+    /// Emulates setsockopt(2) by storing the value. Only timeouts and SO_REUSEPORT have an effect.
+    fn setsockopt(&mut self, caller: &Caller<'_>) -> io::Result<()> {
         const MAX_OPTION_BYTES: u32 = 256;
         let [_, level, name, value, length, _] = caller.call.arguments;
         let (level, name) = (level as i32, name as i32);
-        // With these options a program would send several datagrams as one.
+        // Reject UDP-level options: UDP_SEGMENT, for example, would pack several datagrams into one write.
         if level == libc::IPPROTO_UDP {
             return fail(libc::ENOPROTOOPT);
         }
@@ -311,7 +316,8 @@ impl Socket {
         Ok(())
     }
 
-    fn read_option(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    /// Emulates getsockopt(2): returns the value that the program has set, or else a default for the simulated socket.
+    fn getsockopt(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let [_, level, name, buffer, length, _] = caller.call.arguments;
         let is_udp = self.role == SocketRole::Udp;
         if let Some(value) = self.option(level as i32, name as i32) {
@@ -332,8 +338,8 @@ impl Socket {
     }
 }
 
-/// Returns whether a Unix socket connects to a service of this machine. Those that resolve names would ask real name servers.
-fn is_system_daemon(caller: &Caller<'_>) -> io::Result<bool> {
+/// Returns whether a connect(2) call targets a Unix socket under /run or /var/run. Daemons there, such as nscd, would query real DNS.
+fn connects_to_system_daemon(caller: &Caller<'_>) -> io::Result<bool> {
     let [_, address, length, ..] = caller.call.arguments;
     let address = caller.read(address, (length as u32 as usize).min(size_of::<libc::sockaddr_un>()))?;
     let path = address.get(size_of::<libc::sa_family_t>()..).unwrap_or_default();

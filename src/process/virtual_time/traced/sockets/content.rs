@@ -1,4 +1,4 @@
-//! Guesses what the data of a packet mean, so that reports can show which values it carries. Programs never see the result.
+//! Decodes packet payloads heuristically, so that reports can show which values they carry. Programs never see the result.
 
 use std::io::Read as _;
 
@@ -8,8 +8,9 @@ use serde_json::{Map, Value as Json};
 /// Maximum length of data that are decoded, in bytes.
 const MAX_DECODED_BYTES: usize = 16 << 10;
 
-/// Maximum depth of binary formats, and the number of brackets at which no JSON begins after which the search ends.
+/// Maximum nesting depth of MessagePack and Protocol Buffers.
 const MAX_DEPTH: u32 = 8;
+/// The search for embedded JSON stops after this many opening brackets that do not start valid JSON.
 const MAX_FALSE_STARTS: u32 = 32;
 
 /// Returns the data if they are readable text of a moderate length.
@@ -33,19 +34,19 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
     if data.is_empty() || data.len() > MAX_DECODED_BYTES {
         return None;
     }
-    embedded_json(data).or_else(|| match as_text(data) {
+    find_embedded_json(data).or_else(|| match as_text(data) {
         Some(text) => words(text),
         None => {
             let mut rest = data;
-            let document = message_pack(&mut rest, 0)
+            let document = parse_message_pack(&mut rest, 0)
                 .filter(|document| rest.is_empty() && (document.is_array() || document.is_object()));
-            document.or_else(|| protobuf(data, 0))
+            document.or_else(|| parse_protobuf(data, 0))
         }
     })
 }
 
 /// Returns the JSON objects and arrays in the data, whatever surrounds them.
-fn embedded_json(mut data: &[u8]) -> Option<Json> {
+fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
     let (mut documents, mut false_starts) = (Vec::new(), 0);
     while false_starts < MAX_FALSE_STARTS
         && let Some(start) = memchr::memchr2(b'{', b'[', data)
@@ -60,7 +61,7 @@ fn embedded_json(mut data: &[u8]) -> Option<Json> {
     if documents.len() > 1 { Some(documents.into()) } else { documents.pop() }
 }
 
-/// Returns the words and numbers of a text, without the headers of HTTP and the lengths of Redis' protocol.
+/// Splits a text into words and numbers, skipping HTTP headers and the length prefixes of Redis' protocol (RESP).
 fn words(text: &str) -> Option<Json> {
     let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
@@ -68,14 +69,14 @@ fn words(text: &str) -> Option<Json> {
     let words = words.filter(|word| !word.is_empty() && !word.starts_with(['*', '$']));
     let words: Vec<Json> =
         words.map(|word| word.parse::<i64>().map_or_else(|_| word.into(), Json::from)).collect();
-    // Numbers get a position of their own, because reports trust only positions that hold nothing but values.
+    // Numbers go into a separate field, because reports use a JSON path only if everything at that path is a workload value.
     let (numbers, others): (Vec<Json>, Vec<Json>) = words.into_iter().partition(Json::is_number);
     (!numbers.is_empty() || !others.is_empty())
         .then(|| serde_json::json!({ "numbers": numbers, "words": others }))
 }
 
 /// Reads one value of MessagePack from the start of `data`. Floats become null, and extensions are not read.
-fn message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
+fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
     let marker = *data.split_off_first().filter(|_| depth < MAX_DEPTH)?;
     let width = match marker {
         0xc4 | 0xcc | 0xd0 | 0xd9 => 1,
@@ -99,13 +100,13 @@ fn message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
         0xa0..=0xbf | 0xc4..=0xc6 | 0xd9..=0xdb => {
             Some(String::from_utf8_lossy(data.split_off(..number as usize)?).into())
         }
-        0x90..=0x9f | 0xdc | 0xdd => (0..number).map(|_| message_pack(data, depth + 1)).collect(),
+        0x90..=0x9f | 0xdc | 0xdd => (0..number).map(|_| parse_message_pack(data, depth + 1)).collect(),
         0x80..=0x8f | 0xde | 0xdf => {
             let mut fields = Map::new();
             for _ in 0..number {
-                let key = message_pack(data, depth + 1)?;
+                let key = parse_message_pack(data, depth + 1)?;
                 let key = key.as_str().map_or_else(|| key.to_string(), str::to_owned);
-                fields.insert(key, message_pack(data, depth + 1)?);
+                fields.insert(key, parse_message_pack(data, depth + 1)?);
             }
             Some(fields.into())
         }
@@ -114,21 +115,21 @@ fn message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
 }
 
 /// Reads a message of Protocol Buffers without its schema: the values of each field, by its number.
-fn protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
+fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     const MAX_FIELD: u64 = 64;
     let mut fields = Map::new();
     while !data.is_empty() {
         let tag =
-            varint(&mut data).filter(|tag| depth < MAX_DEPTH && (1..MAX_FIELD).contains(&(tag >> 3)))?;
+            read_varint(&mut data).filter(|tag| depth < MAX_DEPTH && (1..MAX_FIELD).contains(&(tag >> 3)))?;
         let value = match tag & 7 {
-            0 => varint(&mut data)?.into(),
+            0 => read_varint(&mut data)?.into(),
             1 => u64::from_le_bytes(data.split_off(..8)?.try_into().ok()?).into(),
             5 => u32::from_le_bytes(data.split_off(..4)?.try_into().ok()?).into(),
             2 => {
-                let length = varint(&mut data)? as usize;
+                let length = read_varint(&mut data)? as usize;
                 let mut bytes = data.split_off(..length)?;
-                let nested = as_text(bytes).map(Json::from).or_else(|| protobuf(bytes, depth + 1));
-                nested.unwrap_or_else(|| std::iter::from_fn(|| varint(&mut bytes)).collect())
+                let nested = as_text(bytes).map(Json::from).or_else(|| parse_protobuf(bytes, depth + 1));
+                nested.unwrap_or_else(|| std::iter::from_fn(|| read_varint(&mut bytes)).collect())
             }
             _ => return None,
         };
@@ -137,7 +138,7 @@ fn protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     Some(fields.into())
 }
 
-fn varint(data: &mut &[u8]) -> Option<u64> {
+fn read_varint(data: &mut &[u8]) -> Option<u64> {
     let last = data.iter().take(10).position(|byte| *byte < 0x80)?;
     Some(data.split_off(..=last)?.iter().rev().fold(0, |number, byte| number << 7 | u64::from(byte & 0x7f)))
 }

@@ -12,7 +12,7 @@ use super::{MAX_PAYLOAD, SocketId, SocketOutcome, SocketTable};
 /// Maximum number of datagrams in one call, as on Linux.
 const MAX_BATCH: u32 = 1_024;
 
-/// Where a call has one datagram in memory. An address of 0 means that there is no such part.
+/// The pointers that a send or receive call passes for one datagram. 0 means absent.
 struct DatagramLayout {
     /// The address and the length of each buffer.
     buffers: Vec<[u64; 2]>,
@@ -28,8 +28,8 @@ impl SocketTable {
         let mut result = 0;
         for index in 0..caller.batch_size() {
             let layout = caller.layout(index)?;
-            let named = if layout.peer == 0 { None } else { caller.read_address(layout.peer)? };
-            let Some(remote) = named.or(self.sockets[id].remote) else { return fail(libc::EDESTADDRREQ) };
+            let explicit_peer = if layout.peer == 0 { None } else { caller.read_address(layout.peer)? };
+            let Some(remote) = explicit_peer.or(self.sockets[id].remote) else { return fail(libc::EDESTADDRREQ) };
             let mut data = Vec::new();
             for [address, length] in &layout.buffers {
                 if *length as usize > MAX_PAYLOAD - data.len() {
@@ -95,7 +95,7 @@ impl Caller<'_> {
         }
     }
 
-    /// Returns where the datagram with this index is.
+    /// Decodes the call's pointers for one datagram. `index` is its position in a sendmmsg(2) or recvmmsg(2) batch, and otherwise 0.
     fn layout(&self, index: u64) -> io::Result<DatagramLayout> {
         let (memory, [_, address, length, _, peer, peer_length]) =
             (&self.environment.memory, self.call.arguments);
@@ -117,7 +117,7 @@ impl Caller<'_> {
         }
     }
 
-    /// Reports the length of a datagram. Returns the result of the call, if this datagram is its last.
+    /// Returns the call's result so far: `length`, or for a batch call the number of datagrams, after storing `length` in `msg_len`.
     fn report_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
         if !self.is_batch() {
             return Ok(length as i64);

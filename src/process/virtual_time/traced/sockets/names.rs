@@ -1,4 +1,4 @@
-//! The addresses of nodes, and a name server that knows nothing else (RFC 1035).
+//! The IP addresses of nodes, and a minimal DNS server (RFC 1035) that resolves only node names.
 
 use std::net::Ipv4Addr;
 
@@ -18,18 +18,18 @@ pub(super) fn node_at(address: Ipv4Addr) -> Option<NodeId> {
     Some(NodeId(u16::from_be_bytes([high, low]).into()))
 }
 
-/// Returns the response to a query. The name of a node is found in every domain. `None` if the query is malformed.
+/// Answers a DNS query by its first label, so `n3` and `n3.example.com` both resolve to n3. `None` if the query is malformed.
 pub(super) fn answer(query: &[u8]) -> Option<Vec<u8>> {
     const HEADER_BYTES: usize = 12;
     const TYPE_A: [u8; 2] = [0, 1];
-    const NO_SUCH_NAME: u8 = 3;
+    const NXDOMAIN: u8 = 3;
     let name = query.get(HEADER_BYTES..)?;
     let name_length = name.iter().position(|byte| *byte == 0)? + 1;
     let question = name.get(..name_length + 4)?;
     let first_label = str::from_utf8(name.get(1..=usize::from(name[0]))?).ok()?;
     let node = first_label.to_ascii_lowercase().parse::<NodeId>().ok();
     let address = node.filter(|_| question[name_length..].starts_with(&TYPE_A)).map(address_of);
-    let code = if node.is_some() { 0 } else { NO_SUCH_NAME };
+    let code = if node.is_some() { 0 } else { NXDOMAIN };
     // The id; flags of an authoritative response; the numbers of questions, answers and other records.
     let mut response =
         vec![query[0], query[1], 0x85, 0x80 | code, 0, 1, 0, address.is_some().into(), 0, 0, 0, 0];

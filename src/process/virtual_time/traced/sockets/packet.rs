@@ -15,7 +15,7 @@ pub(super) struct Packet {
     pub(super) kind: PacketType,
     pub(super) from: SocketAddrV4,
     pub(super) to: SocketAddrV4,
-    /// The number of this segment, and that of the next one that its sender expects.
+    /// Sequence and acknowledgement numbers as in TCP, except that they count segments, not bytes.
     pub(super) seq: u64,
     pub(super) ack: u64,
     pub(super) data: Vec<u8>,
@@ -60,7 +60,7 @@ struct PacketBody {
     text: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     base64: Option<String>,
-    /// Addresses and numbers. They are one text, so that no number is mistaken for a value.
+    /// Addresses, `seq` and `ack`, in one string so that reports do not mistake these numbers for workload values.
     packet_header: String,
 }
 
@@ -69,7 +69,7 @@ impl Packet {
         Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
     }
 
-    /// Returns the reply of a node that has no connection for this packet.
+    /// Builds an empty reply that acknowledges this packet, for use when no connection exists.
     pub(super) fn reply(&self, kind: PacketType) -> Packet {
         Packet { kind, from: self.to, to: self.from, seq: 0, ack: self.seq + 1, data: Vec::new() }
     }

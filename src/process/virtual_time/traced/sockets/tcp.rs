@@ -16,12 +16,11 @@ use super::{Endpoints, MAX_PAYLOAD, SocketId, poll_now};
 
 const SECOND: u64 = 1_000_000_000;
 
-/// Time until the first retransmission, in nanoseconds. It doubles up to the maximum, which is short, so that connections recover while a
-/// cluster settles.
+/// Initial retransmission timeout, in nanoseconds. Exponential backoff has a low cap, so that connections recover while a cluster settles.
 const FIRST_TIMEOUT: u64 = SECOND * 2 / 5;
 const MAX_TIMEOUT: u64 = 8 * FIRST_TIMEOUT;
 
-/// Time without an answer after which a handshake fails, and an established connection, as on Linux. In nanoseconds.
+/// Nanoseconds without a reply until a handshake or an established connection fails with ETIMEDOUT, as on Linux.
 const CONNECT_TIMEOUT: u64 = 127 * SECOND;
 const DATA_TIMEOUT: u64 = 925 * SECOND;
 
@@ -35,8 +34,8 @@ pub(super) struct Connection {
     /// The program's socket, and the simulator's end of it. `None` until the program accepts the connection.
     pub(super) socket: Option<SocketId>,
     pub(super) end: Option<UnixStream>,
-    /// Number of bytes that keep the program's socket from being writable until the connection is established.
-    pub(super) filler: usize,
+    /// Padding bytes still to discard. They were written to the program's socket to keep it unwritable during the handshake.
+    pub(super) padding_bytes: usize,
     pub(super) is_established: bool,
     pub(super) has_ended: bool,
     pub(super) error: Option<i32>,
@@ -46,37 +45,37 @@ pub(super) struct Connection {
     has_sent_close: bool,
     pub(super) retransmit_at: Option<u64>,
     timeout: u64,
-    /// Time that has passed in timeouts since the last packet of the peer.
-    silence: u64,
+    /// Sum of the retransmission timeouts that have expired since the peer's last packet, in nanoseconds.
+    unanswered_nanos: u64,
 
-    /// The number of the next segment for the program, and the segments from there on that have arrived.
-    expected: u64,
+    /// Sequence number of the next segment to deliver to the program. `received` is the reorder buffer, by sequence number.
+    expected_seq: u64,
     received: BTreeMap<u64, Packet>,
     has_received_close: bool,
-    owes_ack: bool,
+    is_ack_pending: bool,
 }
 
 impl Connection {
-    /// Begins a handshake.
+    /// Active open: creates a connection and sends `Open` (SYN).
     pub(super) fn open(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
         let mut connection = Connection::new(endpoints, 0);
         connection.send(PacketType::Open, Vec::new(), now, network);
         connection
     }
 
-    /// Answers a handshake.
+    /// Passive open: creates a connection and sends `Accept` (SYN-ACK).
     pub(super) fn answer(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
         let mut connection = Connection::new(endpoints, 1);
         connection.send(PacketType::Accept, Vec::new(), now, network);
         connection
     }
 
-    fn new(endpoints: Endpoints, expected: u64) -> Connection {
+    fn new(endpoints: Endpoints, expected_seq: u64) -> Connection {
         Connection {
             endpoints,
             socket: None,
             end: None,
-            filler: 0,
+            padding_bytes: 0,
             is_established: false,
             has_ended: false,
             error: None,
@@ -85,24 +84,24 @@ impl Connection {
             has_sent_close: false,
             retransmit_at: None,
             timeout: FIRST_TIMEOUT,
-            silence: 0,
-            expected,
+            unanswered_nanos: 0,
+            expected_seq,
             received: BTreeMap::new(),
             has_received_close: false,
-            owes_ack: false,
+            is_ack_pending: false,
         }
     }
 
     /// Handles a packet of the peer.
     pub(super) fn receive(&mut self, packet: Packet, now: u64, network: &mut VecDeque<Packet>) {
-        self.silence = 0;
+        self.unanswered_nanos = 0;
         if packet.kind == PacketType::Reset {
             let error = if self.is_established { ECONNRESET } else { ECONNREFUSED };
             (self.has_ended, self.error) = (true, (!self.has_received_close).then_some(error));
             return;
         }
         if self.unacked.front().is_some_and(|first| first.seq < packet.ack)
-            && (self.expected > 0 || packet.kind == PacketType::Accept)
+            && (self.expected_seq > 0 || packet.kind == PacketType::Accept)
         {
             self.unacked.retain(|segment| segment.seq >= packet.ack);
             self.is_established = true;
@@ -113,8 +112,8 @@ impl Connection {
             self.restart_timer(now);
         }
         if packet.kind != PacketType::Ack {
-            self.owes_ack = true;
-            if packet.seq >= self.expected {
+            self.is_ack_pending = true;
+            if packet.seq >= self.expected_seq {
                 self.received.entry(packet.seq).or_insert(packet);
             }
         }
@@ -135,7 +134,7 @@ impl Connection {
             self.has_ended |= events.contains(PollFlags::HUP) && !has_more_to_send;
             self.end = Some(end);
         }
-        if std::mem::take(&mut self.owes_ack) {
+        if std::mem::take(&mut self.is_ack_pending) {
             network.push_back(self.packet(PacketType::Ack, Vec::new()));
         }
         if !self.has_ended && self.retransmit_at.is_some_and(|deadline| deadline <= now) {
@@ -147,7 +146,7 @@ impl Connection {
     /// Passes the segments that are next in order to the program, as far as its socket has room. Returns whether it passed any data.
     fn deliver(&mut self, mut end: &UnixStream, network: &mut VecDeque<Packet>) -> bool {
         let mut has_delivered = false;
-        while let Some(segment) = self.received.get_mut(&self.expected) {
+        while let Some(segment) = self.received.get_mut(&self.expected_seq) {
             if segment.kind == PacketType::Close {
                 self.has_received_close = true;
                 _ = end.shutdown(Shutdown::Write);
@@ -155,7 +154,7 @@ impl Connection {
                 match end.write(&segment.data) {
                     Ok(count) => _ = segment.data.drain(..count),
                     Err(error) if error.kind() == ErrorKind::WouldBlock => break,
-                    // The program has closed its socket. What it has sent before still arrives, and only then the reset.
+                    // The program has closed its socket. Send the reset only after all its data is acknowledged.
                     Err(_) => {
                         if self.has_sent_close && self.unacked.is_empty() {
                             self.reset(network);
@@ -166,8 +165,8 @@ impl Connection {
             }
             has_delivered = true;
             if segment.data.is_empty() {
-                self.received.remove(&self.expected);
-                (self.expected, self.owes_ack) = (self.expected + 1, true);
+                self.received.remove(&self.expected_seq);
+                (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
             }
         }
         has_delivered
@@ -183,9 +182,9 @@ impl Connection {
                     self.has_sent_close = true;
                     self.send(PacketType::Close, Vec::new(), now, network);
                 }
-                Ok(count) if count <= self.filler => self.filler -= count,
+                Ok(count) if count <= self.padding_bytes => self.padding_bytes -= count,
                 Ok(count) => {
-                    let data = buffer[std::mem::take(&mut self.filler)..count].to_vec();
+                    let data = buffer[std::mem::take(&mut self.padding_bytes)..count].to_vec();
                     self.send(PacketType::Data, data, now, network);
                 }
             }
@@ -201,8 +200,8 @@ impl Connection {
 
     /// Sends the oldest unacknowledged segment again, or gives the connection up.
     fn retransmit(&mut self, now: u64, network: &mut VecDeque<Packet>) {
-        self.silence += self.timeout;
-        if self.silence >= if self.is_established { DATA_TIMEOUT } else { CONNECT_TIMEOUT } {
+        self.unanswered_nanos += self.timeout;
+        if self.unanswered_nanos >= if self.is_established { DATA_TIMEOUT } else { CONNECT_TIMEOUT } {
             (self.has_ended, self.error) = (true, Some(ETIMEDOUT));
             return;
         }
@@ -219,13 +218,13 @@ impl Connection {
     /// Aborts the connection.
     pub(super) fn reset(&mut self, network: &mut VecDeque<Packet>) {
         network.push_back(self.packet(PacketType::Reset, Vec::new()));
-        (self.has_ended, self.owes_ack) = (true, false);
+        (self.has_ended, self.is_ack_pending) = (true, false);
     }
 
     /// Sends the next segment.
     fn send(&mut self, kind: PacketType, data: Vec<u8>, now: u64, network: &mut VecDeque<Packet>) {
         let segment = self.packet(kind, data);
-        (self.next_seq, self.owes_ack) = (self.next_seq + 1, false);
+        (self.next_seq, self.is_ack_pending) = (self.next_seq + 1, false);
         self.retransmit_at.get_or_insert(now + self.timeout);
         self.unacked.push_back(segment.clone());
         network.push_back(segment);
@@ -233,6 +232,6 @@ impl Connection {
 
     fn packet(&self, kind: PacketType, data: Vec<u8>) -> Packet {
         let (from, to) = self.endpoints;
-        Packet { kind, from, to, seq: self.next_seq, ack: self.expected, data }
+        Packet { kind, from, to, seq: self.next_seq, ack: self.expected_seq, data }
     }
 }

@@ -36,7 +36,7 @@ impl Ptracer {
 
     /// Carries out a call with a timeout of zero. It counts as a poll if it finds nothing.
     pub(super) fn poll_without_waiting(&mut self, id: ThreadId, call: Syscall) -> Action {
-        // The interrupt makes the call stop at its end. It cannot have blocked, so a restart means that it has found nothing.
+        // A deadline of 0 marks the call as a poll: `attempt` then treats an interrupted call as an empty result.
         let pending = PendingCall { call, deadline: Some(0), transferred: 0, has_waited: false };
         self.scheduler.thread(id).pending = Some(pending);
         Action::Attempt
@@ -89,7 +89,7 @@ impl Ptracer {
         Action::Continue
     }
 
-    /// Ends the pending call of a thread. `result` is that of its last attempt.
+    /// Clears a thread's pending call. After a transfer in parts, restores the arguments and adds the earlier bytes to `result`.
     pub(super) fn end_call(&mut self, id: ThreadId, result: i64) {
         let thread = self.scheduler.thread(id);
         thread.stops_at_call = false;
@@ -122,7 +122,7 @@ impl Ptracer {
         Action::Return(pending.call.time_out(&self.environment(id).memory))
     }
 
-    /// Writes the rest of a timeout in virtual time, for the calls that report it.
+    /// Writes the remaining virtual time to the program, for calls that report it, such as nanosleep(2) and select(2).
     fn write_remaining_time(&mut self, id: ThreadId, pending: &PendingCall) {
         if let (Some((address, unit)), Some(deadline)) = (pending.call.remainder_address(), pending.deadline)
         {

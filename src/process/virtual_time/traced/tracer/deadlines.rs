@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use super::super::alarms::{Expiry, KernelTimer};
 use super::super::calls::Syscall;
-use super::super::environment::file_info;
+use super::super::environment::read_fdinfo;
 use super::super::scheduler::{Action, WaitKind};
 use super::super::sockets::SocketTable;
 use super::Ptracer;
 
-/// Time within which the kernel expires a timer that is due at once.
+/// Real time to wait for the kernel to fire a timerfd that was set to 1 ns.
 const KERNEL_TIMER_DELAY: Duration = Duration::from_millis(1);
 
 impl Ptracer {
@@ -19,8 +19,8 @@ impl Ptracer {
         self.processes.values_mut().for_each(|process| process.advance_to(now));
     }
 
-    /// Resets virtual time to 0 without setting the clocks back. They move on to a round time first, because a start does not always read the
-    /// clock equally often: it may fill a cache on disk, for example.
+    /// Resets virtual time to 0 without setting the program's clocks back. First rounds them up to a multiple of 100 ms, because the number of
+    /// clock reads during startup varies, for example with a cold disk cache.
     pub(in super::super) fn restart_time(&mut self) {
         const ROUND_TIME: u64 = 100_000_000;
         self.advance_to((self.scheduler.now + 1).next_multiple_of(ROUND_TIME));
@@ -36,7 +36,7 @@ impl Ptracer {
         wait.into_iter().chain(retransmission).chain(self.first_alarm().map(|(deadline, ..)| deadline)).min()
     }
 
-    /// Returns the deadline of the next timer, the number and id of its process, and the timer.
+    /// Returns the earliest timer of all processes as `(deadline, process number, pid, timer)`. The number breaks ties deterministically.
     fn first_alarm(&self) -> Option<(u64, u64, i32, KernelTimer)> {
         let alarms = self.processes.values().filter_map(|process| {
             let (deadline, timer) = process.alarms.first_deadline()?;
@@ -51,12 +51,13 @@ impl Ptracer {
         match (self.first_alarm(), self.scheduler.first_deadline()) {
             (Some((deadline, _, pid, timer)), _) if deadline == due => self.fire(pid, timer),
             (_, Some((deadline, id))) if deadline == due => self.scheduler.wake(id, Action::TimeOut),
-            // A retransmission, which is sent when the node is idle.
+            // A TCP retransmission is due. `SocketTable::exchange` sends it once the node is idle.
             _ => {}
         }
         true
     }
 
+    /// Expires a timer, and injects the system call that queues its signal or makes its timerfd readable.
     fn fire(&mut self, pid: i32, timer: KernelTimer) {
         let Some(process) = self.processes.get_mut(&pid) else { return };
         let expiry = process.alarms.expire(timer);
@@ -72,7 +73,7 @@ impl Ptracer {
                 self.may_have_signals = true;
             }
             Expiry::File(fd) => {
-                let ticks = (file_info(pid, fd, "ticks:", 10) + 1).to_le_bytes();
+                let ticks = (read_fdinfo(pid, fd, "ticks:", 10) + 1).to_le_bytes();
                 if self.inject(id, &ticks, &|ticks| Syscall::expire_timerfd(fd, ticks)).is_err() {
                     // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call. Let the timer expire in real time instead.
                     let one_nanosecond = [0, 0, 0, 1].map(u64::to_le_bytes).concat();

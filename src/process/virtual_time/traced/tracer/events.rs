@@ -13,8 +13,8 @@ use super::Ptracer;
 use crate::process::process_tree::cpu_time;
 use crate::process::virtual_time::caveat::Caveat;
 
-/// CPU time without a system call after which other threads get a turn, because the thread may be spinning until they act. Once that has
-/// happened, the second limit applies.
+/// CPU time without a system call after which a thread is preempted, because it may be spinning on another thread. After the first preemption,
+/// `LATER_TIME_SLICE` applies.
 const FIRST_TIME_SLICE: Duration = Duration::from_secs(2);
 const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
 
@@ -77,7 +77,7 @@ impl Ptracer {
             TraceStop::Exited(_) if is_exiting => {
                 self.scheduler.remove(id);
                 self.wake_changed_futexes();
-                // A main thread that wanted to end before the others does so now.
+                // If only the main thread remains and its exit was deferred, let it exit now.
                 if let [last] = self.scheduler.select(&|thread| thread.pid == pid)[..]
                     && self.scheduler.thread(last).wait == Some((WaitKind::Process(pid), None))
                 {
@@ -131,7 +131,7 @@ impl Ptracer {
         }
         let used = cpu_time(thread.tracee.0);
         let slice =
-            if self.caveats.0.contains(&Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
+            if self.caveats.contains(&Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
         if used.saturating_sub(*self.computing_since.get_or_insert(used)) < slice {
             return Action::Continue;
         }
@@ -143,7 +143,7 @@ impl Ptracer {
 
     /// Wakes the oldest waiting thread for which a signal is pending.
     pub(super) fn wake_signalled(&mut self) {
-        // A thread that waits for signals comes before those that merely do not block them.
+        // A thread in sigtimedwait(2) has priority over threads that merely have the signal unblocked.
         if self.scheduler.queue_retry(|call| call.number == SYS_rt_sigtimedwait) {
             return;
         }

@@ -22,7 +22,7 @@ impl Ptracer {
         if self.is_fork_point(&call) {
             return Action::Switch;
         }
-        let action = self.decide(id, call);
+        let action = self.dispatch_call(id, call);
         if !matches!(action, Action::Return(_) | Action::Attempt) {
             return action;
         }
@@ -34,7 +34,8 @@ impl Ptracer {
         }
     }
 
-    fn decide(&mut self, id: ThreadId, mut call: Syscall) -> Action {
+    /// Emulates a trapped system call, suspends the thread, or passes the call to the kernel. Returns the thread's next action.
+    fn dispatch_call(&mut self, id: ThreadId, mut call: Syscall) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pid, is_retry) = (thread.tracee, thread.pid, thread.pending.is_some());
         if let Some((futex, operation)) = FutexOp::decode(pid, &call) {
@@ -72,7 +73,7 @@ impl Ptracer {
                 tracee.set_result(0);
                 self.count_poll(id)
             }
-            // The kernel would report the end of a main thread only with that of the last thread.
+            // Defer the main thread's exit: waitpid(2) would not report it until all other threads have exited.
             libc::SYS_exit
                 if tracee.0 == pid && self.scheduler.select(&|thread| thread.pid == pid).len() > 1 =>
             {
@@ -92,7 +93,7 @@ impl Ptracer {
                 }
                 Action::Continue
             }
-            _ => self.ask_environment(id, &call),
+            _ => self.emulate_environment_call(id, &call),
         }
     }
 
@@ -124,19 +125,19 @@ impl Ptracer {
     }
 
     /// Answers a call that concerns the time, timers or random numbers.
-    fn ask_environment(&mut self, id: ThreadId, call: &Syscall) -> Action {
+    fn emulate_environment_call(&mut self, id: ThreadId, call: &Syscall) -> Action {
         let tracee = self.scheduler.thread(id).tracee;
         let environment = self.environment(id);
         match environment.emulate_alarm(call) {
             Some(AlarmResult::Returns(result)) => return Action::Return(result),
-            Some(AlarmResult::Disarms) => {
+            Some(AlarmResult::DisarmTimerfd) => {
                 return result_of(self.inject(id, &[0; 32], &|zeros| call.to_disarm(zeros)));
             }
             None => {}
         }
         let Some(result) = environment.emulate(call) else { return Action::Continue };
-        // A thread that waits for the clock in a loop sleeps until the node has caught up with it.
-        let Some(deadline) = environment.clock.lead() else { return Action::Return(result) };
+        // A thread that spins on the clock sleeps until the node's time has caught up with the process's clock.
+        let Some(deadline) = environment.clock.throttle_deadline() else { return Action::Return(result) };
         tracee.set_result(result);
         self.scheduler.wait(id, WaitKind::Throttled, Some(deadline))
     }
@@ -152,7 +153,7 @@ impl Ptracer {
         None
     }
 
-    /// Counts a call that looked for work without waiting, and lets other threads or virtual time go on.
+    /// Records an unsuccessful poll. The thread yields or, after too many polls, sleeps so that virtual time advances.
     pub(super) fn count_poll(&mut self, id: ThreadId) -> Action {
         match self.scheduler.thread(id).polls.count_poll() {
             true => self.scheduler.wait(id, WaitKind::Throttled, Some(self.scheduler.now + FORCED_SLEEP)),
@@ -186,7 +187,7 @@ impl Ptracer {
                 self.wake_futex(futex, wake, MATCH_ANY) + self.wake_futex(other, wake_other, MATCH_ANY)
             }
         };
-        // Other processes may have the same word at another address.
+        // Other processes may have mapped the same shared futex at a different address.
         if futex.is_shared && self.processes.len() > 1 {
             self.wake_changed_futexes();
         }
@@ -212,18 +213,18 @@ impl Ptracer {
         let environment = &self.processes[&self.root];
         let depends_on_seed = environment.draws_random(call) && !environment.is_same_for_all_seeds(call);
         let may_wait = call.reads_input() || call.only_sleeps() || call.number == libc::SYS_sched_yield;
-        let is_last = call.prevents_fork() || may_wait || (point.seeds_differ && depends_on_seed);
-        point.is_reached = is_last && !std::mem::take(&mut point.skips_first);
+        let must_stop = call.prevents_fork() || may_wait || (point.seeds_differ && depends_on_seed);
+        point.is_reached = must_stop && !std::mem::take(&mut point.skips_first);
         point.is_reached
     }
 }
 
-/// Returns the action with which a system call fails.
+/// Returns the action that fails a system call with `errno`.
 pub(super) fn failure(errno: i32) -> Action {
     Action::Return((-errno).into())
 }
 
-/// Returns the action with which a system call has this result.
+/// Converts a result to the action that returns its value, or its negated errno, from a system call.
 pub(super) fn result_of(result: std::io::Result<i64>) -> Action {
     result.map_or_else(|error| failure(error.raw_os_error().unwrap_or(EFAULT)), Action::Return)
 }
