@@ -102,7 +102,7 @@ impl Workload for Broadcast {
         }
     }
 
-    /// Equals the default, but compares no names: `explore` calls this for each operation of each run.
+    /// Faster than the default, which compares type names: `explore` calls this for every operation of every run.
     fn answers(request: &Request, response: &Response) -> bool {
         match request {
             Request::Broadcast { .. } => matches!(response, Response::BroadcastOk),

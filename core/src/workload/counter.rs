@@ -101,7 +101,7 @@ pub enum Response {
     },
 }
 
-/// The part of the counter that one node counts until it loses its disk. After that the node starts a new slot.
+/// One node's share of the counter. A node that loses its disk starts a new slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Slot {
     /// The node.
@@ -110,8 +110,7 @@ pub struct Slot {
     pub nonce: u64,
 }
 
-/// An event of a node. The extent of a slot is the sum of the absolute values of all numbers added in the slot, so the extent only
-/// grows.
+/// An event of a node. A slot's `extent` is the sum of `|delta|` over its adds. It only grows, so it serves as a version number.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Event {
@@ -124,7 +123,7 @@ pub enum Event {
         /// Sum of the absolute values of all numbers added in the slot, including this one.
         extent: u64,
     },
-    /// The node knows the first adds of a slot: those whose absolute values sum up to `extent`.
+    /// The node has learned all adds of a slot up to `extent`.
     Learned {
         /// The slot.
         slot: Slot,

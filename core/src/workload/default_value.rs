@@ -1,5 +1,4 @@
-//! Recognizes default values, which nodes return for something that was never written if their language has no null, or if their
-//! map type has a default.
+//! Recognizes zero values such as 0 and "", which nodes may return instead of null for a key that was never written.
 
 use crate::base::value::Value;
 

@@ -52,43 +52,45 @@ pub enum Event {
 #[derive(Clone, Debug)]
 pub struct PropagationLog {
     nodes: u32,
-    /// For each of the [`SHARES`], how many nodes that is.
+    /// The percentages in [`SHARES`], converted to node counts.
     thresholds: [u32; SHARES.len()],
     members: Members,
     uptimes: Uptimes,
     values: IndexMap<Value, Track, BuildWordHasher>,
-    /// For each small integer, one more than its index in `values`, or 0 if it has to be looked up there. Most values are found here.
+    /// Cache that avoids hashing small integers: entry `n` is the index of the value `n` in `values` plus 1, or 0 if not cached.
     small_int_index: Vec<u32>,
     regions: Option<Box<RegionLog>>,
     /// Nodes that go down and never return. Values need not reach them.
     dead: Option<Box<NodeSet>>,
     basis: Basis,
-    /// Only for nodes that emit no events: when a message or a read first showed each value at each node. The value is given by its index.
+    /// First sightings in messages or reads, as `(time, node, index into values)`. Used only if nodes emit no events.
     observed: Vec<(Time, NodeId, usize)>,
-    /// For each value (by index) whose first sign at some node was a read: the time of the earliest such read.
+    /// Maps an index into `values` to the earliest time at which a read showed the value at a node before any message did.
     revealed_by_read: IndexMap<usize, Time, BuildWordHasher>,
+    /// Time of the last delivery that was not redundant, and the number of messages that nodes had sent by then.
     last_update: Option<(Time, u64)>,
     /// Number of deliveries to nodes that had the value already.
     pub redundant: u64,
     /// Number of first deliveries of a value to a node in a repair, an exchange in which nodes send each other missing values.
     pub repaired: u64,
-    /// Number of first deliveries for each number of hops.
+    /// Histogram of first deliveries, indexed by hop count.
     pub hops: Vec<u64>,
 }
 
 /// How one value spread.
 #[derive(Clone, Debug)]
 pub struct Track {
-    first: (NodeId, Time),
-    second: Option<Time>,
-    /// One bit for each of the first 64 nodes: whether the node has ever had the value.
+    origin: NodeId,
+    first_arrival: Time,
+    second_arrival: Option<Time>,
+    /// Bit set of the nodes 0 to 63 that have ever had the value.
     holders: u64,
-    /// The same for all other nodes.
+    /// Continues the bit set `holders` from node 64, with 64 nodes per word.
     more_holders: Vec<u64>,
     arrivals: Arrivals,
     /// When the value had reached each of the [`SHARES`] of the nodes.
     reached_at: [Option<Time>; SHARES.len()],
-    /// Number of shares that the value has reached.
+    /// Number of entries of `reached_at` that are set.
     shares_reached: usize,
 }
 
@@ -106,9 +108,9 @@ impl EventCollector<Event> for PropagationLog {
     }
 
     #[inline]
-    fn see_among(&mut self, time: Time, node: NodeId, event: &Event, sent: u64) {
+    fn see_among(&mut self, time: Time, node: NodeId, event: &Event, messages_sent: u64) {
         if !matches!(event, Event::Redundant { .. }) {
-            self.last_update = Some((time, sent));
+            self.last_update = Some((time, messages_sent));
         }
         self.see(time, node, event);
     }
@@ -118,7 +120,7 @@ impl EventCollector<Event> for PropagationLog {
     }
 
     fn leave_out(&mut self, dead: &NodeSet) {
-        // Several faults can name the same node, or one that is absent.
+        // Recount instead of subtracting: several faults can name the same node, or a node that is not a member.
         self.nodes = self.members.clone().without(dead).present();
         self.thresholds = share_thresholds(self.nodes);
         self.dead = Some(Box::new(dead.clone()));
@@ -164,7 +166,7 @@ impl PropagationLog {
         }
     }
 
-    /// Records that a node got a value, over this many hops if that is known.
+    /// Records a delivery, unless `node` already had the value. `hops` is `None` for a delivery by repair.
     pub fn deliver(&mut self, time: Time, node: NodeId, value: &Value, hops: Option<u32>) {
         if !self.record_arrival(time, node, value) {
             return;
@@ -179,13 +181,14 @@ impl PropagationLog {
         }
     }
 
-    /// Returns the index of a value in `values`. Adds the value if it is new.
+    /// Returns the index of `value` in `values`, inserting it if it is new. Caches the index if the value is a small integer.
     #[inline(never)]
     fn find_or_insert(&mut self, time: Time, node: NodeId, value: &Value) -> usize {
         let index = self.values.get_index_of(value).unwrap_or_else(|| {
             let track = Track {
-                first: (node, time),
-                second: None,
+                origin: node,
+                first_arrival: time,
+                second_arrival: None,
                 holders: 0,
                 more_holders: vec![0; (self.members.count().div_ceil(64) as usize).saturating_sub(1)],
                 arrivals: Arrivals::from(time),
@@ -220,10 +223,10 @@ impl PropagationLog {
         }
         track.arrivals.reach(time, self.uptimes.of(node));
         if let Some(regions) = &mut self.regions {
-            regions.record_arrival(index, node, time.since(track.first.1));
+            regions.record_arrival(index, node, time.since(track.first_arrival));
         }
-        if track.first.0 != node && track.second.is_none() {
-            track.second = Some(time);
+        if track.origin != node && track.second_arrival.is_none() {
+            track.second_arrival = Some(time);
         }
         while self
             .thresholds
@@ -251,11 +254,11 @@ impl PropagationLog {
         }
     }
 
-    /// Returns this log with the values marked that a read revealed. `reads` has the completion time and the node of each read.
+    /// Returns this log with `revealed_by_read` filled in. `reads` yields the completion time and the node of each read.
     ///
     /// A read proves that a node has a value, but not since when: the node may have had it long before. So the spreading time of a value
     /// is not known if a read was the first to show it at some node.
-    pub(crate) fn with_reads(&self, reads: impl Iterator<Item = (Time, NodeId)>) -> Cow<'_, PropagationLog> {
+    pub(crate) fn mark_revealed_by_reads(&self, reads: impl Iterator<Item = (Time, NodeId)>) -> Cow<'_, PropagationLog> {
         if self.observed.is_empty() {
             return Cow::Borrowed(self);
         }
@@ -268,7 +271,7 @@ impl PropagationLog {
         Cow::Owned(log)
     }
 
-    /// Returns `span`, or [`UNKNOWN`] if by `end` a read had been the first sign of the value at some node.
+    /// Returns `span`, or [`UNKNOWN`] if, by `end`, an arrival of the value at `index` was seen only in a read, which gives no exact time.
     fn span_or_unknown(&self, index: usize, end: Time, span: Span) -> Span {
         if self.revealed_by_read.get(&index).is_some_and(|read_at| *read_at <= end) { UNKNOWN } else { span }
     }
@@ -280,7 +283,7 @@ impl PropagationLog {
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
-    /// Returns whether a read was the first to show the value at some node.
+    /// Returns whether a read showed the value at some node before any message did, so that its arrival time is unknown.
     fn is_revealed_by_read(&self, value: &Value) -> bool {
         !self.revealed_by_read.is_empty()
             && self.values.get_index_of(value).is_some_and(|index| self.revealed_by_read.contains_key(&index))
@@ -322,10 +325,11 @@ impl PropagationLog {
         times
     }
 
+    /// Returns each value's time to reach `SHARES[share]` percent of the nodes, or `None` if it never did.
     fn unsorted_times_to(&self, share: usize) -> Vec<Option<Span>> {
         let latency = |(index, track): (usize, &Track)| {
             let end = track.reached_at[share]?;
-            Some(self.span_or_unknown(index, end, end.since(track.first.1)))
+            Some(self.span_or_unknown(index, end, end.since(track.first_arrival)))
         };
         self.values.values().enumerate().map(latency).collect()
     }
@@ -365,7 +369,7 @@ impl PropagationLog {
     }
 }
 
-/// Returns how many nodes each of the [`SHARES`] is.
+/// Converts the percentages in [`SHARES`] to node counts, rounding up.
 fn share_thresholds(nodes: u32) -> [u32; SHARES.len()] {
     SHARES.map(|share| (u64::from(nodes) * u64::from(share)).div_ceil(100) as u32)
 }
@@ -378,13 +382,13 @@ pub struct ShareLatency {
     pub max: Option<Span>,
 }
 
-/// Maximum number of hops that is counted separately. Longer paths are counted under this number.
+/// Last bucket of the hop histogram. It also counts all longer paths.
 const MAX_COUNTED_HOPS: u32 = 1_000_000;
 
 impl Track {
     /// Returns which node had the value first, and when a second node got it.
     pub fn first_two(&self) -> FirstTwo {
-        FirstTwo { first: self.first, second: self.second }
+        FirstTwo { first: (self.origin, self.first_arrival), second: self.second_arrival }
     }
 
     /// Returns whether the node has ever had the value.

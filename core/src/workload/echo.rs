@@ -143,7 +143,6 @@ impl Workload for Echo {
     }
 }
 
-/// A request with its response.
 struct EchoExchange<'a> {
     entry: &'a EntryOf<Echo>,
     sent: &'a Value,

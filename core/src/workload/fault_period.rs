@@ -40,7 +40,7 @@ pub trait CutLinks: Send + Sync {
     fn cuts(&self, from: NodeId, to: NodeId) -> bool;
 }
 
-/// The faults of a run. They are listed only for judges that ask for them.
+/// The faults of a run, listed on demand.
 pub trait FaultLog: fmt::Debug + Send + Sync {
     /// Returns all faults, in the order of the schedule.
     fn periods(&self) -> Vec<FaultPeriod>;

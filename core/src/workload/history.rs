@@ -9,8 +9,8 @@ use crate::node::{Interface, Rejection};
 pub struct Operation<Q> {
     /// When the client sends the request.
     pub at: Time,
-    /// The client that sends the request. If clients have [state](super::Workload::memory), it may be the permanent replacement of an
-    /// earlier client. Its number is then greater by a multiple of the number of workers.
+    /// The client that sends the request. If clients have [state](super::Workload::memory), a client may be replaced permanently. The
+    /// replacement's id is the original id plus a multiple of the number of workers.
     pub client: ClientId,
     /// The node that receives the request.
     pub node: NodeId,

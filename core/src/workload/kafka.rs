@@ -91,7 +91,7 @@ pub enum Response {
     },
 }
 
-/// Reads the messages of a poll. Accepts `null` for an empty list, as Maelstrom does, because Go serializes a nil slice as `null`.
+/// Deserializes the messages of a poll. Accepts `null` for an empty list, as Maelstrom does, because Go writes a nil slice as `null`.
 fn messages<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, Entries>, D::Error> {
     let nullable = BTreeMap::<String, Option<Entries>>::deserialize(deserializer)?;
     Ok(nullable.into_iter().map(|(key, entries)| (key, entries.unwrap_or_default())).collect())

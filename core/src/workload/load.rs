@@ -10,7 +10,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 pub use crate::former_names::load::*;
 
-/// Last component of the key of the random stream from which the next client is drawn.
+/// Id of the random stream that picks the next client.
 const CLIENT_STREAM: u64 = 1;
 
 /// How many requests clients send, and for how long. All workloads share these settings.
@@ -45,13 +45,12 @@ pub enum ClientAssignment {
 }
 
 impl ClientAssignment {
-    /// Returns the client of the operation with this number. Random draws use a separate stream.
+    /// Returns the client that sends operation number `turn`. Only `Random` draws from `stream`.
     fn client(self, turn: u64, clients: u32, stream: &mut Stream) -> ClientId {
         let clients = u64::from(clients);
         let client = match self {
             ClientAssignment::InTurn => turn % clients,
-            // The last of the N + 1 turns is the nemesis's. The nemesis is never idle, so Maelstrom takes the first idle client
-            // from the start of the list.
+            // A round has N + 1 turns. The last belongs to the nemesis, which is never idle, so Maelstrom gives it to the first client.
             ClientAssignment::Rotating => turn % (clients + 1) % clients,
             ClientAssignment::Random => stream.below(clients),
         };

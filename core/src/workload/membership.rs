@@ -105,9 +105,9 @@ impl Interface for Membership {
 /// Figures in Maelstrom's style.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Figures {
-    /// Live members that the last list of a live node lacks, over all nodes.
+    /// Number of live members missing from a final member list, summed over all live nodes.
     pub missing_count: u64,
-    /// Nodes that failed or left, and that the last list of a live node still contains, over all nodes.
+    /// Number of failed or departed nodes still in a final member list, summed over all live nodes.
     pub ghost_count: u64,
 }
 

@@ -86,7 +86,7 @@ pub trait Workload: Interface {
     /// Whether Maelstrom has this workload, so that reports can say what its verdict would be.
     #[doc(hidden)]
     const IS_IN_MAELSTROM: bool = false;
-    /// Whether Maelstrom's client takes every error for an unknown outcome. Its statistics then count no operation as failed.
+    /// Whether Maelstrom's client treats every error as indeterminate. Its statistics then count no operation as failed.
     #[doc(hidden)]
     const ERRORS_ARE_UNKNOWN: bool = false;
     /// Figures that can only be computed from events of nodes, as full names or prefixes. External programs emit no events.
@@ -151,8 +151,8 @@ pub trait Workload: Interface {
         type_of(request).unwrap_or("request")
     }
 
-    /// Returns whether Maelstrom ignores only the late response if a request of this kind has timed out. If not, Maelstrom ignores
-    /// all further output of the node from then on. Only tests of external programs use this.
+    /// Returns what Maelstrom ignores after such a request times out: only the late response (`true`), or all further output of the
+    /// node (`false`). Only tests of external programs use this.
     ///
     /// The result depends on whether the client disconnects after a timeout, which Maelstrom implements for each workload
     /// separately (src/maelstrom/workload/*.clj). By default, a client disconnects unless the request only reads.
@@ -186,8 +186,8 @@ pub trait Workload: Interface {
         Self::judge(history, collector, run_context)
     }
 
-    /// Judges a history as [`judge_by`](Workload::judge_by) does, for callers that read only the strict verdict, the problems and these figures.
-    /// Workloads override it where it is faster to leave out the rest, also Maelstrom's verdict.
+    /// Like [`judge_by`](Workload::judge_by), but only the strict verdict, the problems and the named figures must be valid. An
+    /// override may skip everything else for speed, including Maelstrom's verdict.
     fn judge_for(
         config: &Self::Config,
         history: &[EntryOf<Self>],
@@ -250,8 +250,8 @@ pub trait EventCollector<E> {
     /// Records an event of a node.
     fn see(&mut self, time: Time, node: NodeId, event: &E);
 
-    /// Records an event of a node. `_sent` is the number of messages that nodes have sent to each other so far.
-    fn see_among(&mut self, time: Time, node: NodeId, event: &E, _sent: u64) {
+    /// Like [`see`](EventCollector::see), but also receives the number of messages that nodes have sent to each other so far.
+    fn see_among(&mut self, time: Time, node: NodeId, event: &E, _messages_sent: u64) {
         self.see(time, node, event);
     }
 
@@ -268,7 +268,7 @@ pub trait EventCollector<E> {
         None
     }
 
-    /// Names the nodes that go down and never return, before the run begins.
+    /// Excludes the nodes that will go down permanently. Called before the run begins.
     fn leave_out(&mut self, _dead: &NodeSet) {}
 
     /// Divides the cluster into regions, each with its name and its nodes, before the run begins.

@@ -14,8 +14,8 @@ pub struct RunContext<'a> {
     pub wipes: &'a [(NodeId, Time)],
     /// Nodes that went down and kept their disks, each with the time.
     pub crashes: &'a [(NodeId, Time)],
-    /// Maximum time between an acknowledgement and the loss of the node's disk for which a lost operation is forgiven. `None` if
-    /// nodes emit events: these show exactly which nodes had the value.
+    /// Grace period: a lost operation is forgiven if its node lost its disk at most this long after acknowledging it. `None` if nodes
+    /// emit events, which show exactly which nodes had the value.
     pub grace: Option<Span>,
     /// The faults of the run. [`faults`](RunContext::faults) returns them.
     pub fault_log: &'a dyn FaultLog,
@@ -52,7 +52,7 @@ impl<'a> RunContext<'a> {
         self.fault_log.gone()
     }
 
-    /// Returns when nodes lost their disks. The disk of a node that never returns is as good as lost.
+    /// Returns when nodes lost their disks. Going down permanently counts as losing the disk.
     pub(super) fn lost_disks(&self) -> DowntimeIndex {
         DowntimeIndex::of(&[self.wipes, &self.gone()].concat())
     }
@@ -71,8 +71,7 @@ impl<'a> RunContext<'a> {
         self.is_in_grace(&DowntimeIndex::of(self.wipes), node, acknowledged)
     }
 
-    /// Returns whether the node lost its disk within the grace period after it acknowledged an operation. For many operations this
-    /// is faster than [`in_grace`](RunContext::in_grace), because the lost disks are sorted only once.
+    /// Returns whether `node` lost its disk within the grace period after `acknowledged`, using a prebuilt index of wipes.
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged: Time) -> bool {
         let wiped_at = wipes.next(node, acknowledged);
         self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged) <= grace)

@@ -141,7 +141,7 @@ pub(super) fn judge(
         None => HoldingEvidence::Announced(log),
         Some(_) => HoldingEvidence::Read(reads),
     };
-    let log = &*log.with_reads(reads.iter().map(|read| (read.completed.at, read.node)));
+    let log = &*log.mark_revealed_by_reads(reads.iter().map(|read| (read.completed.at, read.node)));
     let acknowledged: Vec<(&Value, Time, Time)> =
         if log.is_unknown() { Vec::new() } else { set.acknowledged(&strict).collect() };
     let latencies = acknowledged.iter().map(|(value, invoked, acknowledged)| {
@@ -183,19 +183,19 @@ pub(super) struct LatencySummary {
     shares: [ShareLatency; SHARES.len()],
 }
 
-/// The evidence about which node had a value.
+/// The source of information about which nodes had a value.
 pub(super) enum HoldingEvidence<'a> {
     /// Events of nodes.
     Announced(&'a PropagationLog),
-    /// Reads of clients, because the nodes could have emitted events but did not.
+    /// Client reads, used when nodes could have emitted events but did not.
     Unannounced(&'a [Read<'a>]),
-    /// Reads of clients, because the nodes are external programs and emit no events.
+    /// Client reads, used when nodes are external programs, which emit no events.
     Read(&'a [Read<'a>]),
 }
 
 impl HoldingEvidence<'_> {
-    /// Returns each lost value with every node that had it once but lacks it in the end.
-    fn holders<'a>(
+    /// Returns the `(value, node)` pairs of `lost` where the node had the value earlier, although its final read lacks it.
+    fn former_holders<'a>(
         &self,
         lost: &'a [(Value, Vec<NodeId>)],
     ) -> IndexSet<(&'a Value, NodeId), BuildWordHasher> {
@@ -210,22 +210,21 @@ impl HoldingEvidence<'_> {
             HoldingEvidence::Unannounced(reads) | HoldingEvidence::Read(reads) => {
                 let lacking: IndexSet<(&Value, NodeId), BuildWordHasher> = lacking.collect();
                 let mut last_reads: BTreeMap<NodeId, &ValueList> = BTreeMap::new();
-                let mut holders = IndexSet::default();
+                let mut former_holders = IndexSet::default();
                 for read in *reads {
-                    // Most reads begin like the previous read of their node. Only values that differ from it are looked up.
+                    // Most reads extend the node's previous read, so look up only the values that differ.
                     let mut previous =
                         last_reads.insert(read.node, read.values).into_iter().flat_map(ValueList::iter);
                     let new_values = read.values.iter().filter(|value| previous.next() != Some(value));
                     let indexes = new_values.filter_map(|value| lacking.get_index_of(&(value, read.node)));
-                    holders.extend(indexes.map(|index| lacking[index]));
+                    former_holders.extend(indexes.map(|index| lacking[index]));
                 }
-                holders
+                former_holders
             }
         }
     }
 
-    /// Returns the kind of a loss, and a text that explains it. The final reads of `lacking` nodes lack the value, and `never_held` of
-    /// these nodes never had it.
+    /// Returns the problem kind and an explanation for a value that is missing at `lacking` nodes, of which `never_held` never had it.
     fn explain_loss(&self, never_held: usize, lacking: usize) -> (&'static str, String) {
         match (self, never_held) {
             (HoldingEvidence::Announced(_), 0) => ("vanished", "it had arrived there earlier".to_owned()),
@@ -249,9 +248,10 @@ impl HoldingEvidence<'_> {
     }
 }
 
+/// Describes each violation of the strict rules. Adds a hint if a lost value reappears in another JSON form, such as 1.0 for 1.
 fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let holders = evidence.holders(&strict.lost);
+    let former_holders = evidence.former_holders(&strict.lost);
     let mut by_number: IndexMap<u64, Vec<&(Value, NodeId)>, BuildWordHasher> = IndexMap::default();
     if !strict.lost.is_empty() {
         let number = |entry: &&(Value, NodeId)| entry.0.number();
@@ -260,7 +260,7 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
         }
     }
     for (value, lacking) in &strict.lost {
-        let never_held = lacking.iter().filter(|node| !holders.contains(&(value, **node))).count();
+        let never_held = lacking.iter().filter(|node| !former_holders.contains(&(value, **node))).count();
         let (kind, cause) = evidence.explain_loss(never_held, lacking.len());
         let similar = value.number().and_then(|number| by_number.get(&number)).into_iter().flatten();
         let lookalike =
@@ -299,8 +299,7 @@ fn metrics(
     summary: &LatencySummary,
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, Metric)> {
-    // External programs emit no events, so redundant deliveries are unknown. How values spread is known only from messages and
-    // reads.
+    // External programs (`grace` is set) emit no events, so figures that need events have no value.
     let if_announced = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
     let if_known = |metric| if log.is_unknown() { if_announced(metric) } else { metric };
     let count = |len: usize| Metric::Count(len as u64);
@@ -338,9 +337,9 @@ fn metrics(
 /// Returns the mean share of the live nodes that have an acknowledged value in the end.
 fn reach(set_full: &SetFull, strict: &Strict, run_context: &RunContext<'_>) -> Metric {
     let live = run_context.survivors().present().saturating_sub(strict.silent.len() as u32);
-    let copies = set_full.acknowledged as f64 * f64::from(live);
+    let expected = set_full.acknowledged as f64 * f64::from(live);
     let missing: usize = strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
-    if copies > 0.0 { Metric::Number(1.0 - missing as f64 / copies) } else { Metric::None }
+    if expected > 0.0 { Metric::Number(1.0 - missing as f64 / expected) } else { Metric::None }
 }
 
 fn rows(

@@ -52,7 +52,7 @@ pub struct Read<'a> {
 #[derive(Clone, Debug)]
 struct Element<'a> {
     value: &'a Value,
-    /// When a client first tried to add it. A read counts for this value only if the read completed later.
+    /// Invocation of the first add of the value. Reads that completed earlier are ignored for this value.
     invoked: HistoryIndex,
     acknowledgements: Acknowledgements,
     /// The acknowledgement or the completion of the first read that shows the value, whichever came first.
@@ -63,7 +63,7 @@ struct Element<'a> {
     last_absent: Option<HistoryIndex>,
 }
 
-/// The nodes that acknowledged a value, with the times. There are several only if clients added the value several times.
+/// The acknowledgements of a value. The first is stored inline, since there are more only if the value was added repeatedly.
 #[derive(Clone, Debug, Default)]
 struct Acknowledgements {
     first: Option<(NodeId, HistoryIndex)>,
@@ -88,6 +88,7 @@ impl Acknowledgements {
 }
 
 impl Element<'_> {
+    /// Returns how long reads still missed the value after it became known. `None` unless the latest-invoked read shows it.
     fn stable_latency(&self) -> Option<Span> {
         let (known, present) = (self.known?, self.last_present?);
         match self.last_absent {
@@ -97,17 +98,20 @@ impl Element<'_> {
         }
     }
 
+    /// Returns the report entry for a stale value, or `None` if its stable `latency` (in milliseconds) is 0.
     fn to_stale(&self, latency: u64) -> Option<Stale> {
         let (known, last_absent) = (self.known?, self.last_absent.filter(|_| latency > 0)?);
         Some(Stale { value: self.value.clone(), latency, known, last_absent })
     }
 
+    /// Returns how long reads still showed the value after it became known. `None` unless the value is lost.
     fn lost_latency(&self) -> Option<Span> {
         let known = self.known.filter(|_| self.is_lost())?;
         let present = |present: HistoryIndex| (present.at + Span::from_nanos(1)).since(known.at);
         Some(self.last_present.map_or(Span::ZERO, present))
     }
 
+    /// Returns whether the latest-invoked read lacks the value, although that read began after the value became known.
     fn is_lost(&self) -> bool {
         let (Some(known), Some(absent)) = (self.known, self.last_absent) else { return false };
         absent.index > known.index && self.last_present.is_none_or(|present| absent.index > present.index)
@@ -121,8 +125,8 @@ pub struct SetFull {
     pub attempts: u64,
     /// Number of distinct values that were acknowledged.
     pub acknowledged: u64,
-    /// Values that the latest-invoked reads show, in the order of the adds. Each with its stable latency in whole milliseconds: the
-    /// time until the last read that lacks it.
+    /// Values that all reads show from some point on, in the order of the adds, each with its stable latency: the whole milliseconds
+    /// from when it became known until the last read that lacks it.
     pub stable: Vec<(Value, u64)>,
     /// The eight stable values with the greatest latency, greatest first.
     pub worst_stale: Vec<Stale>,
@@ -167,7 +171,7 @@ impl SetFull {
         quantiles(&self.stable)
     }
 
-    /// The same for [`lost_latency`](SetFull::lost_latency).
+    /// Returns the quantiles of [`lost_latency`](SetFull::lost_latency) for all [`HUNDREDTHS`].
     pub fn lost_latencies(&self) -> Quantiles {
         quantiles(&self.lost)
     }
@@ -187,7 +191,7 @@ impl SetFull {
     }
 }
 
-/// The quantiles that reports show: minimum, median, 95 %, 99 % and maximum.
+/// The percentiles that reports show.
 pub const HUNDREDTHS: [usize; 5] = [0, 50, 95, 99, 100];
 
 /// Latencies in milliseconds for [`HUNDREDTHS`]. `None` if there are no values.
@@ -204,7 +208,7 @@ fn sorted_latencies(latencies: &[(Value, u64)]) -> Vec<u64> {
     sorted
 }
 
-/// Returns Maelstrom's quantile, `sorted[min(n - 1, floor(n q))]`, with `q` in hundredths.
+/// Returns a percentile by Maelstrom's formula, `sorted[min(n - 1, n * percentile / 100)]`, or `None` if `sorted` is empty.
 fn quantile(sorted: &[u64], percentile: usize) -> Option<u64> {
     sorted.get((sorted.len() * percentile / 100).min(sorted.len().saturating_sub(1))).copied()
 }
@@ -218,12 +222,12 @@ pub struct FirstTwo {
     pub second: Option<Time>,
 }
 
-/// How often single reads of one node show a value.
+/// Counts the occurrences of a duplicated value within each read of one node.
 #[derive(Clone, Copy, Debug)]
 struct DuplicateCount {
-    /// Number of the last read that shows the value, and how often this read shows it.
-    last: (usize, u64),
-    /// The greatest number of times that one read shows the value.
+    last_read_id: usize,
+    in_last_read: u64,
+    /// The most occurrences in any single read.
     max: u64,
 }
 
@@ -235,11 +239,11 @@ pub struct SetHistory<'a> {
     elements: IndexMap<&'a Value, Element<'a>, BuildWordHasher>,
     small_ints: SmallIntIndex,
     duplicated: IndexMap<(Value, NodeId), DuplicateCount, BuildWordHasher>,
-    /// Values that a node showed although no client had tried to add them, each with the number of the last read that shows it.
+    /// Values that a node returned although no client had tried to add them, each with the index of the last such read.
     invented: IndexMap<(Value, NodeId), usize, BuildWordHasher>,
 }
 
-/// What is recorded about reads.
+/// How much of the reads [`SetHistory`] indexes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum IndexScope {
     /// All that the figures of [`SetFull`] and the strict rules need.
@@ -251,14 +255,13 @@ enum IndexScope {
 /// How reads are processed. Both variants give the same result; `Full` is the simple one.
 #[derive(Clone, Copy, Debug)]
 enum ReadScan {
-    /// Processes only the new values of a read that extends the previous read of its node. Requires adds in the order of
-    /// invocation.
+    /// Skips the prefix that a read shares with its node's previous read. Requires adds in invocation order.
     Incremental,
     Full,
 }
 
 impl ReadScan {
-    /// Recorded histories are in the order of invocation. Only tests create others.
+    /// Chooses `Incremental` if the adds are in invocation order, which is always the case outside tests.
     fn for_adds(adds: &[Add<'_>]) -> ReadScan {
         if adds.is_sorted_by_key(|add| add.invoked.index) { ReadScan::Incremental } else { ReadScan::Full }
     }
@@ -273,12 +276,12 @@ impl<'a> SetHistory<'a> {
         SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::Everything, adds, reads)
     }
 
-    /// Processes the history faster, but only for the strict rules. [`set_full`](SetHistory::set_full) then only counts the values.
+    /// Like `new`, but indexes only what the strict rules need. [`set_full`](SetHistory::set_full) then returns only counts.
     pub(super) fn for_strict_rules(adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
         SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::StrictRules, adds, reads)
     }
 
-    /// Processes the history with the fast or the simple method.
+    /// Creates one element per distinct added value, then indexes the reads.
     fn with_scan(
         scan: ReadScan,
         scope: IndexScope,
@@ -299,8 +302,8 @@ impl<'a> SetHistory<'a> {
                 last_absent: None,
             };
             let element = history.elements.entry(add.value).or_insert_with(new);
-            if let Some(stamp) = add.acknowledged {
-                element.acknowledgements.push((add.node, stamp));
+            if let Some(ack) = add.acknowledged {
+                element.acknowledgements.push((add.node, ack));
             }
             element.known = earliest(element.known, add.acknowledged);
         }
@@ -308,6 +311,7 @@ impl<'a> SetHistory<'a> {
         history
     }
 
+    /// Finds duplicated and invented values and, for the full scope, sets each element's `known`, `last_present` and `last_absent`.
     fn process_reads(&mut self, reads: &'a [Read<'a>], scan: ReadScan) {
         let invoked = self.elements.values().map(|element| element.invoked.index);
         let mut matrix = VisibilityMatrix::new(invoked.collect(), reads, self.scope);
@@ -334,6 +338,7 @@ impl<'a> SetHistory<'a> {
         }
     }
 
+    /// Records each value of one read as present in `matrix` or as invented, and counts duplicates.
     fn process_read(
         &mut self,
         read_id: usize,
@@ -357,13 +362,13 @@ impl<'a> SetHistory<'a> {
         }
     }
 
-    /// Records that the read shows the value once more.
+    /// Counts a second or later occurrence of `value` within the read `read_id`.
     fn count_duplicate(&mut self, read_id: usize, node: NodeId, value: &Value) {
-        let new = DuplicateCount { last: (read_id, 1), max: 1 };
-        let copies = self.duplicated.entry((value.clone(), node)).or_insert(new);
-        let count = if copies.last.0 == read_id { copies.last.1 } else { 1 };
-        copies.last = (read_id, count + 1);
-        copies.max = copies.max.max(count + 1);
+        let new = DuplicateCount { last_read_id: read_id, in_last_read: 1, max: 1 };
+        let counts = self.duplicated.entry((value.clone(), node)).or_insert(new);
+        let count = if counts.last_read_id == read_id { counts.in_last_read } else { 1 };
+        (counts.last_read_id, counts.in_last_read) = (read_id, count + 1);
+        counts.max = counts.max.max(count + 1);
     }
 
     /// Returns the figures of Jepsen's set-full checker.
@@ -392,16 +397,15 @@ impl<'a> SetHistory<'a> {
         figures.worst_stale.reverse();
         figures.worst_stale.truncate(MAX_WORST_STALE);
         let mut distinct: IndexMap<&Value, u64, BuildWordHasher> = IndexMap::default();
-        for ((value, _), copies) in &self.duplicated {
+        for ((value, _), counts) in &self.duplicated {
             let max = distinct.entry(value).or_default();
-            *max = copies.max.max(*max);
+            *max = counts.max.max(*max);
         }
         figures.duplicated = distinct.into_iter().map(|(value, max)| (value.clone(), max)).collect();
         figures
     }
 
-    /// Returns each acknowledged value that is not forgiven, with the time of the first request to add it and of the first
-    /// acknowledgement.
+    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value that is not forgiven.
     pub fn acknowledged<'b>(
         &'b self,
         strict: &'b Strict,
@@ -409,7 +413,7 @@ impl<'a> SetHistory<'a> {
         let forgiven: IndexSet<&Value, BuildWordHasher> =
             strict.forgiven.iter().map(|(value, _)| value).collect();
         self.elements.values().filter_map(move |element| {
-            let first = element.acknowledgements.iter().map(|(_, stamp)| stamp.at).min()?;
+            let first = element.acknowledgements.iter().map(|(_, ack)| ack.at).min()?;
             (!forgiven.contains(element.value)).then_some((element.value, element.invoked.at, first))
         })
     }

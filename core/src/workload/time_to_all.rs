@@ -16,7 +16,7 @@ pub const TERMS: &str = "For a node that was down or paused after the first node
      node runs again; `elapsed_to_all` includes this time. If nodes run an external program, a node has a value once a message shows it. Values that \
      a read shows first have no known time: they count as slower than all others, and a quantile that depends on them has no value.";
 
-/// The quantiles of a duration, and the share of values within a limit.
+/// Declares the figures of a duration: p50, p95, p99, p999, max, and the share of values within a limit.
 macro_rules! durations {
     ($name:literal, $about:literal, $within:literal, $paused:literal) => {
         [
@@ -85,18 +85,18 @@ pub struct Idle {
     pub is_endless: bool,
 }
 
-/// Time since which each node has been running without a break. Nodes that were never down or paused have run since the start.
+/// When each node last restarted or resumed, indexed by node. Time 0 for nodes that were never down or paused.
 #[derive(Clone, Debug, Default)]
 pub struct Uptimes(Vec<Time>);
 
 impl Uptimes {
-    /// Records that a node runs again.
+    /// Records that `node` restarted or resumed at `time`.
     pub fn rise(&mut self, time: Time, node: NodeId) {
         self.0.resize(self.0.len().max(node.index() + 1), Time::ZERO);
         self.0[node.index()] = time;
     }
 
-    /// Returns since when the node has been running without a break.
+    /// Returns when `node` last restarted or resumed, or time 0 if it never stopped.
     #[inline]
     pub fn of(&self, node: NodeId) -> Time {
         self.0.get(node.index()).copied().unwrap_or(Time::ZERO)
@@ -109,19 +109,19 @@ pub struct Arrivals {
     first: Time,
     /// Latest arrival at a node that has been live since `first`.
     last: Time,
-    /// For every node that was down or paused after `first`: the time of arrival, and since when the node had been running again.
+    /// `(arrival time, resume time)` for each node that restarted or resumed between `first` and the value's arrival.
     after_resume: Vec<(Time, Time)>,
     /// Number of nodes that the value has reached.
     pub nodes: u32,
 }
 
 impl Arrivals {
-    /// Creates an empty record for a value whose first node gets it at `first`.
+    /// Creates an empty record. `first` is when the value reached its first node.
     pub fn from(first: Time) -> Arrivals {
         Arrivals { first, last: first, after_resume: Vec::new(), nodes: 0 }
     }
 
-    /// Records the arrival at one more node, which has been live since `live_since`.
+    /// Records that the value reached one more node at `time`. `live_since` is when that node last started or resumed.
     #[inline]
     pub fn reach(&mut self, time: Time, live_since: Time) {
         self.nodes += 1;
@@ -132,18 +132,18 @@ impl Arrivals {
         }
     }
 
-    /// Returns the time from `from` until the last live node had the value, or `None` if the value did not reach all `nodes`. Time
-    /// in which a node was down or paused does not count.
+    /// Returns the longest delay from `from` until a node had the value, or `None` if fewer than `nodes` nodes got it. For a node that
+    /// resumed after `from`, the delay starts when it resumed.
     pub fn to_all(&self, from: Time, nodes: u32) -> Option<Span> {
-        let late = self.after_resume.iter().map(|(time, since)| time.since(from.max(*since)));
-        (self.nodes >= nodes).then(|| late.fold(self.last.since(from), Span::max))
+        let resumed_nodes = self.after_resume.iter().map(|(arrived, resumed)| arrived.since(from.max(*resumed)));
+        (self.nodes >= nodes).then(|| resumed_nodes.fold(self.last.since(from), Span::max))
     }
 
     /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
     /// `None` if the value did not reach all `nodes`.
     pub fn elapsed(&self, from: Time, nodes: u32) -> Option<Span> {
-        let late = self.after_resume.iter().map(|(time, _)| *time);
-        (self.nodes >= nodes).then(|| late.fold(self.last, Time::max).since(from))
+        let resumed_nodes = self.after_resume.iter().map(|(time, _)| *time);
+        (self.nodes >= nodes).then(|| resumed_nodes.fold(self.last, Time::max).since(from))
     }
 }
 
@@ -158,11 +158,11 @@ pub struct ToAll {
     unknown: usize,
 }
 
-/// Stands for a duration that has ended, but is not known: only reads show that a node has the value, and not since when. It counts as longer
-/// than all known durations, so no quantile is too short.
+/// Sentinel for a finite but unknown duration: a read showed that a node has the value, but not when it arrived. It sorts after all
+/// known durations, so quantiles are never underestimated.
 pub(crate) const UNKNOWN: Span = Span::EVER;
 
-/// Returns the value of a figure, or none if the duration is [`UNKNOWN`].
+/// Converts a duration to a metric, mapping [`UNKNOWN`] to `Metric::None`.
 pub(crate) fn span_metric(span: Span) -> Metric {
     if span == UNKNOWN { Metric::None } else { Metric::Span(span) }
 }
@@ -188,13 +188,13 @@ impl ToAll {
         }
     }
 
-    /// Adds the durations since each acknowledgement that include the time in which nodes were down or paused.
+    /// Sets the `elapsed_to_all` durations, which start at the acknowledgement and include downtime and pauses.
     #[must_use]
     pub fn with_elapsed(self, times: impl IntoIterator<Item = Option<Span>>) -> ToAll {
         ToAll { elapsed: Times::new("elapsed_to_all", times), ..self }
     }
 
-    /// Sets the source of the data.
+    /// Sets whether the durations come from node events, or from observed messages and reads.
     #[must_use]
     pub fn known_from(self, basis: Basis) -> ToAll {
         ToAll { basis, ..self }
@@ -211,7 +211,7 @@ impl ToAll {
         spans.map(|figure| figure.name).zip(quantiles).chain(idle).collect()
     }
 
-    /// Returns a line of the report in the columns of [`head`], or `None` if there are no writes.
+    /// Returns the "time to all" report line as `(label, text)`, or `None` if there are no writes. `noun` names a write, such as "add".
     pub fn row(&self, noun: &str) -> Option<(&'static str, String)> {
         let times = &self.acknowledged;
         let values = counted(times.count() as u64, noun);
@@ -219,19 +219,19 @@ impl ToAll {
             (_, unknown) if unknown > 0 && unknown == times.count() => {
                 format!("not known for {values}: reads show them, but no message does")
             }
-            (Basis::Announced, _) => format!("{}  ms, over {values}", cells(times)),
-            (Basis::Observed, 0) => format!("{}  ms, over {values}, as messages show it", cells(times)),
+            (Basis::Announced, _) => format!("{}  ms, over {values}", format_quantiles(times)),
+            (Basis::Observed, 0) => format!("{}  ms, over {values}, as messages show it", format_quantiles(times)),
             (Basis::Observed, unknown) => {
-                let cells = cells(times);
+                let cells = format_quantiles(times);
                 format!("{cells}  ms, over {values}; not known for {unknown} of them, which only reads show")
             }
         };
         (times.count() > 0).then_some((LABEL, text))
     }
 
-    /// Returns the line of [`row`](ToAll::row), and below it the elapsed time if that is different.
+    /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the quantiles.
     pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
-        let [live, elapsed] = [&self.acknowledged, &self.elapsed].map(cells);
+        let [live, elapsed] = [&self.acknowledged, &self.elapsed].map(format_quantiles);
         let differs = self.elapsed.count() > 0 && live != elapsed;
         let elapsed =
             (ELAPSED_LABEL, format!("{elapsed}  ms, including the time that nodes were down or paused"));
@@ -257,12 +257,12 @@ pub fn head() -> (&'static str, String) {
     ("", columns(QUANTILES.map(|(_, header)| header.to_owned())))
 }
 
-/// Aligns one cell for each quantile under the column headers of [`header`].
+/// Joins one cell per quantile, right-aligned in the 8-character columns of [`head`].
 pub fn columns(cells: [String; 5]) -> String {
     cells.map(|cell| if cell.len() < 8 { format!("{cell:>8}") } else { format!(" {cell}") }).concat()
 }
 
-fn cells(times: &Times) -> String {
+fn format_quantiles(times: &Times) -> String {
     columns(QUANTILES.map(|(permille, _)| format_millis(quantile(times, permille))))
 }
 
@@ -274,7 +274,7 @@ fn quantile(times: &Times, permille: usize) -> Metric {
     }
 }
 
-/// Returns a duration in milliseconds.
+/// Formats a duration as milliseconds without a unit, and any other metric as usual.
 pub(super) fn format_millis(metric: Metric) -> String {
     match metric {
         Metric::Span(span) => format!("{:.1}", span.as_nanos() as f64 / 1e6),

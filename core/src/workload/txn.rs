@@ -70,7 +70,7 @@ pub enum Response<S: Store> {
     },
 }
 
-/// Reads a list of steps. Accepts `null` for an empty list, as Maelstrom does.
+/// Deserializes a list of steps. Accepts `null` for an empty list, as Maelstrom does.
 fn steps<'de, S: Store, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Step<S>>, D::Error> {
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }

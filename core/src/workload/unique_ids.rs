@@ -212,7 +212,6 @@ fn compare(a: &Json, b: &Json) -> Option<Ordering> {
     }
 }
 
-/// Orders values of different types.
 fn compare_types(a: &Json, b: &Json) -> Ordering {
     let rank = |value: &Json| match value {
         Json::Null => 0,

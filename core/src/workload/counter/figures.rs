@@ -85,19 +85,17 @@ struct Adds {
     indeterminate: Vec<i64>,
     /// Adds that a node rejected with a definite error, which means that they had no effect.
     rejected: Vec<i64>,
-    /// Acknowledged adds that are forgiven.
     forgiven: Vec<ForgivenAdd>,
-    /// How long each acknowledged add that is not forgiven took to reach all nodes, from the acknowledgement and from the request.
-    /// Adds of 0 are left out, because they change nothing that could spread.
+    /// Time to reach all nodes, as `(since acknowledgement, since request)`, for each acknowledged add that is not forgiven. Excludes
+    /// adds of 0, which change nothing.
     to_all: Vec<(Option<Span>, Option<Span>)>,
-    /// How long each acknowledged add that is not forgiven took to reach all nodes, including the time in which nodes were down or
-    /// paused.
+    /// Time from acknowledgement until all nodes had the add, including downtime, for the same adds as `to_all`.
     elapsed: Vec<Option<Span>>,
 }
 
 impl Adds {
-    /// Explains an unacceptable sum, if rejected adds are the probable cause.
-    fn hint(&self, value: i64) -> &'static str {
+    /// Returns a hint for the error message if the final read `value` would be valid had rejected adds taken effect, or else "".
+    fn rejected_adds_hint(&self, value: i64) -> &'static str {
         match !self.rejected.is_empty() && self.maelstrom_sums().contains(value) {
             true => {
                 "; it would be possible if adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if \
@@ -138,7 +136,7 @@ impl Adds {
         adds
     }
 
-    /// Returns the sums that Maelstrom accepts in a final read. Its client takes every error for one with an unknown outcome.
+    /// Returns the sums that Maelstrom accepts in a final read. Maelstrom treats rejected adds as indeterminate.
     fn maelstrom_sums(&self) -> Sums {
         Sums::reachable(self.sum, self.indeterminate.iter().chain(&self.rejected).copied())
     }
@@ -151,7 +149,6 @@ impl Adds {
     }
 }
 
-/// The final reads of a history.
 struct FinalReads {
     /// Values of the final reads, in the order of the requests.
     values: Vec<i64>,
@@ -231,6 +228,7 @@ pub(super) fn judge(
     }
 }
 
+/// Reports final reads that show an impossible sum, disagree, or were not answered.
 fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable: &Sums) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut report = |kind: &'static str, text| problems.push(Problem::new(kind, text));
@@ -240,7 +238,7 @@ fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable
             abbreviate_nodes(nodes),
             adds.sum,
             format_ranges(acceptable),
-            adds.hint(*value)
+            adds.rejected_adds_hint(*value)
         );
         report("unacceptable", text);
     }
@@ -289,7 +287,7 @@ fn rows(
     vec![("adds", summary), ("final reads", final_reads)]
 }
 
-/// Formats the ranges of a set for reports.
+/// Formats the sums like "3, 5 to 8".
 fn format_ranges(sums: &Sums) -> String {
     join_truncated(sums.clamped().map(|(min, max)| match min == max {
         true => min.to_string(),
@@ -297,7 +295,7 @@ fn format_ranges(sums: &Sums) -> String {
     }))
 }
 
-/// Formats the first items of a list for reports, and the number of the others.
+/// Joins the first [`MAX_LISTED_SUMS`] items with commas, followed by "N more" for the rest.
 fn join_truncated(items: impl Iterator<Item = String>) -> String {
     let mut items: Vec<String> = items.collect();
     if items.len() > MAX_LISTED_SUMS {

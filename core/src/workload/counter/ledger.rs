@@ -1,5 +1,5 @@
-//! Log of which node accepted each add, and when the other nodes learned of it. The judge uses it to decide whether a lost add is
-//! forgiven.
+//! Log of which node accepted each add, and when other nodes learned of it. The judge uses it to decide whether a lost add is forgiven.
+//! An *extent* is the running sum of `|delta|` over the adds of a slot, and serves as the slot's version number.
 
 use indexmap::IndexMap;
 
@@ -20,28 +20,30 @@ pub struct Ledger {
     dead: NodeSet,
     uptimes: Uptimes,
     slots: IndexMap<Slot, SlotLog, BuildWordHasher>,
+    /// Time of the last event, and the number of messages that nodes had sent by then.
     last_update: Option<(Time, u64)>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
     adds: Vec<AcceptedAdd>,
-    /// The greatest extent (sum of the absolute values of adds) that another node knew of this slot, with the time of each increase.
+    /// High-water mark of replication: `(time, highest extent that any other node had learned)`, ascending in both.
     replicated: Vec<(Time, u64)>,
-    /// Number of adds in this slot that each other node knows.
-    known_adds: IndexMap<NodeId, usize, BuildWordHasher>,
+    /// For each other node, the length of the prefix of `adds` that it has learned.
+    learned_counts: IndexMap<NodeId, usize, BuildWordHasher>,
 }
 
 #[derive(Clone, Debug)]
 struct AcceptedAdd {
     time: Time,
     delta: i64,
+    /// Running sum of `|delta|` in the slot, including this add.
     extent: u64,
     arrivals: Arrivals,
 }
 
 impl SlotLog {
-    /// Returns the greatest extent of this slot that another node knew at this time.
+    /// Returns the highest extent (slot version) that any other node had learned by `time`, or 0 if none had.
     fn replicated_extent(&self, time: Time) -> u64 {
         let count = self.replicated.partition_point(|(since, _)| *since <= time);
         count.checked_sub(1).map_or(0, |last| self.replicated[last].1)
@@ -60,8 +62,8 @@ impl EventCollector<Event> for Ledger {
         }
     }
 
-    fn see_among(&mut self, time: Time, node: NodeId, event: &Event, sent: u64) {
-        self.last_update = Some((time, sent));
+    fn see_among(&mut self, time: Time, node: NodeId, event: &Event, messages_sent: u64) {
+        self.last_update = Some((time, messages_sent));
         self.see(time, node, event);
     }
 
@@ -92,7 +94,7 @@ impl Ledger {
         }
     }
 
-    /// Records that the node of a slot accepted a number from a client.
+    /// Records that the slot's owner accepted an add of `delta`, which raised the slot's running sum of `|delta|` to `extent`.
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
         let mut arrivals = Arrivals::from(time);
         if !self.dead.contains(slot.node) {
@@ -101,10 +103,9 @@ impl Ledger {
         self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
     }
 
-    /// Records that a node knows the first adds of a slot: those whose absolute values sum up to `extent`. Ignored for the slot's
-    /// own node, which always knows all adds.
+    /// Records that `node` has learned all adds of `slot` up to `extent`, the running sum of `|delta|`. Ignores the slot's owner.
     pub fn learn(&mut self, time: Time, node: NodeId, slot: Slot, extent: u64) {
-        let SlotLog { adds, replicated, known_adds } = self.slots.entry(slot).or_default();
+        let SlotLog { adds, replicated, learned_counts } = self.slots.entry(slot).or_default();
         if node == slot.node {
             return;
         }
@@ -114,15 +115,15 @@ impl Ledger {
         if self.dead.contains(node) {
             return;
         }
-        let known_adds = known_adds.entry(node).or_default();
-        for add in adds[*known_adds..].iter_mut().take_while(|add| add.extent <= extent) {
+        let learned = learned_counts.entry(node).or_default();
+        for add in adds[*learned..].iter_mut().take_while(|add| add.extent <= extent) {
             add.arrivals.reach(time, self.uptimes.of(node));
-            *known_adds += 1;
+            *learned += 1;
         }
     }
 
-    /// Returns how long an add took to reach all nodes, measured from the acknowledgement and from the request. `None` if the node
-    /// reported no such add between these two times.
+    /// Returns the time that an add took to reach all nodes, as `(since acknowledged, since invoked)`; both are `None` if it never did.
+    /// The outer `None` means that `node` reported no add of `delta` in this interval.
     pub fn to_all(
         &self,
         node: NodeId,
@@ -133,8 +134,8 @@ impl Ledger {
         Some([acknowledged, invoked].map(|from| arrivals.to_all(from, self.nodes)).into())
     }
 
-    /// Returns the time from the acknowledgement of an add until it reached all nodes, including the time in which nodes were down
-    /// or paused. `None` if the node reported no such add.
+    /// Returns the time from an add's acknowledgement until all nodes had it, including downtime. `Some(None)` if it never reached all
+    /// nodes; `None` if `node` reported no such add.
     pub fn elapsed_to_all(
         &self,
         node: NodeId,
@@ -145,7 +146,7 @@ impl Ledger {
         Some(arrivals.elapsed(acknowledged, self.nodes))
     }
 
-    /// Returns when the add that `node` accepted between `from` and `until` reached the nodes.
+    /// Returns the arrival times of the first add of `delta` that `node` accepted in `from..=until`.
     fn arrivals(&self, node: NodeId, delta: i64, (from, until): (Time, Time)) -> Option<&Arrivals> {
         let logs = self.slots.iter().filter(|(slot, _)| slot.node == node).map(|(_, log)| log);
         let mut adds = logs.flat_map(|log| &log.adds);
@@ -153,8 +154,7 @@ impl Ledger {
         Some(&add.arrivals)
     }
 
-    /// Returns whether an add was lost with the disk of its node before any other node knew it. The node accepted the add between
-    /// the two times of `interval`: the request and the acknowledgement.
+    /// Returns whether `node` lost its disk before an add of `delta` was replicated. `interval` is the add's `(invoked, acknowledged)`.
     ///
     /// If the node accepted the same number twice in that time, it is enough that one of the two was lost. A wipe comes before all
     /// other events of the same time, so an add that was accepted at the time of the wipe is not lost.
@@ -168,8 +168,7 @@ impl Ledger {
         self.is_lost(node, delta, interval, &DowntimeIndex::of(wipes))
     }
 
-    /// Returns whether an add was lost with the disk of its node before any other node knew it. For many adds this is faster than
-    /// [`fell_alone`](Ledger::fell_alone), because the lost disks are sorted only once.
+    /// Returns whether an add of `delta` that `node` accepted in `from..=until` was still unreplicated at the node's next disk wipe.
     pub fn is_lost(
         &self,
         node: NodeId,

@@ -11,17 +11,17 @@ pub struct Sums {
 const MAX_SUM_RANGES: usize = 1 << 14;
 
 impl Sums {
-    /// Returns the sums of `definite` and any subset of `optional`. Takes time proportional to `optional` x ranges.
+    /// Returns all subset sums of `optional`, each plus `definite`. Takes time proportional to `optional` x ranges.
     pub fn reachable(definite: i128, optional: impl IntoIterator<Item = i64>) -> Sums {
         let mut optional: Vec<i64> = optional.into_iter().collect();
-        // Small numbers first: they close gaps before the large numbers multiply them.
+        // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.
         optional.sort_unstable_by_key(|delta| delta.unsigned_abs());
         let mut sums = Sums { ranges: vec![(definite, definite)] };
         optional.into_iter().for_each(|delta| sums.add_optional(delta.into()));
         sums
     }
 
-    /// Adds, for each sum in the set, also this sum plus `delta`.
+    /// Replaces the set by its union with a copy shifted by `delta`.
     fn add_optional(&mut self, delta: i128) {
         let shifted: Vec<(i128, i128)> =
             self.ranges.iter().map(|(min, max)| (min + delta, max + delta)).collect();
@@ -39,18 +39,18 @@ impl Sums {
         }
     }
 
-    /// Returns whether a read may show this number. The least and the greatest 64-bit number also stand for all sums beyond them.
+    /// Returns whether the set contains `value`. Sums outside the range of `i64` saturate.
     pub fn contains(&self, value: i64) -> bool {
         self.clamped().any(|(min, max)| min <= value && value <= max)
     }
 
-    /// Returns the ranges, limited to 64-bit numbers.
+    /// Returns the inclusive `(min, max)` ranges, saturated to `i64`.
     pub fn clamped(&self) -> impl Iterator<Item = (i64, i64)> {
         self.ranges.iter().map(|(min, max)| (clamp(*min), clamp(*max)))
     }
 }
 
-/// Returns the nearest 64-bit number.
+/// Converts to `i64`, saturating.
 pub fn clamp(sum: i128) -> i64 {
     sum.clamp(i64::MIN.into(), i64::MAX.into()) as i64
 }

@@ -3,7 +3,7 @@
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Span;
 
-/// The share of a region's nodes that counts as most of them, in percent.
+/// Percentage of a region's nodes that counts as a majority.
 const MAJORITY_PERCENT: u32 = 67;
 
 /// The times at which values reached the nodes of each region, counted from the first node that had the value.
@@ -40,15 +40,15 @@ impl RegionLog {
         RegionLog { regions: regions.iter().map(region).collect(), region_of }
     }
 
-    /// Records that a value reached one more node. `value` is its number.
-    pub(super) fn record_arrival(&mut self, value: usize, node: NodeId, elapsed: Span) {
+    /// Records that a value reached `node`, `elapsed` after it reached its first node.
+    pub(super) fn record_arrival(&mut self, value_index: usize, node: NodeId, elapsed: Span) {
         let Some(region) = self.region_of[node.index()] else { return };
         let region = &mut self.regions[usize::from(region)];
-        if region.counts.len() <= value {
-            region.counts.resize(value + 1, 0);
+        if region.counts.len() <= value_index {
+            region.counts.resize(value_index + 1, 0);
         }
-        region.counts[value] += 1;
-        let count = region.counts[value];
+        region.counts[value_index] += 1;
+        let count = region.counts[value_index];
         if count == (region.nodes * MAJORITY_PERCENT).div_ceil(100) {
             region.to_majority.push(elapsed);
         }
@@ -57,7 +57,7 @@ impl RegionLog {
         }
     }
 
-    /// Returns a sentence for each region.
+    /// Returns one report line per region, with the median times to reach a majority and all of its nodes.
     pub(super) fn rows(&self) -> Vec<String> {
         let values = self.regions.iter().map(|region| region.counts.len()).max().unwrap_or(0);
         let median = |times: &[Span]| {

@@ -38,7 +38,7 @@ struct Consumer {
     empty_polls: u32,
 }
 
-/// Sets the offset of a key to the maximum of its old value and `to`.
+/// Raises the offset of `key` to at least `to`, inserting the key if it is missing.
 fn raise_offset(offsets: &mut Offsets, key: &str, to: i64) {
     match offsets.get_mut(key) {
         Some(offset) => *offset = to.max(*offset),

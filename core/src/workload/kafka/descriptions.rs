@@ -10,11 +10,11 @@ type Entry = EntryOf<Kafka>;
 /// Maximum number of skipped messages that a sentence lists.
 const MAX_LISTED_SKIPS: usize = 3;
 
-/// Describes a finding in this log.
+/// Describes an anomaly in one sentence for the report.
 pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     let Finding { kind, key, indexes, operation, .. } = finding;
     let index = indexes[0];
-    let message = |index: usize| log.message(index).0;
+    let message = |index: usize| log.payload(index);
     let of_key = format!("of key {key:?}");
     let poll = operation.map_or(String::new(), |poll| {
         format!("{}'s poll of {} at {}", poll.client, poll.node, poll.invoked.at)
@@ -25,28 +25,28 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             format!("{poll} shows message {} {of_key} at {location}, which no client sent", message(index))
         }
         LogAnomaly::G1a => {
-            let send = send(log, index);
+            let send = describe_send(log, index);
             format!("{poll} shows message {} {of_key}, although it was rejected: {send}", message(index))
         }
         LogAnomaly::G1cRealtime => {
-            let send = send(log, index);
+            let send = describe_send(log, index);
             format!("{poll} shows message {} {of_key} before {send}", message(index))
         }
         LogAnomaly::InconsistentOffsets => {
-            let [a, b] = [index, indexes[1]].map(|index| &log.message(index).1.offsets);
+            let [a, b] = [index, indexes[1]].map(|index| &log.message(index).offsets);
             let shared = a.iter().find(|offset| b.contains(offset));
             let offset = shared.map_or(String::new(), i64::to_string);
-            let sends = indexes.iter().map(|index| format!("{} ({})", message(*index), send(log, *index)));
+            let sends = indexes.iter().map(|index| format!("{} ({})", message(*index), describe_send(log, *index)));
             let sends: Vec<String> = sends.collect();
             let sends = sends.join(" and ");
             format!("offset {offset} {of_key} was given to {} messages: {sends}", indexes.len())
         }
         LogAnomaly::Duplicate => {
-            let (location, send) = (format_offsets(log, index), send(log, index));
+            let (location, send) = (format_offsets(log, index), describe_send(log, index));
             format!("message {} {of_key} was sent once, but has {location}: {send}", message(index))
         }
         LogAnomaly::LostWrite => {
-            let evidence = match log.message(index).1.ranks {
+            let evidence = match log.message(index).ranks {
                 Some(_) => "later messages were polled",
                 None => "another message with the same offset was polled",
             };
@@ -68,25 +68,25 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             format!("{client} sent message {first} {of_key} first and then {second}, but they have {offsets}")
         }
         LogAnomaly::IntPollSkip => {
-            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
+            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
             format!("{poll} shows message {from} {of_key} and then {to}; {}", describe_skipped(log, indexes))
         }
         LogAnomaly::PollSkip => {
-            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
+            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
             format!(
                 "{poll} continues with message {to} {of_key}, although the last one that the client saw was {from}; {}",
                 describe_skipped(log, indexes)
             )
         }
         LogAnomaly::IntNonmonotonicPoll => {
-            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
+            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
             format!("{poll} shows message {from} {of_key} and then {to}, which comes before it in the log")
         }
         LogAnomaly::NonmonotonicPoll if index == indexes[1] => {
-            format!("{poll} shows message {} {of_key} to the same client again", with_offsets(log, index))
+            format!("{poll} shows message {} {of_key} to the same client again", format_entry(log, index))
         }
         LogAnomaly::NonmonotonicPoll => {
-            let (from, to) = (with_offsets(log, index), with_offsets(log, indexes[1]));
+            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
             format!(
                 "{poll} goes back to message {to} {of_key}, although the last one that the client saw was {from}"
             )
@@ -94,14 +94,14 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     }
 }
 
-/// For example "3 (offset 2)".
-fn with_offsets(log: &KeyLog<'_>, index: usize) -> String {
-    format!("{} ({})", log.message(index).0, format_offsets(log, index))
+/// Formats the message at `index` like "3 (offset 2)".
+fn format_entry(log: &KeyLog<'_>, index: usize) -> String {
+    format!("{} ({})", log.payload(index), format_offsets(log, index))
 }
 
-/// For example "offset 2" or "offsets 2 and 5".
+/// Formats the offsets of the message at `index` like "offset 2" or "offsets 2 and 5".
 fn format_offsets(log: &KeyLog<'_>, index: usize) -> String {
-    let offsets: Vec<String> = log.message(index).1.offsets.iter().map(i64::to_string).collect();
+    let offsets: Vec<String> = log.message(index).offsets.iter().map(i64::to_string).collect();
     match &offsets[..] {
         [] => "no known offset".to_owned(),
         [only] => format!("offset {only}"),
@@ -109,18 +109,18 @@ fn format_offsets(log: &KeyLog<'_>, index: usize) -> String {
     }
 }
 
-/// For example "c1 sent it to n0 at 1.234s".
-fn send(log: &KeyLog<'_>, index: usize) -> String {
-    match log.message(index).1.send {
+/// Describes how the message at `index` was sent, like "c1 sent it to n0 at 1.234s".
+fn describe_send(log: &KeyLog<'_>, index: usize) -> String {
+    match log.message(index).send {
         Some(Entry { client, node, invoked, .. }) => format!("{client} sent it to {node} at {}", invoked.at),
         None => "no client sent it".to_owned(),
     }
 }
 
-/// For example "c1 sent it to n0 at 1.234s, which acknowledged offset 3".
+/// Describes a send and its acknowledgement, like "c1 sent it to n0 at 1.234s, which acknowledged offset 3".
 fn describe_ack(log: &KeyLog<'_>, index: usize) -> String {
-    let send = send(log, index);
-    match log.message(index).1.send.map(|send| &send.outcome) {
+    let send = describe_send(log, index);
+    match log.message(index).send.map(|send| &send.outcome) {
         Some(Outcome::Ok(Response::SendOk { offset })) => {
             format!("{send}, which acknowledged offset {offset}")
         }
@@ -132,8 +132,8 @@ fn describe_ack(log: &KeyLog<'_>, index: usize) -> String {
 fn describe_skipped(log: &KeyLog<'_>, indexes: &[usize]) -> String {
     let skipped = log.between(indexes[0], indexes[1]);
     let listed = skipped.iter().take(MAX_LISTED_SKIPS).map(|index| {
-        let send = send(log, *index);
-        format!("{}: {send}", with_offsets(log, *index))
+        let send = describe_send(log, *index);
+        format!("{}: {send}", format_entry(log, *index))
     });
     let listed: Vec<String> = listed.collect();
     let more = match skipped.len().saturating_sub(MAX_LISTED_SKIPS) {

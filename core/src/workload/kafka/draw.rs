@@ -16,12 +16,11 @@ use crate::base::value::Value;
 use crate::workload::Operation;
 use crate::workload::load::{ClientAssignment, Load};
 
-/// Last component of the key of the random stream from which crashes of clients are drawn.
+/// Id of the random stream for client crashes.
 const CRASH_STREAM: u64 = 2;
 /// Maximum time between two crashes if there is one client. With n clients it is n times shorter.
 const MAX_CRASH_INTERVAL: Span = Span::from_secs(60);
-/// Maximum number of keys in use. Each slot is drawn half as often as the next one, so with more slots the first would practically never be
-/// drawn.
+/// Maximum number of keys in use. Each further key is drawn half as often, so more would practically never be drawn.
 const MAX_ACTIVE_LOGS: u32 = 32;
 
 /// Settings of the load and of the logs.
@@ -105,7 +104,6 @@ impl Knobs {
     }
 }
 
-/// Draws the operations of a run.
 pub(super) fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let mut keys = LogKeyPool::new(config);
     let mut operations = config.load.draw(members, clients, key, |stream| {
@@ -117,8 +115,8 @@ pub(super) fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) ->
     operations
 }
 
-/// After each crash of a client, a fresh client takes over its operations. Maelstrom also crashes a client at the start; this
-/// changes nothing and is left out.
+/// Simulates client crashes at random times: the later operations of a crashed client get a fresh client id. Omits Maelstrom's crash at
+/// the start, which has no effect.
 fn crash_clients(operations: &mut [Operation<Request>], clients: u32, stream: &mut Stream) {
     let max_interval = MAX_CRASH_INTERVAL.as_nanos() / u64::from(clients);
     let mut incarnations = vec![0; clients as usize];
@@ -135,9 +133,8 @@ fn crash_clients(operations: &mut [Operation<Request>], clients: u32, stream: &m
 
 /// The keys that are in use.
 struct LogKeyPool {
-    /// The key in each slot, with its number of messages.
+    /// `(key, number of messages sent to it)` for each slot.
     slots: Vec<(u32, u32)>,
-    /// The next new key.
     next_key: u32,
     max_writes: u32,
     /// Keys that were written to since a client last chose its keys.
@@ -166,8 +163,8 @@ impl LogKeyPool {
         }
     }
 
-    /// Chooses the keys for a client: one key and, in one of three cases, also keys with messages that clients may not have seen.
-    /// Maelstrom draws during the run and knows these keys. Here they are the keys that were written to since the last choice.
+    /// Draws the keys that a client follows next: one random key plus, with probability 1/3, all keys written since the last assign.
+    /// These approximate Maelstrom's keys with unseen messages, which are not known before the run.
     fn draw_assign(&mut self, stream: &mut Stream) -> Request {
         let mut keys = vec![self.slots[self.draw_slot(stream)].0];
         let recent_keys = std::mem::take(&mut self.recent_keys);
@@ -179,6 +176,7 @@ impl LogKeyPool {
         Request::ListCommittedOffsets { keys: keys.into_iter().map(|key| key.to_string()).collect() }
     }
 
+    /// Draws a send to a random key. A key that has reached `max_writes` is replaced by a new one.
     fn draw_send(&mut self, stream: &mut Stream) -> Request {
         let slot = loop {
             let slot = self.draw_slot(stream);

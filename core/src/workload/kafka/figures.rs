@@ -75,7 +75,6 @@ impl SendCounts {
 /// Findings that count as problems in the strict verdict, and the number of lost messages that are forgiven.
 struct StrictFindings<'a> {
     findings: Vec<&'a Finding<'a>>,
-    /// Number of lost messages that are forgiven.
     forgiven: u64,
 }
 
@@ -87,7 +86,7 @@ impl<'a> StrictFindings<'a> {
     ) -> StrictFindings<'a> {
         let wipes = run_context.lost_disks();
         let is_forgiven = |finding: &&Finding<'_>| {
-            let send = logs.log(finding.key).message(finding.indexes[0]).1.send;
+            let send = logs.log(finding.key).message(finding.indexes[0]).send;
             matches!(finding.kind, LogAnomaly::LostWrite | LogAnomaly::Unseen)
                 && send.is_some_and(|send| run_context.is_in_grace(&wipes, send.node, send.completed.at))
         };
@@ -121,7 +120,7 @@ impl<'a> StrictFindings<'a> {
 
 /// What the final polls show about the nodes.
 struct FinalPolls<'a> {
-    /// Nodes that lack acknowledged messages, with these messages.
+    /// For each node, the messages missing from its final polls, as `(key, message index)`.
     behind: BTreeMap<NodeId, Vec<(&'a str, usize)>>,
     silent: Vec<NodeId>,
 }
@@ -141,7 +140,7 @@ impl<'a> FinalPolls<'a> {
     fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
         let behind = self.behind.iter().map(|(node, missing)| {
             let (key, index) = missing[0];
-            let (first, count) = (logs.log(key).message(index).0, missing.len());
+            let (first, count) = (logs.log(key).payload(index), missing.len());
             let example = format!("message {first} of key {key:?}");
             let text = match count {
                 1 => format!("the final polls of {node} lack {example}, which other polls showed"),
@@ -157,7 +156,6 @@ impl<'a> FinalPolls<'a> {
     }
 }
 
-/// Judges the history of the logs.
 pub(super) fn judge(history: &[EntryOf<Kafka>], run_context: &RunContext<'_>) -> Judged<Figures> {
     let (logs, sends, lags) =
         (KeyLogs::from_history(history), SendCounts::from_history(history), lags(history));

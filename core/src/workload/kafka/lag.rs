@@ -1,4 +1,4 @@
-//! Staleness of polls: the age of the first message that a poll lacks, from when a client first knew of it until the poll began.
+//! Consumer lag: how long the first message missing from a poll had been known to any client when the poll began.
 //!
 //! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). An offset is known as soon as any client receives a response
 //! with this offset or a later one of the same log.
@@ -20,7 +20,7 @@ pub(super) struct Lag<'a> {
     pub(super) lag: Span,
 }
 
-/// For each log the greatest known offset, with the time of each increase.
+/// For each key, the highest offset known to any client over time: `(time, offset)` pairs, ascending in both.
 struct HighWatermarks<'a>(BTreeMap<&'a str, Vec<(Time, i64)>>);
 
 impl<'a> HighWatermarks<'a> {
@@ -49,7 +49,7 @@ impl<'a> HighWatermarks<'a> {
         HighWatermarks(watermarks)
     }
 
-    /// Returns when an offset beyond this one was first known for the key.
+    /// Returns when the high-water mark of `key` first exceeded `offset`.
     fn time_exceeded(&self, key: &str, offset: i64) -> Option<Time> {
         let steps = self.0.get(key)?;
         steps.get(steps.partition_point(|(_, watermark)| *watermark <= offset)).map(|(time, _)| *time)

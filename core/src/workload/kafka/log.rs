@@ -21,12 +21,11 @@ pub(super) struct KeyLogs<'a>(IndexMap<&'a str, KeyLog<'a>, BuildWordHasher>);
 /// Everything that is known about the log of one key.
 #[derive(Debug, Default)]
 pub(super) struct KeyLog<'a> {
-    /// Each distinct message, in the order in which the history first mentions it. Other fields refer to messages by their position
-    /// in this list.
+    /// The distinct messages, in order of first appearance in the history. A *message index* is an index into this map.
     messages: IndexMap<&'a Value, LogMessage<'a>, BuildWordHasher>,
-    /// Positions of the messages that clients saw at each offset.
+    /// Maps each offset to the indexes of the messages seen there. A correct log has one message per offset.
     offsets: BTreeMap<i64, Vec<usize>>,
-    /// Position of one message for each offset, in the order of offsets.
+    /// The log without gaps: for each used offset in ascending order, the index of the first message seen there.
     ranked: Vec<usize>,
     /// Whether any poll response has this key, even with an empty list.
     pub(super) is_polled: bool,
@@ -37,14 +36,13 @@ pub(super) struct KeyLog<'a> {
 pub(super) struct LogMessage<'a> {
     /// The request that sent the message. `None` if no client sent it.
     pub(super) send: Option<&'a Entry>,
-    /// Of the polls that showed the message, the one that completed first.
+    /// The earliest-completed poll that returned the message.
     pub(super) poll: Option<&'a Entry>,
     /// Offsets at which clients saw the message. In a correct log there is only one.
     pub(super) offsets: Vec<i64>,
-    /// First and last rank of the message. A rank is a position in the log if empty offsets are not counted. `None` if the log has
-    /// another message at each of its offsets.
+    /// Lowest and highest rank (log position, ignoring gaps) among the offsets where this message was the first one seen, if any.
     pub(super) ranks: Option<(usize, usize)>,
-    /// First and last rank of the message, even if other messages have the same offsets.
+    /// Lowest and highest rank among all offsets of the message, including offsets where another message was seen first.
     pub(super) shared_ranks: Option<(usize, usize)>,
 }
 
@@ -93,6 +91,7 @@ impl<'a> KeyLogs<'a> {
 }
 
 impl<'a> KeyLog<'a> {
+    /// Returns the index of `message`, inserting it if it is new.
     fn intern(&mut self, message: &'a Value) -> usize {
         let entry = self.messages.entry(message);
         let index = entry.index();
@@ -100,6 +99,7 @@ impl<'a> KeyLog<'a> {
         index
     }
 
+    /// Records that the message at `index` was seen at `offset`.
     fn add_offset(&mut self, index: usize, offset: i64) {
         let message = &mut self.messages[index];
         if !message.offsets.contains(&offset) {
@@ -108,42 +108,43 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Ranks one message for each offset: the first that was seen there.
+    /// Numbers the used offsets 0, 1, 2, ... (their ranks), and records the lowest and highest rank of each message.
     fn assign_ranks(&mut self) {
-        let extend = |ranks: &mut Option<(usize, usize)>, rank| {
+        let widen_range = |ranks: &mut Option<(usize, usize)>, rank| {
             *ranks = Some((ranks.map_or(rank, |(first, _)| first), rank));
         };
         self.ranked = self.offsets.values().map(|indexes| indexes[0]).collect();
         for (rank, indexes) in self.offsets.values().enumerate() {
-            extend(&mut self.messages[indexes[0]].ranks, rank);
-            indexes.iter().for_each(|index| extend(&mut self.messages[*index].shared_ranks, rank));
+            widen_range(&mut self.messages[indexes[0]].ranks, rank);
+            indexes.iter().for_each(|index| widen_range(&mut self.messages[*index].shared_ranks, rank));
         }
     }
 
-    /// Returns every message with its position.
+    /// Returns every message with its index.
     pub(super) fn messages(&self) -> impl Iterator<Item = (usize, &LogMessage<'a>)> {
         self.messages.values().enumerate()
     }
 
-    /// Returns the positions of the messages at each offset.
+    /// Returns each used offset with the indexes of the messages seen there.
     pub(super) fn offsets(&self) -> impl Iterator<Item = (i64, &[usize])> {
         self.offsets.iter().map(|(offset, indexes)| (*offset, &indexes[..]))
     }
 
-    /// Returns the position of a message. Panics if the history does not mention it.
+    /// Returns the index of a message. Panics if the history does not mention it.
     pub(super) fn index_of(&self, message: &Value) -> usize {
         self.messages.get_index_of(message).expect("the log contains every message of the history")
     }
 
-    /// Returns the message at a position.
-    pub(super) fn message(&self, index: usize) -> (&'a Value, &LogMessage<'a>) {
-        let (value, message) =
-            self.messages.get_index(index).expect("the log has a message at this position");
-        (value, message)
+    pub(super) fn message(&self, index: usize) -> &LogMessage<'a> {
+        &self.messages[index]
     }
 
-    /// Returns how many messages further `to` is in the log than `from` (negative if `to` comes first), or 1 if one of the
-    /// positions is unknown.
+    pub(super) fn payload(&self, index: usize) -> &'a Value {
+        let (value, _) = self.messages.get_index(index).expect("the log has a message at this position");
+        value
+    }
+
+    /// Returns the rank (log position, ignoring gaps) of message `to` minus that of message `from`, or 1 (adjacent) if either has none.
     pub(super) fn distance(&self, from: usize, to: usize) -> i64 {
         match (self.messages[from].ranks, self.messages[to].ranks) {
             (Some((_, from)), Some((_, to))) => to as i64 - from as i64,
@@ -151,7 +152,7 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Returns the messages that are between two messages in the log, by their positions in `messages`.
+    /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log order.
     pub(super) fn between(&self, from: usize, to: usize) -> &[usize] {
         match (self.messages[from].ranks, self.messages[to].ranks) {
             (Some((_, from)), Some((_, to))) if from < to => &self.ranked[from + 1..to],
@@ -159,7 +160,7 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Returns the rank of the polled message that is furthest in the log. Of a message with several ranks, the first one counts.
+    /// Returns the highest rank (log position, ignoring gaps) of any polled message. A duplicated message counts at its lowest rank.
     pub(super) fn max_polled_rank(&self) -> Option<usize> {
         let polled = self.messages.values().filter(|message| message.poll.is_some());
         polled.filter_map(|message| message.shared_ranks.map(|(first, _)| first)).max()

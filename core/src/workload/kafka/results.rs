@@ -88,7 +88,7 @@ pub(super) fn verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Verdict {
     }
 }
 
-/// Returns why Maelstrom's checker crashes: because a message was invented, or because polls of a key returned only empty lists.
+/// Returns why Maelstrom's checker would crash, if it would: an invented message, or a key whose polls were all empty.
 fn checker_crash(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<String> {
     let invented = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented);
     let is_empty =
@@ -172,7 +172,7 @@ impl Errors {
     fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>> + Clone, logs: &KeyLogs<'_>) -> Errors {
         let example = |finding: &Finding<'_>| {
             let log = logs.log(finding.key);
-            let messages = finding.indexes.iter().map(|index| log.message(*index).0.clone());
+            let messages = finding.indexes.iter().map(|index| log.payload(*index).clone());
             Example { key: finding.key.to_owned(), messages: messages.collect() }
         };
         let count = findings.clone().count() as u64;
@@ -187,7 +187,7 @@ impl Unseen {
             *result.unseen.entry(finding.key.to_owned()).or_default() += 1;
             let messages = result.messages.entry(finding.key.to_owned()).or_default();
             if messages.len() < MAX_LISTED_UNSEEN {
-                messages.push(logs.log(finding.key).message(finding.indexes[0]).0.clone());
+                messages.push(logs.log(finding.key).payload(finding.indexes[0]).clone());
             }
         }
         result

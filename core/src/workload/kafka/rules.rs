@@ -70,7 +70,7 @@ impl LogAnomaly {
 pub(super) struct Finding<'a> {
     pub(super) kind: LogAnomaly,
     pub(super) key: &'a str,
-    /// Positions of the affected messages, in the order of the log or in the order in which a client saw them.
+    /// Indexes of the affected messages in the key's [`KeyLog`], in log order or in the order in which a client saw them.
     pub(super) indexes: Vec<usize>,
     /// The operation that shows the violation, if it is a single one.
     pub(super) operation: Option<&'a Entry>,
@@ -81,7 +81,7 @@ pub(super) struct Finding<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CountsIn {
     Both,
-    /// Only Maelstrom's. For example, a failed poll may have shown the messages that seem to be skipped.
+    /// Only Maelstrom's verdict. For example, a failed poll may have returned the messages that seem to be skipped.
     Maelstrom,
     /// Only the strict verdict, because Maelstrom's checker does not notice the violation.
     Strict,
@@ -108,8 +108,8 @@ pub(super) fn findings<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> Vec<Find
     findings
 }
 
-/// Finds messages that Maelstrom counts as unseen by mistake: its checker takes the messages of a key for unseen if the last
-/// operation is the first one that mentions the key.
+/// Reproduces a false positive of Maelstrom's checker: if the last successful operation is a poll and no earlier one mentions a key,
+/// the polled messages of that key count as unseen.
 fn check_last_poll<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
     let is_acknowledged = |entry: &&Entry| {
         matches!(entry.request, Request::Send { .. } | Request::Poll { .. })
@@ -170,12 +170,12 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
     }
 }
 
-/// The last message that a client saw and the last one that it sent, for each key.
+/// For each key, the indexes of the last message that a client polled and of the last one that it sent.
 #[derive(Debug, Default)]
 struct ClientCursors<'a> {
     polled: BTreeMap<&'a str, usize>,
     sent: BTreeMap<&'a str, usize>,
-    /// Keys of which a failed poll may have shown more messages: possibly only the commit after the poll failed.
+    /// Keys whose cursor may have advanced unnoticed: a poll failed, but perhaps only in its commit step.
     uncertain: Vec<&'a str>,
     /// Keys for which the last poll returned an empty list. Maelstrom's checker does not compare the next poll with an earlier one.
     empty: Vec<&'a str>,
@@ -213,7 +213,7 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
 }
 
 impl<'a> ClientCursors<'a> {
-    /// Compares a poll with what the client saw before.
+    /// Reports messages that a poll skips or goes back to, within the poll or since the client's previous poll, and advances the cursors.
     fn check_poll(&mut self, entry: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
         for (key, entries) in polled_messages(entry).into_iter().flatten() {
             let log = logs.log(key);
@@ -236,10 +236,9 @@ impl<'a> ClientCursors<'a> {
                     };
                     let spans_polls =
                         matches!(kind, Some(LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll));
-                    let counts_in = match (
-                        is_uncertain && kind == Some(LogAnomaly::PollSkip),
-                        was_empty && spans_polls,
-                    ) {
+                    let strict_excuses = is_uncertain && kind == Some(LogAnomaly::PollSkip);
+                    let maelstrom_misses = was_empty && spans_polls;
+                    let counts_in = match (strict_excuses, maelstrom_misses) {
                         (false, false) => Some(CountsIn::Both),
                         (true, false) => Some(CountsIn::Maelstrom),
                         (false, true) => Some(CountsIn::Strict),
@@ -263,8 +262,8 @@ impl<'a> ClientCursors<'a> {
     }
 }
 
-/// Returns, for each node that answered a final poll, the messages that it did not show although another poll did. Messages that were
-/// rejected or that no client sent do not count. Each message comes with its key.
+/// Returns, for each node that answered a final poll, the messages missing there that another poll returned, as `(key, message index)`.
+/// Ignores rejected and invented messages.
 pub(super) fn missing_from_final_polls<'a>(
     history: &'a [Entry],
     logs: &KeyLogs<'a>,

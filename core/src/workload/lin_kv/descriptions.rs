@@ -10,12 +10,12 @@ use crate::workload::{Entry, Outcome, Problem};
 /// Maximum number of operations that a problem lists.
 const MAX_LISTED_OPS: usize = 8;
 
-/// Describes the problem of a key. There is no valid order up to the end of the operation `last`.
-pub(super) fn describe_violation(history: &KeyHistory<'_>, last: usize) -> Problem {
-    let (entry, action) = (history.entries[last], history.ops[last].action);
+/// Explains why a key's history is not linearizable. `failing_op` is the index of the operation that could not be linearized.
+pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) -> Problem {
+    let (entry, action) = (history.entries[failing_op], history.ops[failing_op].action);
     let Entry { client, node, .. } = entry;
     let (key, observed) = (history.key, history.value(action.required_value().unwrap_or(NULL)));
-    let claim = match action {
+    let response_text = match action {
         RegisterAction::Read(_) if is_missing_key_error(&entry.outcome) => {
             format!("{node} answered {client} that key {key} does not exist")
         }
@@ -28,7 +28,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, last: usize) -> Probl
             format!("{node} answered {client} that it wrote {} to key {key}", history.value(value))
         }
     };
-    if !was_ever_written(&history.ops, last) {
+    if !was_ever_written(&history.ops, failing_op) {
         let (from, to) = (entry.invoked.at, entry.completed.at);
         let advice = match action {
             RegisterAction::Read(_) if is_default(observed) => {
@@ -37,10 +37,10 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, last: usize) -> Probl
             RegisterAction::Read(_) | RegisterAction::Cas(..) | RegisterAction::Write(_) => "",
         };
         let text =
-            format!("{claim} ({from} to {to}), but no client had tried to write {observed} there{advice}");
+            format!("{response_text} ({from} to {to}), but no client had tried to write {observed} there{advice}");
         return Problem::new("invented", text);
     }
-    let conflict = minimal_conflict(&history.ops, last);
+    let conflict = minimal_conflict(&history.ops, failing_op);
     let mut lines: Vec<String> =
         conflict.iter().take(MAX_LISTED_OPS).map(|i| describe_op(history.entries[*i])).collect();
     if conflict.len() > MAX_LISTED_OPS {
@@ -48,7 +48,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, last: usize) -> Probl
     }
     let note =
         if action == RegisterAction::Read(NULL) { " (Maelstrom accepts null at any time)" } else { "" };
-    let text = format!("{claim}, but the key cannot have held {observed} then: {}{note}", lines.join("; "));
+    let text = format!("{response_text}, but the key cannot have held {observed} then: {}{note}", lines.join("; "));
     Problem::new("no order", text)
 }
 

@@ -99,7 +99,6 @@ struct StrictLinKvFigures {
     undecided: Vec<Value>,
 }
 
-/// Verdicts and problem of one key.
 struct KeyVerdict {
     key: Value,
     strict: Verdict,
@@ -135,9 +134,9 @@ impl KeyVerdict {
     }
 }
 
-/// Returns Maelstrom's verdict on a key that is not linearizable.
+/// Returns Maelstrom's verdict on a key that failed the strict check: rechecks it without reads of null, which Maelstrom always accepts.
 fn maelstrom_verdict(history: &KeyHistory<'_>) -> Verdict {
-    let lenient = history.without_nulls();
+    let lenient = history.without_null_reads();
     if lenient.len() == history.ops.len() {
         return Verdict::Fail;
     }
@@ -156,7 +155,6 @@ fn undecided_problem(key: &Value) -> Problem {
     Problem::new("undecided", text)
 }
 
-/// Judges the history of a key-value store.
 pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
     let keys = KeyHistory::split_by_key(history);
     let mut verdicts: Vec<KeyVerdict> = keys.iter().map(KeyVerdict::judge_key).collect();

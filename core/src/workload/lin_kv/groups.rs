@@ -27,7 +27,7 @@ enum Role {
     Any,
 }
 
-/// Draws the operations of a run.
+/// Draws the operations of a run. Each group of clients shares a key, which is replaced after [`REQUESTS_PER_KEY`] requests.
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let group_size = 2 * members.count();
     let groups = (clients / group_size).max(1);
@@ -59,7 +59,7 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
 
 /// Random draws for one operation. The client of the operation is not known yet.
 struct RequestDraws {
-    /// A number below 6.
+    /// Selects the request type: 0 to 2 read, 3 write, 4 and 5 compare-and-set.
     kind: u64,
     values: [i64; 2],
 }
@@ -72,7 +72,7 @@ impl RequestDraws {
 
     fn to_request(&self, role: Role, key: Value) -> Request {
         let [value, to] = self.values.map(Value::from);
-        // Kinds 0 to 2 are reads, 3 is a write, 4 and 5 are compare-and-sets. So a writer writes in one of three requests.
+        // A writer maps the draw to 3..=5: one third writes, two thirds compare-and-sets.
         let kind = match role {
             Role::Reader => 0,
             Role::Writer => 3 + self.kind % 3,

@@ -1,4 +1,4 @@
-//! Converts the history of each key into the input of the search: operations on one register, with numbers as values.
+//! Converts the history of each key into input for the linearizability checker: operations on one register, with interned values.
 //!
 //! Operations that certainly had no effect are left out, and so are reads without a response. A write without a response may have
 //! taken effect at any time after its invocation, or never.
@@ -12,13 +12,13 @@ use crate::base::value::Value;
 use crate::node::ErrorCode;
 use crate::workload::{Entry, Outcome, Reason};
 
-/// The history of one key.
 pub(super) struct KeyHistory<'a> {
     pub(super) key: &'a Value,
     /// Operations on the key, in the order of invocation.
     pub(super) ops: Vec<Op>,
     /// The history entry of each operation.
     pub(super) entries: Vec<&'a Entry<Request, Response>>,
+    /// Interned values: a value's id is its index. Null has id 0.
     values: IndexSet<Value, BuildWordHasher>,
 }
 
@@ -38,6 +38,7 @@ impl<'a> KeyHistory<'a> {
         KeyHistory { key, ops: Vec::new(), entries: Vec::new(), values }
     }
 
+    /// Appends the entry as a register operation, unless it neither observed the register nor may have changed it.
     fn add(&mut self, entry: &'a Entry<Request, Response>) {
         let action = match (&entry.request, &entry.outcome) {
             (Request::Read { .. }, Outcome::Ok(Response::ReadOk { value })) => {
@@ -66,7 +67,7 @@ impl<'a> KeyHistory<'a> {
     }
 
     /// Returns the operations without reads of null, because Maelstrom's model accepts these at any time.
-    pub(super) fn without_nulls(&self) -> Vec<Op> {
+    pub(super) fn without_null_reads(&self) -> Vec<Op> {
         self.ops.iter().filter(|op| op.action != RegisterAction::Read(NULL)).copied().collect()
     }
 }

@@ -1,7 +1,7 @@
-//! Reduces a long history without a valid order to the few operations that show the contradiction.
+//! Shrinks a non-linearizable history to a minimal counterexample.
 //!
-//! An operation is left out if there is no valid order even when it is optional, so that it may or may not have happened. The
-//! result is minimal: without any of its operations there would be a valid order. In addition it contains the operations that wrote
+//! An operation is left out if there is no linearization even when it is optional, so that it may or may not have happened. The
+//! result is minimal: without any of its operations there would be a linearization. In addition it contains the operations that wrote
 //! the values which were read, to make it easier to understand. This module knows no client and creates no text.
 
 use super::register::{Certainty, Linearization, NULL, Op, RegisterAction, search};
@@ -10,8 +10,8 @@ use crate::base::sort;
 /// Maximum number of steps of each search. If a search gives up, the result keeps an operation that might be unnecessary.
 const MAX_MINIMIZE_STEPS: u64 = 50_000;
 
-/// Returns the positions in `ops` of the few operations that show the contradiction, in the order of invocation. There is no valid
-/// order up to the end of the operation `last`.
+/// Returns a minimal counterexample to linearizability, as indexes into `ops` in invocation order. `last` is the index of the operation
+/// that could not be linearized.
 pub(super) fn minimal_conflict(ops: &[Op], last: usize) -> Vec<usize> {
     let Some(end) = ops[last].ended else { return vec![last] };
     let is_candidate =
@@ -29,7 +29,7 @@ pub(super) fn minimal_conflict(ops: &[Op], last: usize) -> Vec<usize> {
     candidates.truncate(prefix_len.unwrap_or(0));
     let mut conflict = vec![last];
     while !candidates.is_empty() && !is_impossible(&conflict, &[]) {
-        // Binary search for the smallest prefix of `candidates` that makes the order impossible. Its last operation is necessary.
+        // Binary search for the shortest prefix of `candidates` that breaks linearizability. Its last operation is part of the conflict.
         let (mut low, mut high) = (0, candidates.len());
         while high - low > 1 {
             let middle = usize::midpoint(low, high);
@@ -41,7 +41,7 @@ pub(super) fn minimal_conflict(ops: &[Op], last: usize) -> Vec<usize> {
     with_writers(ops, conflict)
 }
 
-/// Returns whether there is no valid order up to the time `end`, even if all operations except `required` are optional.
+/// Returns whether `ops` up to the history index `end` is not linearizable, even if only the `required` indexes must take effect.
 fn is_impossible(ops: &[Op], required: &[usize], end: u64) -> bool {
     let relax = |(i, op): (usize, &Op)| match required.contains(&i) {
         true => Some(*op),
@@ -55,7 +55,7 @@ fn is_impossible(ops: &[Op], required: &[usize], end: u64) -> bool {
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
-/// Adds, for each operation that read a value, the latest operation that could have written it, unless `conflict` already has one.
+/// Extends `conflict` (indexes into `ops`) with the latest possible writer of each value read in it, unless it already has a writer.
 fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     for i in conflict.clone() {
         let Some(observed) = ops[i].action.required_value().filter(|value| *value != NULL) else { continue };

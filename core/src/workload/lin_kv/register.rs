@@ -14,7 +14,7 @@ use super::search_paths::{ParetoFrontier, SearchPath, SlotSet};
 use crate::base::hash::BuildWordHasher;
 use crate::base::sort;
 
-/// Effect of an operation. Values are numbers. A register initially holds [`NULL`].
+/// Effect of an operation. Values are interned ids. A register initially holds [`NULL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum RegisterAction {
     /// Reads this value.
@@ -75,8 +75,7 @@ pub(super) enum Certainty {
 pub(super) struct Op {
     pub(super) action: RegisterAction,
     pub(super) invoked: u64,
-    /// If the operation took effect, it did so before this time. `None` if it can still take effect at any later time. Operations
-    /// that certainly took effect have an end.
+    /// History index of the completion. `None` for an indeterminate operation that may take effect at any later time.
     pub(super) ended: Option<u64>,
     pub(super) certainty: Certainty,
 }
@@ -84,16 +83,15 @@ pub(super) struct Op {
 /// Result of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Linearization {
-    /// There is a valid order, after which the register holds this value.
+    /// The history is linearizable, and leaves this value in the register.
     Valid(u32),
-    /// There is no valid order of the operations up to the end of the operation at this position in the list.
+    /// The history is not linearizable up to the end of the operation with this index.
     Invalid(usize),
-    /// The search stopped because it reached its maximum number of steps. The furthest that it came is the end of the operation at
-    /// this position in the list.
+    /// The search hit its step limit. Holds the index of the furthest operation whose end it reached.
     GaveUp(usize),
 }
 
-/// Searches for a valid order in at most `max_steps` steps. Each step takes some hundred bytes of memory until the search ends.
+/// Searches depth-first for a linearization, in at most `max_steps` steps. Memory grows by a few hundred bytes per step.
 pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     let (ends, slots) = op_ends(ops);
     let unended = unended_ops(ops);
@@ -107,7 +105,7 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     while let Some(mut node) = stack.pop() {
         let Some(end) = ends.get(node.end) else { return Linearization::Valid(node.state.value) };
         furthest = furthest.max(node.end);
-        // An operation that changes nothing can be placed as early as possible: this never excludes a valid order.
+        // Linearize matching reads at once: they change nothing, so this never rules out a solution.
         let satisfied = end.pending_reads.iter().filter(|(_, value)| *value == node.state.value);
         satisfied.for_each(|(slot, _)| node.path.placed_reads.set(*slot));
         let insertion = visited.entry((node.end, node.state.clone())).or_default().add(&node.path);
@@ -122,8 +120,7 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     Linearization::Invalid(ends[furthest].op)
 }
 
-/// State of a search: the value of the register, and the slots of the pending operations that must happen and are already in the
-/// order.
+/// The register's value, and the slots of the pending definite updates that are already linearized.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RegisterState {
     value: u32,
@@ -139,11 +136,11 @@ struct SearchNode {
 }
 
 impl SearchNode {
+    /// Returns whether the pending update in `slot` is already linearized.
     fn has_placed_update(&self, slot: usize) -> bool {
         self.state.placed_updates.has(slot) || self.path.used_updates.has(slot)
     }
 
-    /// Returns a copy in which the register holds `value`.
     fn with_value(&self, value: u32) -> SearchNode {
         let mut next = self.clone();
         next.state.value = value;
@@ -151,25 +148,25 @@ impl SearchNode {
     }
 }
 
-/// Operations with the same action that have no end. Each may be placed in the order at any time after its beginning, or never.
+/// Operations with the same action that never completed. Each may take effect at any time after its invocation, or never.
 #[derive(Clone, Debug)]
 struct UnendedOps {
     action: RegisterAction,
-    /// Beginning of each operation, in order.
+    /// History index of each invocation, ascending.
     invoked: Vec<u64>,
 }
 
-/// A pending operation that changes the register. In sorted order, operations that must happen come first, then those that end first.
+/// A pending operation that changes the register. Sorts definite before indeterminate operations, then by completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct PendingUpdate {
     certainty: Certainty,
     ended: u64,
     action: RegisterAction,
-    /// Slot of the operation. Operations that are pending at the same time have different slots.
+    /// Index in the bit sets of pending operations. Reused after the operation ends.
     slot: usize,
 }
 
-/// The end of an operation. If the operation took effect, it must be in the order by then.
+/// The completion of an operation: the last point at which it can be linearized.
 struct OpEnd {
     op: usize,
     time: u64,
@@ -177,7 +174,7 @@ struct OpEnd {
     certainty: Certainty,
     /// Value that the operation must read.
     required_value: Option<u32>,
-    /// Pending operations that change nothing, with the values that they must read.
+    /// Pending read-only operations, as `(slot, value read)`.
     pending_reads: Vec<(usize, u32)>,
     updates: Vec<PendingUpdate>,
 }
@@ -209,6 +206,7 @@ fn op_ends(ops: &[Op]) -> (Vec<OpEnd>, usize) {
 }
 
 impl OpEnd {
+    /// Creates the end of the operation in `slot`. `pending` maps each slot to an index into `ops`, or to `None` if it is free.
     fn new(ops: &[Op], time: u64, slot: usize, pending: &[Option<usize>]) -> OpEnd {
         let (mut pending_reads, mut updates) = (Vec::new(), Vec::new());
         for (slot, op) in pending.iter().enumerate() {
@@ -226,14 +224,13 @@ impl OpEnd {
         OpEnd { op, time, slot, certainty, required_value: action.required_value(), pending_reads, updates }
     }
 
-    /// Adds all successors of a search state to `stack`. The search continues with the last one, so the most promising is added
-    /// last.
+    /// Pushes the successors of `node` onto the depth-first `stack`, the most promising on top.
     fn push_successors(&self, unended: &[UnendedOps], node: SearchNode, stack: &mut Vec<SearchNode>) {
         let is_placed = node.has_placed_update(self.slot) || node.path.placed_reads.has(self.slot);
         if !is_placed {
             let first_new = stack.len();
             self.push_placements(unended, &node, stack);
-            // Prefer states with the value that this operation must read, and among these, operations that must happen.
+            // Try first the states that hold the value this operation must read; among those, definite operations first.
             stack[first_new..].reverse();
             stack[first_new..].sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
@@ -246,7 +243,7 @@ impl OpEnd {
         }
     }
 
-    /// Adds to `stack` one search state for each operation that is possible next and can help to explain a read.
+    /// Pushes one successor of `node` for each update that can be linearized next, skipping optional updates whose value no operation needs.
     fn push_placements(&self, unended: &[UnendedOps], node: &SearchNode, stack: &mut Vec<SearchNode>) {
         let current = node.state.value;
         let unplaced: Vec<_> =
@@ -272,7 +269,7 @@ impl OpEnd {
         }
         for (group, action) in available {
             let Some(value) = action.apply(current) else { continue };
-            // Equal operations with an end are used before those without.
+            // Use an unended operation only if no pending update has the same action.
             if is_useful(value) && unplaced.iter().all(|update| update.action != action) {
                 let mut next = node.with_value(value);
                 next.path.used_unended[group] += 1;
@@ -281,7 +278,7 @@ impl OpEnd {
         }
     }
 
-    /// Returns whether an update is tried even if no pending operation needs its value: it must happen, or this is its last chance.
+    /// Returns whether to try `update` even if no operation needs its value: it is definite, or it is the operation that ends here.
     fn is_always_tried(&self, update: &PendingUpdate) -> bool {
         update.certainty == Certainty::Definite || update.slot == self.slot
     }
@@ -295,7 +292,7 @@ impl OpEnd {
         available.collect()
     }
 
-    /// Returns the values that pending operations still have to read, and the values from which compare-and-sets lead to these.
+    /// Returns the values that pending operations must still read, plus all values that a chain of compare-and-sets can turn into one of them.
     fn needed_values(
         &self,
         unplaced: &[&PendingUpdate],
@@ -313,7 +310,7 @@ impl OpEnd {
     }
 }
 
-/// Returns the operations without an end that could help to explain a read, grouped by action.
+/// Groups by action the updates that never completed. Drops those that cannot lead to a value that a completed operation read.
 fn unended_ops(ops: &[Op]) -> Vec<UnendedOps> {
     let mut updates: Vec<&Op> =
         ops.iter().filter(|op| op.ended.is_none() && !op.action.is_read_only()).collect();

@@ -1,9 +1,9 @@
 //! The best search paths to a state, as a Pareto frontier. This module knows no register.
 //!
-//! Path A is at least as good as path B if A has completed all reads that B has completed, and B has used all operations that A has
+//! Path A *dominates* path B if A has completed all reads that B has completed, and B has used all operations that A has
 //! used. Every continuation of B is then also possible from A.
 
-/// A set of slots.
+/// A bit set of pending operations, indexed by slot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SlotSet(Box<[u64]>);
 
@@ -30,18 +30,19 @@ impl SlotSet {
     }
 }
 
-/// What distinguishes two paths to the same state.
+/// The choices by which two search paths to the same register state can differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SearchPath {
-    /// Slots of the open operations that change nothing and have been placed in the order.
+    /// Slots of the pending read-only operations that are already linearized.
     pub(super) placed_reads: SlotSet,
-    /// Slots of the open operations whose outcome is unknown, and which this order assumes to have happened.
+    /// Slots of the pending indeterminate updates that this path assumes to have taken effect.
     pub(super) used_updates: SlotSet,
-    /// Number of used operations without an end, for each kind.
+    /// For each group of equal operations that never completed, how many this path has linearized.
     pub(super) used_unended: Box<[u32]>,
 }
 
 impl SearchPath {
+    /// Returns whether this path has satisfied every read that `other` has, while using up no optional update that `other` still has.
     fn dominates(&self, other: &SearchPath) -> bool {
         self.used_unended.iter().zip(&*other.used_unended).all(|(ours, theirs)| ours <= theirs)
             && self.placed_reads.is_superset(&other.placed_reads)
@@ -49,20 +50,19 @@ impl SearchPath {
     }
 }
 
-/// Paths to one state. No path in the set is at least as good as another one.
+/// Paths to one state, none of which dominates another.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ParetoFrontier(Vec<SearchPath>);
 
-/// Result of adding a path.
 pub(super) struct FrontierInsertion {
-    /// Whether the path was kept, because no known path is at least as good.
+    /// Whether the path was kept, because no known path dominates it.
     pub(super) is_new: bool,
     /// Number of known paths that the new path was compared with.
     pub(super) comparisons: u64,
 }
 
 impl ParetoFrontier {
-    /// Keeps the new path unless a known path is at least as good. Then drops the known paths that are not better than the new one.
+    /// Inserts `path` unless a known path dominates it, and removes the paths that it dominates.
     pub(super) fn add(&mut self, path: &SearchPath) -> FrontierInsertion {
         let comparisons = self.0.len() as u64;
         let is_new = !self.0.iter().any(|other| other.dominates(path));

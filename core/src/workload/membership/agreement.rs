@@ -12,9 +12,9 @@ use crate::workload::{EntryOf, Outcome, Phase, Problem};
 pub(super) struct Agreement {
     /// Number of live nodes that returned a list.
     pub(super) answers: u64,
-    /// Live nodes that lists lack, over all lists.
+    /// Number of live nodes missing from a list, summed over all lists.
     pub(super) missing: u64,
-    /// Nodes that failed or left, and that lists still contain, over all lists.
+    /// Number of failed, departed or unreachable nodes still in a list, summed over all lists.
     pub(super) ghosts: u64,
     pub(super) problems: Vec<Problem>,
 }
@@ -22,6 +22,7 @@ pub(super) struct Agreement {
 /// Maximum number of problems of each kind that are reported.
 const MAX_PROBLEMS_PER_KIND: usize = 100;
 
+/// Checks that the final member list of each live node has all live nodes that it reaches directly, and none that it cannot reach.
 pub(super) fn check(
     history: &[EntryOf<Membership>],
     liveness: &NodeLiveness<'_>,
@@ -68,7 +69,7 @@ pub(super) fn check(
     agreement
 }
 
-/// Groups of nodes that can reach each other at the end of the run, possibly through other nodes.
+/// Connected components of the live nodes at the end of the run.
 struct ConnectedGroups<'a> {
     cuts: &'a [&'a FaultPeriod],
     /// The group of each node, indexed by node. Empty if no links are cut.
@@ -76,6 +77,7 @@ struct ConnectedGroups<'a> {
 }
 
 impl ConnectedGroups<'_> {
+    /// Labels the components by depth-first search. `u32::MAX` marks unvisited nodes.
     fn new<'a>(live: &Listed, cuts: &'a [&'a FaultPeriod]) -> ConnectedGroups<'a> {
         if cuts.is_empty() {
             return ConnectedGroups { cuts, group_of: Vec::new() };

@@ -34,7 +34,7 @@ impl Sampling {
         self.first_reads.get(&node).is_some_and(|first| *first <= time)
     }
 
-    /// Returns whether a change that the lists show at this time was seen only at the end.
+    /// Returns whether `time` is in the phase of final reads. A change first seen then may have happened much earlier.
     pub(super) fn is_final(&self, time: Time) -> bool {
         time >= self.final_reads
     }
@@ -55,7 +55,6 @@ impl EventCollector<Event> for Log {
 }
 
 impl Log {
-    /// Whether no node has reported an event.
     pub(super) fn is_empty(&self) -> bool {
         self.events.is_empty()
     }
@@ -64,8 +63,7 @@ impl Log {
         self.sampling.as_ref()
     }
 
-    /// Returns when a node resumed after an outage that ended at `end`: later than `end` if it was paused or busy then, and [`Time::MAX`] if it never
-    /// resumed.
+    /// Returns when `node` first resumed at or after `end`, or [`Time::MAX`] if never. A log derived from reads has no resumes and returns `end`.
     pub(super) fn next_resume(&self, node: NodeId, end: Time) -> Time {
         if self.sampling.is_some() {
             return end;
@@ -74,8 +72,8 @@ impl Log {
         resumes.get(resumes.partition_point(|time| *time < end)).copied().unwrap_or(Time::MAX)
     }
 
-    /// Derives events from the lists that nodes returned to clients, for nodes that report no events. A change counts from the first list that
-    /// shows it, so it happened earlier.
+    /// Derives events by diffing the successive member lists that each node returned to clients. An event gets the time of the first
+    /// read that shows it, which is later than the real change.
     pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {
         let mut reads: Vec<(Time, NodeId, &Listed, &Listed)> = Vec::new();
         let mut final_reads = Time::MAX;
@@ -93,7 +91,7 @@ impl Log {
         let mut last_lists: IndexMap<NodeId, (&Listed, &Listed), BuildWordHasher> = IndexMap::default();
         for (time, node, alive, suspect) in reads {
             let Some((was_alive, was_suspect)) = last_lists.insert(node, (alive, suspect)) else {
-                // The first list is what the node began with.
+                // Treat the first list read from a node as its list at time 0.
                 first_reads.insert(node, time);
                 events.push((Time::ZERO, node, Event::Began { everybody: false }));
                 let peers = alive.iter().chain(suspect.iter());
@@ -125,14 +123,14 @@ pub(super) enum BeliefChange {
     Removed,
 }
 
-/// Changes of the beliefs about one node, by the observer.
+/// For each observer, the changes of its belief about one node.
 type ByObserver = IndexMap<NodeId, Vec<(Time, BeliefChange)>, BuildWordHasher>;
 
 /// All changes, by the node that the belief is about.
 #[derive(Debug, Default)]
 pub(super) struct Beliefs {
     changes: IndexMap<NodeId, ByObserver, BuildWordHasher>,
-    /// For each node, the times at which it began with a new list, and whether the list contained everybody.
+    /// For each node, when it started with a fresh member list, as `(time, whether the list had all nodes)`.
     resets: IndexMap<NodeId, Vec<(Time, bool)>, BuildWordHasher>,
     /// Number of nodes that joined again under a new identity, although no other node had removed them since their last start.
     pub(super) needless_renewals: u64,
@@ -169,7 +167,7 @@ impl Beliefs {
         beliefs
     }
 
-    /// Iterates over all changes of one kind: when, at which node, and about which node.
+    /// Returns all changes of one kind, as `(time, observer, peer)`.
     pub(super) fn changes_of_kind(&self, kind: BeliefChange) -> impl Iterator<Item = (Time, NodeId, NodeId)> {
         self.changes.keys().flat_map(move |peer| {
             self.changes_about(*peer)
@@ -178,7 +176,7 @@ impl Beliefs {
         })
     }
 
-    /// Iterates over the changes of the beliefs about a node, one observer after the other.
+    /// Returns the changes of beliefs about `peer` as `(time, observer, change)`, grouped by observer.
     pub(super) fn changes_about(&self, peer: NodeId) -> impl Iterator<Item = (Time, NodeId, BeliefChange)> {
         self.by_observer(peer)
             .flat_map(|(node, changes)| changes.iter().map(move |(time, change)| (*time, node, *change)))
@@ -192,11 +190,11 @@ impl Beliefs {
         self.changes.get(&peer).into_iter().flatten().map(|(node, changes)| (*node, changes.as_slice()))
     }
 
-    /// Returns the times at which a node began with a new list, and whether the list contained everybody.
+    /// Returns when `node` started with a fresh member list, as `(time, whether the list had all nodes)`.
     pub(super) fn resets(&self, node: NodeId) -> &[(Time, bool)] {
         self.resets.get(&node).map_or(&[], Vec::as_slice)
     }
-    /// Returns whether the list that a node has at this time began with all nodes, and when the node begins with another list.
+    /// Returns whether the member list of `node` had all nodes at its last reset up to `time`, and the time of its next reset.
     pub(super) fn list_at(&self, node: NodeId, time: Time) -> (bool, Time) {
         let resets = self.resets(node);
         let next = resets.partition_point(|(from, _)| *from <= time);

@@ -7,7 +7,7 @@ use crate::base::time::{Span, Time};
 use crate::workload::load::{Load, config_with_load};
 use crate::workload::{Operation, Phase, ReadOrWrite};
 
-/// Last component of the key of the random stream that chooses the nodes that leave.
+/// Id of the random stream that picks the nodes that leave.
 const LEAVE_STREAM: u64 = 2;
 
 config_with_load! {
@@ -24,7 +24,7 @@ impl Default for Config {
 }
 
 impl Config {
-    /// Draws the requests to leave: other nodes for each seed, in the middle third of the load.
+    /// Draws leave requests for random nodes, at random times in the middle third of the load.
     pub(super) fn draw_leaves(&self, members: &Members, key: Key) -> Vec<Operation<Request>> {
         let mut stream = key.with(LEAVE_STREAM).stream();
         let mut nodes: Vec<NodeId> = members.iter().collect();

@@ -1,7 +1,7 @@
 //! How soon nodes learn who failed, who left and who joined, and how often they are wrong.
 
 use super::beliefs::{BeliefChange, Beliefs, Log, Sampling};
-use super::listing::{ObserverCounts, Observers};
+use super::listing::Observers;
 use super::lives::{Absence, NodeLiveness};
 use crate::base::figure::{Figure, Metric, Times};
 use crate::base::id::NodeId;
@@ -15,7 +15,7 @@ pub const TERMS: &str = "A node is *live* from its start until it goes down, han
      a while, busy or cut off is live. A request to leave that never reached its node does not count. *Observers* of a node are all other nodes that \
      are live at that moment; moments without any do not count.";
 
-/// The quantiles of a duration: what it measures, over which items, and which items are left out.
+/// Declares the p50, p95, p99 and max figures of each duration, with their descriptions.
 macro_rules! quantiles {
     ($($name:literal, $about:literal, $items:literal, $left_out:literal;)*) => {
         [$(
@@ -74,12 +74,11 @@ const COUNTS: [Figure; 9] = [
     Figure::count("falls", "the failures: how often a live node went down or began to hang for ever"),
 ];
 
-/// The figures of the workload.
 pub(super) const FIGURES: &[Figure] = &{
     let mut all = [COUNTS[0]; 29];
     let mut i = 0;
     while i < 20 {
-        // Tables show how long it takes until all nodes know of a failure.
+        // The headline figures are `all_know_p50` (8) and `all_know_max` (11).
         all[i] = if i == 8 || i == 11 { TIMES[i].headline() } else { TIMES[i] };
         i += 1;
     }
@@ -90,7 +89,6 @@ pub(super) const FIGURES: &[Figure] = &{
     all
 };
 
-/// The figures of a run.
 #[derive(Debug)]
 pub(super) struct Detection {
     times: [Times; 5],
@@ -104,7 +102,7 @@ pub(super) struct Detection {
     needless_renewals: u64,
     /// When a live node changed its list for the last time. `None` if this is not known.
     last_change: Option<Time>,
-    /// Only for lists that clients read: the number of failures, leaves and joins whose time is not known.
+    /// Number of delays that reads could not measure. `None` if nodes emit events.
     unknown: Option<usize>,
 }
 
@@ -128,26 +126,27 @@ impl DetectionDelays<'_> {
 }
 
 impl Detection {
+    /// Measures how long observers took to notice each failure, leave and join, and counts false alarms.
     pub(super) fn new(log: &Log, liveness: &NodeLiveness<'_>, faults: &[FaultPeriod]) -> Detection {
         let (beliefs, sampling) = (Beliefs::from_log(log), log.sampling());
         let observers = Observers::new(&beliefs, liveness);
         let [mut suspicion, mut removal, mut all_know, mut leaves, mut joins] =
             std::array::from_fn(|_| DetectionDelays { times: Vec::new(), sampling, unknown: 0 });
         let (mut failures, mut unnoticed) = (0, 0);
-        // Lists that clients read say nothing about the time before the first read.
+        // If the log is derived from reads, a delay is measurable only if every live observer had been read by `from`.
         let is_measured = |node: NodeId, from: Time| {
             let mut others =
                 liveness.members.iter().filter(|other| *other != node && liveness.is_up(*other, from));
             sampling.is_none_or(|sampling| others.all(|other| sampling.has_read(other, from)))
         };
         for (node, absences) in liveness.absences() {
-            let listing = observers.listing(node);
+            let timeline = observers.timeline_for(node);
             for Absence { from, to, has_left, .. } in absences.iter().copied() {
                 // A node that is down at time 0 joins later. This is not a failure.
                 if from > Time::ZERO {
                     let is_measured = is_measured(node, from);
                     let delisted_at =
-                        listing.first_time(from, to, |ObserverCounts { listing, .. }| listing == 0);
+                        timeline.first_time(from, to, |counts| counts.listed_by == 0);
                     if has_left {
                         leaves.add(from, delisted_at, is_measured);
                         continue;
@@ -172,7 +171,7 @@ impl Detection {
                 if to < Time::MAX {
                     let until = liveness.next_absence(node, to);
                     let known_at =
-                        listing.first_time(to, until, |ObserverCounts { listing, live }| listing == live);
+                        timeline.first_time(to, until, |counts| counts.listed_by == counts.live);
                     if known_at.is_some() || until == Time::MAX {
                         joins.add(to, known_at, is_measured(node, to));
                     }
@@ -194,7 +193,7 @@ impl Detection {
             .changes_of_kind(BeliefChange::Removed)
             .chain(beliefs.changes_of_kind(BeliefChange::Joined));
         let last_change =
-            changes.filter(|(_, node, _)| liveness.is_up_in_the_end(*node)).map(|(time, ..)| time).max();
+            changes.filter(|(_, node, _)| liveness.is_up_at_end(*node)).map(|(time, ..)| time).max();
         let last_change = last_change.unwrap_or(Time::ZERO);
         let delays = [suspicion, removal, all_know, leaves, joins];
         let unknown = delays.iter().map(|delays| delays.unknown).sum();
@@ -245,7 +244,7 @@ impl Detection {
         ]);
         judged.rows = rows(&self, agreed_after, message_rate);
         judged.times = self.times.into();
-        // The share of failures that were known in time is over all failures.
+        // Unnoticed failures count in the denominator of the `all_know_within_` figures.
         if let Some(all_know) = judged.times.iter_mut().find(|times| times.name() == "all_know") {
             all_know.add_unfinished(self.unnoticed as usize);
         }

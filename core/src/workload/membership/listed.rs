@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::id::{NodeId, NodeSet};
 
-/// A list of nodes in ascending order. In JSON it is a list of names: `["n0", "n2"]`.
+/// A set of nodes, stored as sorted inclusive ranges of ids. In JSON it is a list of names: `["n0", "n2"]`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Listed(Vec<(u32, u32)>);
 
@@ -71,7 +71,6 @@ impl<'de> Deserialize<'de> for Listed {
     }
 }
 
-/// For messages that name nodes in ranges.
 impl From<&Listed> for NodeSet {
     fn from(list: &Listed) -> NodeSet {
         NodeSet::of(list.iter())

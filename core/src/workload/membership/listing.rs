@@ -1,20 +1,20 @@
-//! How many live nodes list a node, as a function of time.
+//! Counts, as a function of time, how many live nodes have a given node in their member list.
 //!
-//! Most nodes begin with a list of all nodes and never change what it says about a given node. So they are counted together, and only the others
-//! are looked at one by one.
+//! Most observers start with a full list and never add or remove a given node. They form a shared baseline count, and only the
+//! other observers need corrections.
 
 use super::beliefs::{BeliefChange, Beliefs};
 use super::lives::NodeLiveness;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// A number that changes at certain times.
+/// A piecewise constant function of time, as sorted `(start, value)` pairs. It is 0 before the first pair.
 #[derive(Debug, Default)]
 struct StepFunction(Vec<(Time, i64)>);
 
 impl StepFunction {
-    /// Sums values that each count during a half-open period `(from, to, value)`.
-    fn sum(periods: impl Iterator<Item = (Time, Time, i64)>) -> StepFunction {
+    /// Builds the sum of `(from, to, value)` periods, each of which contributes `value` during `from..to`.
+    fn from_periods(periods: impl Iterator<Item = (Time, Time, i64)>) -> StepFunction {
         let mut changes: Vec<(Time, i64)> =
             periods.flat_map(|(from, to, value)| [(from, value), (to, -value)]).collect();
         changes.sort_unstable();
@@ -34,13 +34,13 @@ impl StepFunction {
         next.checked_sub(1).map_or(0, |last| self.0[last].1)
     }
 
-    /// Returns when the number changes next.
+    /// Returns the time of the first step after `after`, or [`Time::MAX`].
     fn next_change(&self, after: Time) -> Time {
         self.0.get(self.0.partition_point(|(from, _)| *from <= after)).map_or(Time::MAX, |(from, _)| *from)
     }
 }
 
-/// The nodes that can list others, counted for all times of a run.
+/// Baseline counts of live nodes over time, shared by all [`ObserverTimeline`]s.
 #[derive(Debug)]
 pub(super) struct Observers<'a> {
     beliefs: &'a Beliefs,
@@ -53,15 +53,16 @@ pub(super) struct Observers<'a> {
 impl<'a> Observers<'a> {
     pub(super) fn new(beliefs: &'a Beliefs, liveness: &'a NodeLiveness<'a>) -> Observers<'a> {
         let live = liveness.members.iter().flat_map(|node| liveness.live_periods(node));
-        let live = StepFunction::sum(live.map(|(from, to)| (from, to, 1)));
+        let live = StepFunction::from_periods(live.map(|(from, to)| (from, to, 1)));
         let with_full_list =
             liveness.members.iter().flat_map(|node| full_list_periods(beliefs, liveness, node));
-        let with_full_list = StepFunction::sum(with_full_list.map(|(from, to)| (from, to, 1)));
+        let with_full_list = StepFunction::from_periods(with_full_list.map(|(from, to)| (from, to, 1)));
         Observers { beliefs, liveness, live, with_full_list }
     }
 
-    /// Returns the listing of one node by all others.
-    pub(super) fn listing(&self, node: NodeId) -> Listing<'_> {
+    /// Counts over time the other live nodes with `node` in their member list: those that started with a full list, corrected for each
+    /// time that an observer added or removed `node`.
+    pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let Observers { beliefs, liveness, .. } = *self;
         // A node does not count as its own observer.
         let mut corrections: Vec<(Time, Time, i64)> =
@@ -75,49 +76,49 @@ impl<'a> Observers<'a> {
             let mut next = changes.next();
             while let Some((from, is_listed)) = next {
                 next = changes.next();
-                let (was_listed, end) = beliefs.list_at(observer, from);
+                let (in_baseline, end) = beliefs.list_at(observer, from);
                 let end = next.map_or(end, |(next, _)| end.min(next));
-                let difference = is_listed - i64::from(was_listed);
+                let difference = is_listed - i64::from(in_baseline);
                 corrections.extend(
-                    liveness.periods_within(observer, from, end).map(|(from, to)| (from, to, difference)),
+                    liveness.live_periods_in(observer, from, end).map(|(from, to)| (from, to, difference)),
                 );
             }
         }
         let self_live = liveness.live_periods(node).map(|(from, to)| (from, to, 1));
-        let self_live = StepFunction::sum(self_live);
-        let corrections = StepFunction::sum(corrections.into_iter());
-        Listing { observers: self, self_live, corrections }
+        let self_live = StepFunction::from_periods(self_live);
+        let corrections = StepFunction::from_periods(corrections.into_iter());
+        ObserverTimeline { observers: self, self_live, corrections }
     }
 }
 
-/// Returns the periods in which a live node has a list that began with all nodes.
+/// Returns the `(from, to)` periods in which `node` is live and its member list had all nodes at its last reset.
 fn full_list_periods<'a>(
     beliefs: &'a Beliefs,
     liveness: &'a NodeLiveness<'_>,
     node: NodeId,
 ) -> impl Iterator<Item = (Time, Time)> + 'a {
     let full = beliefs.resets(node).iter().filter(|(_, has_all)| *has_all);
-    full.flat_map(move |(from, _)| liveness.periods_within(node, *from, beliefs.list_at(node, *from).1))
+    full.flat_map(move |(from, _)| liveness.live_periods_in(node, *from, beliefs.list_at(node, *from).1))
 }
 
-/// Which share of the live nodes list a certain node.
+/// The number of live nodes that have one given node in their member list, over time.
 #[derive(Debug)]
-pub(super) struct Listing<'a> {
+pub(super) struct ObserverTimeline<'a> {
     observers: &'a Observers<'a>,
-    /// 1 while the node itself is live.
+    /// 1 while the observed node is live, otherwise 0.
     self_live: StepFunction,
-    /// Corrects the number of nodes that began with a list of all nodes.
+    /// Added to `Observers::with_full_list`, gives the number of observers that list the node.
     corrections: StepFunction,
 }
 
-/// Number of other live nodes, and how many of them list a node.
+/// The number of a node's live observers, and how many of them have it in their member list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ObserverCounts {
-    pub(super) listing: i64,
+    pub(super) listed_by: i64,
     pub(super) live: i64,
 }
 
-impl Listing<'_> {
+impl ObserverTimeline<'_> {
     /// Returns the first time in `from..to` at which the node has live observers and their counts satisfy `condition`.
     pub(super) fn first_time(
         &self,
@@ -128,9 +129,9 @@ impl Listing<'_> {
         let Observers { live, with_full_list, .. } = self.observers;
         let mut time = from;
         while time < to {
-            let listing = with_full_list.value_at(time) + self.corrections.value_at(time);
+            let listed_by = with_full_list.value_at(time) + self.corrections.value_at(time);
             let counts =
-                ObserverCounts { listing, live: live.value_at(time) - self.self_live.value_at(time) };
+                ObserverCounts { listed_by, live: live.value_at(time) - self.self_live.value_at(time) };
             if counts.live > 0 && condition(counts) {
                 return Some(time);
             }

@@ -31,7 +31,7 @@ pub(super) struct NodeLiveness<'a> {
     maybe_left: BTreeSet<NodeId>,
 }
 
-/// Joins absences that overlap or follow each other at once.
+/// Groups absences by node, and merges those that overlap or touch.
 fn merge_absences(mut all: Vec<Absence>) -> BTreeMap<NodeId, Vec<Absence>> {
     sort::by_key(&mut all, |absence| (absence.node, absence.from));
     let mut absences: BTreeMap<NodeId, Vec<Absence>> = BTreeMap::new();
@@ -46,13 +46,14 @@ fn merge_absences(mut all: Vec<Absence>) -> BTreeMap<NodeId, Vec<Absence>> {
 }
 
 impl NodeLiveness<'_> {
+    /// Derives each node's absences from the faults and from the leave requests that took effect.
     pub(super) fn new<'a>(
         faults: &[FaultPeriod],
         history: &[EntryOf<Membership>],
         log: &Log,
         members: &'a Members,
     ) -> NodeLiveness<'a> {
-        // A process that hangs for ever is of no more use than one that has crashed.
+        // A node that hangs forever counts as crashed.
         let hangs = |fault: &FaultPeriod| fault.to == Time::MAX && matches!(fault.kind, "pause" | "suspend");
         let is_down =
             |fault: &&FaultPeriod| matches!(fault.kind, "crash" | "wipe" | "kill" | "join") || hangs(fault);
@@ -76,7 +77,7 @@ impl NodeLiveness<'_> {
             |entry: &&EntryOf<Membership>| matches!(entry.outcome, Outcome::Info(_) | Outcome::Open);
         let maybe_left = leaves.clone().filter(is_unanswered).map(|entry| entry.node).collect();
         let liveness = NodeLiveness { members, absences: merge_absences(outages), maybe_left };
-        // Whether a node lists itself in the end. It does if it never got the request to leave, and also if it has lost its disk since.
+        // A node that is in its own final list never got the leave request. `None` if inconclusive, as after a disk wipe.
         let lists_itself = |node: NodeId, invoked: Time| {
             let is_wiped = |fault: &FaultPeriod| {
                 fault.kind == "wipe" && fault.to > invoked && fault.nodes.contains(&node)
@@ -95,7 +96,7 @@ impl NodeLiveness<'_> {
             Outcome::Fail(_) => false,
             Outcome::Info(_) | Outcome::Open => {
                 let (node, invoked) = (entry.node, entry.invoked.at);
-                // Without such a list: the request was lost if the node was down, or went down before it could handle the request.
+                // Fallback: assume that the request was lost if the node was down, or went down before it could handle it.
                 let is_lost = || {
                     !liveness.is_up(node, invoked)
                         || log.next_resume(node, invoked) > liveness.next_absence(node, invoked)
@@ -129,12 +130,11 @@ impl NodeLiveness<'_> {
         self.members.contains(node) && self.absence(node, time).is_none()
     }
 
-    /// Returns the absence of the node at this time.
     pub(super) fn absence(&self, node: NodeId, time: Time) -> Option<&Absence> {
         self.absences.get(&node)?.iter().find(|absence| absence.from <= time && time < absence.to)
     }
 
-    /// Returns the periods in which the node is live.
+    /// Returns the half-open `(from, to)` periods in which `node` is live: the gaps between its absences.
     pub(super) fn live_periods(&self, node: NodeId) -> impl Iterator<Item = (Time, Time)> {
         let absences = self.absences.get(&node).map_or(&[][..], Vec::as_slice);
         let starts = iter::once(Time::ZERO).chain(absences.iter().map(|absence| absence.to));
@@ -142,8 +142,8 @@ impl NodeLiveness<'_> {
         starts.zip(ends).filter(|(from, to)| from < to)
     }
 
-    /// Returns the parts of a period in which the node is live.
-    pub(super) fn periods_within(
+    /// Returns the live periods of `node`, clipped to `from..to`.
+    pub(super) fn live_periods_in(
         &self,
         node: NodeId,
         from: Time,
@@ -153,13 +153,12 @@ impl NodeLiveness<'_> {
         periods.filter(|(from, to)| from < to)
     }
 
-    /// Returns whether it is not known if the node has left.
+    /// Returns whether `node` was sent a leave request whose outcome is unknown.
     pub(super) fn may_have_left(&self, node: NodeId) -> bool {
         self.maybe_left.contains(&node)
     }
 
-    /// Returns whether the node is live in the end.
-    pub(super) fn is_up_in_the_end(&self, node: NodeId) -> bool {
+    pub(super) fn is_up_at_end(&self, node: NodeId) -> bool {
         self.live_periods(node).last().is_some_and(|(_, to)| to == Time::MAX)
     }
 

@@ -68,7 +68,6 @@ struct WorstStale {
     last_absent: HistoryPosition,
 }
 
-/// A position in the history.
 #[derive(Clone, Copy, Debug, Serialize)]
 struct HistoryPosition {
     index: u64,

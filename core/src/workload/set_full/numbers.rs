@@ -5,8 +5,8 @@ use indexmap::IndexMap;
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 
-/// Table from small integers to the index of their element plus 1, or 0 if there is no such element. Most values are small integers, and large tests
-/// read millions of them. The table takes much less memory than the elements.
+/// Lookup table for small integer values: entry `n` is the element index of the value `n` plus 1, or 0 if there is none. Most values
+/// are small integers, and large tests read millions of them. The table is much smaller than the element map.
 #[derive(Debug, Default)]
 pub(super) struct SmallIntIndex(Vec<u32>);
 

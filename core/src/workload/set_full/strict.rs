@@ -1,4 +1,4 @@
-//! The strict rules for sets: what acknowledged values, reads and nodes must fulfil at the end of a run.
+//! The strict rules for sets: no value is lost, duplicated or invented, and every live node answers its final read.
 
 use std::collections::BTreeMap;
 
@@ -82,7 +82,7 @@ impl SetHistory<'_> {
         {
             let in_grace =
                 |(node, ack): &(NodeId, HistoryIndex)| run_context.is_in_grace(&wipes, *node, ack.at);
-            let forgiven = lost_before_replication(holders(element), &wipes, first_two(element.value))
+            let forgiven = lost_before_replication(ack_times(element), &wipes, first_two(element.value))
                 || element.acknowledgements.iter().all(in_grace);
             let list = if forgiven { &mut strict.forgiven } else { &mut strict.lost };
             list.push((element.value.clone(), lacking));
@@ -101,7 +101,7 @@ impl SetHistory<'_> {
         let crashes = DowntimeIndex::of(crashes);
         let unreplicated = self.elements.values().filter(|element| !element.acknowledgements.is_empty());
         let unreplicated = unreplicated
-            .filter(|element| lost_before_replication(holders(element), &crashes, first_two(element.value)));
+            .filter(|element| lost_before_replication(ack_times(element), &crashes, first_two(element.value)));
         let lacking: IndexSet<&Value, BuildWordHasher> =
             strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
         let kept = unreplicated.filter(|element| !lacking.contains(element.value));
@@ -121,20 +121,21 @@ pub(super) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> impl Iterator<Item 
     finals.into_iter()
 }
 
-/// Returns the nodes that acknowledged the value, each with the time.
-fn holders(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
+fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
     element.acknowledgements.iter().map(|(node, acknowledged)| (*node, acknowledged.at))
 }
 
-/// Returns whether every holder went down at or after its given time, and before any other node had the value.
+/// Returns whether each `(node, time)` in `holders` went down at or after `time`, before the value was replicated to another node.
 pub(super) fn lost_before_replication(
     mut holders: impl Iterator<Item = (NodeId, Time)>,
     outages: &DowntimeIndex,
     first_two: Option<FirstTwo>,
 ) -> bool {
-    let Some(first_two) = first_two else { return false };
+    let Some(FirstTwo { first: (origin, first_arrival), second: second_arrival }) = first_two else {
+        return false;
+    };
     holders.all(|(holder, time)| {
-        let copied_at = if first_two.first.0 == holder { first_two.second } else { Some(first_two.first.1) };
+        let copied_at = if origin == holder { second_arrival } else { Some(first_arrival) };
         outages
             .next(holder, time)
             .is_some_and(|down_at| copied_at.is_none_or(|copied_at| copied_at > down_at))

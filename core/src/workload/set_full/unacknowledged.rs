@@ -27,7 +27,7 @@ struct Unacknowledged<'a> {
 
 type UnackedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>, BuildWordHasher>;
 
-/// Returns the violations of these rules in a history.
+/// Reports unacknowledged values that a read showed although they were rejected, or that were read and are missing from a final read.
 pub(crate) fn problems<'a, W: SetWorkload>(
     history: &'a [EntryOf<W>],
     reads: &'a [Read<'a>],
@@ -49,7 +49,7 @@ pub(crate) fn problems<'a, W: SetWorkload>(
     record_first_reads(reads, &mut values);
     let wipes = run_context.lost_disks();
     let problem = |(value, state): (&'a Value, Unacknowledged<'a>)| {
-        // The read may have been answered long before the client received the answer.
+        // Use the invocation time: the node may have answered long before the client received the response.
         let holders = || state.first_reads.iter().map(|(node, read)| (*node, read.invoked.at));
         let is_forgiven = || {
             lost_before_replication(holders(), &wipes, log.first_two(value))
@@ -97,7 +97,7 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnackedValues<'a>)
     if values.is_empty() {
         return;
     }
-    // Blocks that two reads of a node share are mostly the same block in memory.
+    // Successive reads of a node share most blocks, so pointer equality skips the blocks already scanned.
     let mut last_blocks: IndexMap<NodeId, Vec<&[Value]>, BuildWordHasher> = IndexMap::default();
     for read in reads {
         let previous = last_blocks.entry(read.node).or_default();
@@ -145,7 +145,6 @@ fn describe_vanished(value: &Value, state: &Unacknowledged<'_>) -> String {
     )
 }
 
-/// Returns the read that showed the value first.
 fn first_read<'a>(state: &Unacknowledged<'a>) -> (NodeId, &'a Read<'a>) {
     let first = state.first_reads.iter().min_by_key(|(_, read)| read.completed);
     first.map(|(node, read)| (*node, *read)).expect("only values that a read shows are described")

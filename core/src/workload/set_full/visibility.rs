@@ -18,16 +18,16 @@ pub(super) struct VisibilityMatrix {
     /// For each element, the history index of the first request to add it.
     pub(super) add_invoked: Vec<u64>,
     present: Vec<PresentRanks>,
-    /// Number of the last processed read that shows the element.
+    /// For each element, the index of the last processed read that shows it; `u32::MAX` if none.
     last_read: Vec<u32>,
-    /// Rank of the latest-invoked read that lacks the element, plus 1. Only reads that completed after the request to add the
-    /// element count. 0 if there is no such read.
+    /// For each element, 1 + the invocation rank of the last read that lacks it; 0 if none. Ignores reads that completed before the add
+    /// was invoked.
     last_absent: Vec<u32>,
     by_invocation: Ranks,
     by_completion: Ranks,
 }
 
-/// Reads that show an element, as ranks: updating them is a minimum and a maximum.
+/// The first and last read that show an element, stored as ranks (see [`Ranks`]) so that an update is just `min` and `max`.
 #[derive(Clone, Copy, Debug)]
 struct PresentRanks {
     /// Rank of the first-completed read that shows the element; `u32::MAX` if there is none.
@@ -58,7 +58,7 @@ impl VisibilityMatrix {
         }
     }
 
-    /// Records that the read shows the element. Returns whether this read has already shown the element, so that it is a duplicate.
+    /// Records that `read` shows `element` (both are indexes). Returns `true` if the element is a duplicate within this read.
     #[inline]
     pub(super) fn record_present(&mut self, element: usize, read: usize) -> bool {
         let PresentRanks { first, last } = &mut self.present[element];
@@ -93,12 +93,12 @@ impl VisibilityMatrix {
     }
 }
 
-/// All reads, sorted by their invocation or by their completion.
+/// A sort order of all reads, by invocation or by completion. A read's *rank* is its position in this order.
 #[derive(Debug)]
 struct Ranks {
-    /// Rank of each read.
+    /// Maps a read index to its rank.
     ranks: Vec<u32>,
-    /// The number of the read at each rank.
+    /// Maps a rank to its read index.
     reads: Vec<usize>,
 }
 
@@ -116,8 +116,7 @@ impl Ranks {
     }
 }
 
-/// Elements that the last read of each node showed. The next read mostly begins with the same values, so few values must be looked
-/// up.
+/// Caches the element indexes of the values in each node's last read, since the next read mostly repeats them.
 #[derive(Debug, Default)]
 pub(super) struct ElementCache<'a>(Vec<Vec<Block<'a>>>);
 
@@ -134,12 +133,12 @@ impl<'a> ElementCache<'a> {
     }
 }
 
-/// Elements that the last read of one node showed.
+/// One node's part of the [`ElementCache`].
 #[derive(Debug)]
 pub(super) struct NodeElementCache<'p, 'a>(&'p mut Vec<Block<'a>>);
 
 impl<'a> NodeElementCache<'_, 'a> {
-    /// Returns the elements of a block of values. If the last read showed the same block in memory, no value is compared.
+    /// Returns the element index of each of `values`. Calls `look_up` only for values that differ from the cached block.
     pub(super) fn elements(
         &mut self,
         block_index: usize,

@@ -47,7 +47,7 @@ impl Store for Lists {
             for read in &key.reads {
                 let list = read_list(read);
                 for (index, value) in list.iter().enumerate() {
-                    // Elle's checker looks up the writer of each element of the longest list.
+                    // Elle crashes on an invented value only if it is in the longest list, whose writers Elle looks up.
                     let is_looked_up = || longest_list(key).contains(value);
                     let if_invented = || if is_looked_up() { InElle::Crash } else { InElle::Missed };
                     let value = (value, index + 1 == list.len());
@@ -68,17 +68,16 @@ fn read_list<'a>(read: &KeyRead<'a, Lists>) -> &'a [Value] {
     read.seen.map_or(&[], Vec::as_slice)
 }
 
-/// Returns the longest list that a read shows.
 fn longest_list<'a>(key: &KeyAccesses<'a, Lists>) -> &'a [Value] {
     key.reads.iter().map(read_list).max_by_key(|list| list.len()).unwrap_or_default()
 }
 
-/// What a transaction knows about a list from its own steps: the whole list, or only its end.
+/// What a transaction's own steps imply about a list: the `prefix` that it last read, if any, followed by what it `appended` since.
 struct ExpectedList<'a> {
     key: &'a Value,
     prefix: Option<&'a [Value]>,
     appended: Vec<&'a Value>,
-    /// Whether the previous step read null. Elle takes this for no information.
+    /// Whether the previous step on this key read null. Elle then does not check the next read.
     was_null: bool,
 }
 
@@ -129,7 +128,7 @@ struct ListVersions<'a, 'k> {
     order: Vec<&'a Value>,
     /// First position of each value in the order.
     indexes: IndexMap<&'a Value, usize, BuildWordHasher>,
-    /// Number of values at the start of the order before the first repetition.
+    /// Length of the longest prefix of `order` without duplicates.
     distinct_len: usize,
     /// Values that were appended but never read, with their transactions. They come after all values of the order.
     unread: Vec<(&'a Value, usize)>,
@@ -148,7 +147,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         ListVersions { key, order, indexes, distinct_len, unread }
     }
 
-    /// Checks that all reads agree on one order, and that the order itself has no errors.
+    /// Checks that the reads of key `name` are prefixes of each other, without duplicates, dirty updates or reordered appends.
     fn check_order(&self, history: &History<'a, Lists>, name: &Value, evidence: &mut Evidence<'a>) {
         let mut reads: Vec<&KeyRead<'a, Lists>> = self.key.reads.iter().collect();
         reads.sort_by_key(|read| read_list(read).len());
@@ -167,11 +166,12 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         for read in reads {
             let list = read_list(read);
             let is_prefix = list.iter().eq(self.order.iter().take(list.len()).copied());
-            if if is_prefix {
+            let has_duplicate = if is_prefix {
                 list.len() > self.distinct_len
             } else {
                 distinct_prefix_len(list.iter()) < list.len()
-            } {
+            };
+            if has_duplicate {
                 let text =
                     format!("{} read key {name} as {list:?}, which contains an element twice", reader(read));
                 evidence.report(Kind::DuplicateElements, &[read.txn], text);
@@ -181,8 +181,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         self.check_append_order(history, name, evidence);
     }
 
-    /// Finds transactions whose elements are in the list in another order than that of their steps. Elle notices this only if a
-    /// read ends between these elements.
+    /// Reports transactions whose appends appear in the list out of step order. Elle notices this only if a list that was read ends
+    /// between the swapped elements.
     fn check_append_order(&self, history: &History<'a, Lists>, name: &Value, evidence: &mut Evidence<'a>) {
         let mut last_writes: IndexMap<usize, (usize, &Value), BuildWordHasher> = IndexMap::default();
         for value in &self.order {
@@ -199,6 +199,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
+    /// Reports committed appends that follow an element of a failed transaction.
     fn check_dirty_updates(&self, history: &History<'a, Lists>, name: &Value, evidence: &mut Evidence<'a>) {
         let mut failed: Option<(&Value, usize)> = None;
         for value in &self.order {
@@ -220,13 +221,13 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
+    /// Adds the write-write, read-write and write-read dependencies of key `name` to `evidence`.
     fn add_links(&self, history: &History<'a, Lists>, name: &'a Value, evidence: &mut Evidence<'a>) {
         let writer = |value: &Value| {
             let txn = self.key.writes.get(value)?.txn;
             (history.txns[txn].status != TxnStatus::Fail).then_some(txn)
         };
-        // A transaction that wrote or read the version with `length` values comes before the transaction that wrote the next
-        // version.
+        // Adds an edge from `from`, which wrote or read the list at `length` elements, to the writer of the next element.
         let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
             let before = length.checked_sub(1).map(|last| self.order[last]);
             let link =
@@ -264,7 +265,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
     }
 }
 
-/// Returns the number of values at the start of a list before the first repetition.
+/// Returns the length of the longest prefix without duplicates.
 fn distinct_prefix_len<'a>(list: impl Iterator<Item = &'a Value>) -> usize {
     let mut seen: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
     list.take_while(|value| seen.insert(*value)).count()

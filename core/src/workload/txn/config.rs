@@ -20,7 +20,7 @@ config_with_load! {
     pub max_writes_per_key: u32,
 }
 
-/// Reads models by their names, also by Elle's other names.
+/// Deserializes a list of model names. Accepts Elle's aliases, too.
 fn models<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Model>, D::Error> {
     let models = Vec::<NamedModel>::deserialize(deserializer)?;
     Ok(models.into_iter().map(|NamedModel(model)| model).collect())

@@ -9,7 +9,7 @@ use super::evidence::{Dependency, TxnLink};
 use super::graph::{EdgeFilter, Graph};
 use super::kind::{Kind, Shape, TxnOrdering};
 
-/// A dependency cycle. Each transaction has the reason why it came before the next one. The last transaction came before the first.
+/// A dependency cycle. Each step is a transaction with its edge to the next one; the last edge leads back to the first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Cycle<'a> {
     pub(super) kind: Kind,
@@ -56,7 +56,7 @@ struct CycleSearch<'g, 'a> {
     component_sizes: Vec<u32>,
     /// The last visit of each state.
     visits: Vec<StateVisit<'a>>,
-    /// For each timeline: the last search that used it, and the index from which that search has visited all its transactions.
+    /// For each timeline, `(search id, index)`: that search has already covered the timeline from `index` on.
     visited_suffixes: Vec<(usize, usize)>,
     /// Id of the current search, from 1.
     search_id: usize,
@@ -106,7 +106,6 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         }
     }
 
-    /// Returns a shortest cycle of this shape.
     fn shortest(mut self) -> Option<CycleSteps<'a>> {
         let mut shortest: Option<CycleSteps<'a>> = None;
         let first = self.first_dependency;
@@ -122,8 +121,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         shortest
     }
 
-    /// Returns the shortest path from the end of a link back to its beginning, together with the link, if it has fewer than
-    /// `shorter_than` steps.
+    /// Finds by breadth-first search the shortest cycle that starts with `link` and has fewer than `shorter_than` edges.
     fn cycle_through(&mut self, link: TxnLink<'a>, shorter_than: usize) -> Option<CycleSteps<'a>> {
         let start = self.filter.state(link.to, Some(link.dependency));
         self.goal = self.filter.state(link.from, None);
@@ -145,7 +143,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         None
     }
 
-    /// Returns why the transaction of a search state comes before the first transaction of the cycle, or `None` if it does not.
+    /// Returns an allowed edge from `state` to the transaction `goal`, which closes the cycle. Prefers data dependencies.
     fn closing_edge(&self, state: usize, goal: usize) -> Option<CycleEdge<'a>> {
         let txn = self.filter.txn(state);
         let closes = |link: &&TxnLink<'a>| {
@@ -200,7 +198,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         }
     }
 
-    /// Returns the cycle, starting with its first link. `None` if it contains a transaction twice.
+    /// Reconstructs the cycle by following parent pointers back from the state `last`. `None` if it contains a transaction twice.
     fn trace_cycle(&self, last: usize, closing: CycleEdge<'a>) -> Option<CycleSteps<'a>> {
         let (mut steps, mut state) = (vec![(self.filter.txn(last), closing)], last);
         for _ in 0..self.visits[last].length {

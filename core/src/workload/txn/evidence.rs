@@ -24,23 +24,22 @@ pub struct Evidence<'a> {
 pub enum Rigour {
     /// As much as Elle infers.
     Elle,
-    /// In addition, a transaction without a response took effect if one of its writes was read. The consistency model may add a
-    /// [`VersionOrder`].
+    /// Also treats an unanswered transaction as committed if one of its writes was read. The model may add a [`VersionOrder`].
     Strict,
 }
 
-/// What shows the order of two versions of a key, in addition to the reads and writes of single transactions.
+/// Extra information used to order the versions of a key, beyond the reads and writes within each transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VersionOrder {
-    /// Nothing.
+    /// No extra information.
     Data,
     /// Real time: of two writes, the one that ended before the other began came first.
     WriteTimes,
-    /// In addition, the times of the reads that show the versions.
+    /// Real time of both writes and reads.
     AllTimes,
-    /// The order in which a client wrote them.
+    /// The order of each client's writes.
     ClientWrites,
-    /// The order in which a client wrote or read them.
+    /// The order of each client's writes and reads.
     ClientUses,
 }
 
@@ -57,11 +56,10 @@ pub enum InElle {
     Crash,
 }
 
-/// An anomaly.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Anomaly {
     pub(super) kind: Kind,
-    /// Numbers of the transactions, starting with the one that shows the anomaly.
+    /// Indexes of the transactions in the history, starting with the one that shows the anomaly.
     pub(super) txns: Vec<usize>,
     /// Description: one sentence, and for a cycle one more for each step.
     pub(super) description: Vec<String>,
@@ -81,7 +79,7 @@ pub(super) struct TxnLink<'a> {
     pub(super) after: &'a Value,
     /// How the order of the two versions is known, if only real time shows it.
     pub(super) proof: Option<OrderProof>,
-    /// Whether no read shows the second version, so that it can only be the newer one.
+    /// Whether no read shows `after`, which is therefore newer than all versions that were read.
     pub(super) is_unread: bool,
 }
 
@@ -96,8 +94,8 @@ impl<'a> TxnLink<'a> {
     }
 }
 
-/// Two transactions that show the order of two versions: the first one read or wrote the earlier version, and ended before the
-/// second one began, which read or wrote the later version.
+/// Evidence for the order of two versions: transaction `ended` accessed the older version, and completed before the start of
+/// transaction `began`, which accessed the newer one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OrderProof {
     pub(super) ended: usize,
@@ -126,10 +124,10 @@ impl<'a> Evidence<'a> {
     }
 
     /// Adds a dependency, unless a transaction would depend on itself.
-    pub(super) fn add_link(&mut self, add_link: TxnLink<'a>) {
-        match add_link.from == add_link.to {
+    pub(super) fn add_link(&mut self, link: TxnLink<'a>) {
+        match link.from == link.to {
             true => self.has_self_link = true,
-            false => self.links.push(add_link),
+            false => self.links.push(link),
         }
     }
 
@@ -142,8 +140,8 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Checks which transaction wrote a value that a read shows. `is_newest` says whether the read shows this value as the newest
-    /// one of the key, and `if_invented` what Elle does if no client wrote it.
+    /// Reports a read of `value` that is invented, aborted (G1a), intermediate (G1b) or a future read. `is_newest` says whether the
+    /// read shows `value` as the key's latest write. `if_invented` returns what Elle does if no client wrote it.
     pub(super) fn check_writer<S: Store>(
         &mut self,
         history: &History<'a, S>,

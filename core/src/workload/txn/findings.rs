@@ -66,8 +66,8 @@ impl TxnFindings {
     }
 }
 
-/// Returns what Elle does about a cycle. It finds no cycle of writes in real time. If two transactions also depend on each other's data,
-/// it does not use their order in real time, so a cycle with anti-dependencies becomes one of another kind.
+/// Returns whether Elle can classify the cycle. It cannot for a real-time G0 cycle, or for a real-time cycle with anti-dependencies in
+/// which a real-time edge runs parallel to a data dependency, because Elle then ignores the real-time edge.
 fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
     let next = cycle.steps.iter().skip(1).chain(&cycle.steps).map(|(txn, _)| *txn);
     let has_data_link = |((txn, edge), next): (&(usize, CycleEdge<'_>), usize)| {

@@ -10,14 +10,13 @@ use super::kind::TxnOrdering;
 use super::step::Store;
 use crate::base::sort;
 
-/// Some transactions of a history, renumbered from 0.
+/// The dependency graph of a subset of the transactions, renumbered from 0.
 #[derive(Clone, Debug)]
 pub(super) struct Graph<'a> {
-    /// For each transaction, the links to the transactions that must come after it. Links use the numbers of this graph, not those of the
-    /// history.
+    /// Adjacency list: the outgoing dependencies of each transaction, using this graph's numbering.
     pub(super) links: Vec<Vec<TxnLink<'a>>>,
     pub(super) timelines: Timelines,
-    /// Number of each transaction in the history.
+    /// Maps this graph's transaction numbers to indexes in the history.
     pub(super) txn_ids: Vec<usize>,
 }
 
@@ -28,7 +27,7 @@ pub(super) struct Timelines {
     pub(super) lines: Vec<Vec<usize>>,
     /// Position of each transaction on its line.
     positions: Vec<TimelinePosition>,
-    /// For each transaction, the position on its line at which the transactions that come after it begin.
+    /// For each transaction, the position on its line of the first transaction invoked after it ended.
     successors: Vec<TimelinePosition>,
 }
 
@@ -69,12 +68,12 @@ impl Timelines {
         self.successors.iter().any(|from| from.index < self.lines[from.line].len())
     }
 
-    /// Returns the position at which the transactions that come after `txn` begin. `None` if the graph has only data dependencies.
+    /// Returns the timeline position of the first transaction invoked after `txn` ended. `None` if the graph has no timelines.
     pub(super) fn first_successor(&self, txn: usize) -> Option<TimelinePosition> {
         self.successors.get(txn).copied()
     }
 
-    /// Returns whether `a` comes before `b`.
+    /// Returns whether transaction `a` ended before `b` began, and both are on the same timeline.
     pub(super) fn is_before(&self, a: usize, b: usize) -> bool {
         self.first_successor(a).is_some_and(|from| {
             let position = self.positions[b];
@@ -86,7 +85,7 @@ impl Timelines {
 /// Which edges a path through the graph may use.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct EdgeFilter {
-    /// The last type of dependency that a path may use, in the order of [`Dependency`].
+    /// The greatest dependency type that a path may use, where `Ww < Wr < Rw`.
     pub(super) max_dependency: Dependency,
     /// Whether a path may use the order in real time or of each client (see [`Timelines`]).
     pub(super) use_timelines: bool,
@@ -103,7 +102,7 @@ impl EdgeFilter {
         1 + usize::from(self.nonadjacent_rw)
     }
 
-    /// Returns the search state of a transaction that a path reached by this dependency.
+    /// Encodes a search state: `txn`, or with `nonadjacent_rw`, `2 * txn` plus 1 if it was reached by an anti-dependency.
     pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
         txn * self.states_per_txn() + usize::from(self.nonadjacent_rw && dependency == Some(Dependency::Rw))
     }
@@ -113,7 +112,7 @@ impl EdgeFilter {
         state / self.states_per_txn()
     }
 
-    /// Returns whether a path that has reached this state may use this dependency next.
+    /// Returns whether a path may follow `dependency` from `state`. With `nonadjacent_rw`, odd states were reached by an anti-dependency.
     pub(super) fn allows(self, state: usize, dependency: Dependency) -> bool {
         dependency <= self.max_dependency
             && !(self.nonadjacent_rw && dependency == Dependency::Rw && state % 2 == 1)
@@ -150,7 +149,7 @@ impl<'a> Graph<'a> {
         cyclic
     }
 
-    /// Creates the graph of these transactions, which must be sorted.
+    /// Returns the subgraph induced by `members`, which must be sorted.
     fn subgraph<S: Store>(
         &self,
         members: &[usize],
@@ -167,8 +166,7 @@ impl<'a> Graph<'a> {
         Graph { links, timelines: Timelines::new(history, &txn_ids, ordering), txn_ids }
     }
 
-    /// Returns the number of the strongly connected component of each search state. Components that can be reached from a component
-    /// have smaller numbers.
+    /// Returns the strongly connected component of each search state. Components are numbered in reverse topological order.
     pub(super) fn components(&self, filter: EdgeFilter) -> Vec<u32> {
         let states = self.links.len() * filter.states_per_txn();
         let mut edges: Vec<Vec<usize>> = (0..states)
@@ -202,7 +200,7 @@ impl<'a> Graph<'a> {
     }
 }
 
-/// Finds strongly connected components with Tarjan's algorithm, without recursion.
+/// Returns the strongly connected component of each vertex of an adjacency list, by an iterative version of Tarjan's algorithm.
 fn tarjan(edges: &[Vec<usize>]) -> Vec<u32> {
     const UNVISITED: usize = usize::MAX;
     let (mut preorder, mut low) = (vec![UNVISITED; edges.len()], vec![0; edges.len()]);

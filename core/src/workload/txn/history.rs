@@ -21,7 +21,6 @@ pub(super) enum TxnStatus {
     Fail,
 }
 
-/// A transaction.
 #[derive(Clone, Debug)]
 pub(super) struct Transaction<'a, S: Store> {
     pub(super) client: ClientId,
@@ -35,7 +34,6 @@ pub(super) struct Transaction<'a, S: Store> {
     pub(super) has_wrong_steps: bool,
 }
 
-/// A write of a key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KeyWrite {
     pub(super) txn: usize,
@@ -69,7 +67,7 @@ pub struct History<'a, S: Store> {
     /// In the order of invocation.
     pub(super) txns: Vec<Transaction<'a, S>>,
     pub(super) keys: IndexMap<&'a Value, KeyAccesses<'a, S>, BuildWordHasher>,
-    /// A key with a value that was written to it twice. Reads of this value cannot be assigned to one of the writes.
+    /// The first `(key, value)` that was written twice. Reads of this value cannot be attributed to one write.
     pub(super) duplicate_write: Option<(&'a Value, &'a Value)>,
 }
 
@@ -83,25 +81,24 @@ impl<'a, S: Store> History<'a, S> {
         history
     }
 
+    /// Adds the writes of transaction `txn` to `keys`, and also its reads if it was acknowledged.
     fn index_txn(&mut self, txn: usize) {
         let Transaction { steps, status, .. } = self.txns[txn];
         for (index, step) in steps.iter().enumerate() {
-            let uses_key = |others: &[Step<S>], writes_only: bool| {
-                others.iter().any(|other| {
-                    other.key() == step.key() && (!writes_only || matches!(other, Step::Write { .. }))
-                })
-            };
+            let uses_key = |other: &Step<S>| other.key() == step.key();
+            let writes_key = |other: &Step<S>| uses_key(other) && matches!(other, Step::Write { .. });
             let new = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
             let key = self.keys.entry(step.key()).or_insert_with(new);
             match step {
                 Step::Write { value, .. } => {
-                    let write = KeyWrite { txn, step: index, is_last: !uses_key(&steps[index + 1..], true) };
+                    let is_last = !steps[index + 1..].iter().any(writes_key);
+                    let write = KeyWrite { txn, step: index, is_last };
                     if key.writes.insert(value, write).is_some() {
                         self.duplicate_write.get_or_insert((step.key(), value));
                     }
                 }
                 Step::Read { seen, .. } if status == TxnStatus::Ok => {
-                    let is_first = !uses_key(&steps[..index], false);
+                    let is_first = !steps[..index].iter().any(uses_key);
                     key.reads.push(KeyRead { txn, step: index, seen: seen.as_ref(), is_first });
                 }
                 Step::Read { .. } => {}
@@ -122,7 +119,7 @@ impl<'a, S: Store> History<'a, S> {
 }
 
 impl<'a, S: Store> Transaction<'a, S> {
-    /// Returns when the transaction had certainly taken effect.
+    /// Returns the completion time if the transaction was acknowledged.
     pub(super) fn ended(&self) -> Option<HistoryIndex> {
         (self.status == TxnStatus::Ok).then_some(self.completed)
     }

@@ -83,7 +83,7 @@ pub(super) fn judge<S: Store>(
     }
 }
 
-/// Returns the anomalies that follow if more is inferred from the history than Elle infers.
+/// Finds anomalies for the strict verdict, which unlike Elle also orders versions by real time or client order if the models require it.
 fn strict_findings<S: Store>(
     history: &History<'_, S>,
     models: &[Model],
@@ -95,20 +95,19 @@ fn strict_findings<S: Store>(
         TxnOrdering::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
         TxnOrdering::Realtime => (VersionOrder::WriteTimes, VersionOrder::AllTimes),
     };
-    // In weaker models a transaction may read an older version than one that came before it in real time or at the same client.
+    // Reads reveal the version order only if a model forbids stale reads.
     let orders_reads = models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::Single)));
     let by_all = orders_reads.then(|| find(by_all));
     match by_all {
         Some(findings) if findings.violations(models).is_empty() => findings,
         by_all => {
             let findings = find(by_writes);
-            // Anomalies that show without the times of reads are easier to understand.
+            // Prefer anomalies found from the order of writes alone: they are easier to understand.
             by_all.filter(|_| findings.violations(models).is_empty()).unwrap_or(findings)
         }
     }
 }
 
-/// Returns Maelstrom's verdict.
 fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, passes: bool) -> Verdict {
     let crashes = elle.anomalies.iter().any(|anomaly| anomaly.in_elle == InElle::Crash);
     match passes {

@@ -74,15 +74,13 @@ impl Shape {
 }
 
 impl Kind {
-    /// Returns all kinds of cycles, worst first: those with data dependencies only, then those that also use the order `ordering`, if
-    /// there is one.
+    /// Returns the cycle kinds to search for, worst first: pure data cycles, then cycles that also use `ordering`.
     pub(super) fn cycles(ordering: TxnOrdering) -> impl Iterator<Item = (TxnOrdering, Shape)> {
         let orderings = [Some(TxnOrdering::Data), (ordering != TxnOrdering::Data).then_some(ordering)];
         orderings.into_iter().flatten().flat_map(|ordering| Shape::ALL.map(|shape| (ordering, shape)))
     }
 
-    /// Returns whether a history with this kind of anomaly also counts as a history with the kind `other`, by the definitions of
-    /// the consistency models.
+    /// Returns whether this anomaly implies `other`, so that every model that forbids `other` also forbids it.
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {
             (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other)) => {

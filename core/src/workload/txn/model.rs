@@ -116,8 +116,7 @@ impl Model {
         })
     }
 
-    /// Returns the next weaker models, which hold wherever this one does. Models that are weaker than the returned ones are left
-    /// out.
+    /// Returns the models that this one directly implies, without the transitive closure.
     fn weaker(self) -> &'static [Model] {
         match self {
             ReadUncommitted | SessionSerializable => &[],

@@ -45,15 +45,15 @@ impl Store for Registers {
     }
 
     fn evidence<'a>(history: &History<'a, Registers>, rigour: Rigour) -> Evidence<'a> {
-        infer(history, rigour, VersionOrder::Data)
+        infer_evidence(history, rigour, VersionOrder::Data)
     }
 
     fn evidence_by_order<'a>(history: &History<'a, Registers>, order: VersionOrder) -> Evidence<'a> {
-        infer(history, Rigour::Strict, order)
+        infer_evidence(history, Rigour::Strict, order)
     }
 }
 
-fn infer<'a>(history: &History<'a, Registers>, rigour: Rigour, order: VersionOrder) -> Evidence<'a> {
+fn infer_evidence<'a>(history: &History<'a, Registers>, rigour: Rigour, order: VersionOrder) -> Evidence<'a> {
     let mut evidence = Evidence::default();
     evidence.check_response_steps(history);
     check_internal(history, &mut evidence);
@@ -89,7 +89,7 @@ fn check_internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<
                 let (read, left) = (display(seen.as_ref()), display(previous));
                 let text =
                     format!("{label} read key {key} as {read}, but its own earlier step left {left} there");
-                // Elle takes a read of null for no information.
+                // Elle does not check a read that follows a read of null.
                 let in_elle = if previous.is_none() { InElle::Missed } else { InElle::Reported };
                 evidence.report_with(Kind::Internal, &[txn], text, in_elle);
             }
@@ -120,6 +120,7 @@ struct RegisterVersions<'a, 'k> {
 }
 
 impl<'a> RegisterVersions<'a, '_> {
+    /// Adds the write-read, write-write and read-write dependencies of this key to `evidence`, and reports cyclic version orders.
     fn add_links(&self, order: VersionOrder, evidence: &mut Evidence<'a>) {
         let link = |from, dependency, before, after, to| {
             TxnLink::new((from, to), dependency, self.name, (before, after))
@@ -168,7 +169,7 @@ impl<'a> RegisterVersions<'a, '_> {
         };
         for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
             let writer = self.writer(older);
-            // If the writers themselves show the order, the graph has their dependency already, as one in real time.
+            // If the proof consists of the two writers, the timeline already orders them, so no write-write edge is needed.
             let by_writers = writer == Some(proof.ended) && proof.began == to;
             let proof = (!by_writers).then_some(proof);
             let ww = writer.filter(|_| !by_writers).map(|from| (from, Dependency::Ww));
@@ -191,7 +192,7 @@ impl<'a> RegisterVersions<'a, '_> {
         reads.chain(writes).collect()
     }
 
-    /// Describes versions that are all older than the next one, and the last one older than the first.
+    /// Reports a cycle in the version order. The newer version of each pair is the older version of the next.
     fn report_cycle(&self, pairs: &[OrderedPair<'a>], evidence: &mut Evidence<'a>) {
         let describe_use = |txn: usize, version: &Value| {
             let verb = if self.writer(version) == Some(txn) { "wrote" } else { "read" };
@@ -221,12 +222,13 @@ impl<'a> RegisterVersions<'a, '_> {
         write.is_last && self.committed[write.txn]
     }
 
+    /// Returns each committed version with the index of the transaction that wrote it.
     fn writers(&self) -> impl Iterator<Item = (&'a Value, usize)> {
         let installed = self.key.writes.iter().filter(|(_, write)| self.is_installed(write));
         installed.map(|(value, write)| (*value, write.txn))
     }
 
-    /// Returns for each version the previous one, which its writer had read first, and whether these versions form a cycle.
+    /// Maps each version to the version that its writer read first. If these form a cycle, reports it and also returns `true`.
     fn predecessors(&self, evidence: &mut Evidence<'a>) -> (Predecessors<'a>, bool) {
         let is_first = |read: &&KeyRead<'a, Registers>| read.is_first;
         let first_reads: IndexMap<usize, &Value, BuildWordHasher> =
@@ -262,5 +264,5 @@ impl<'a> RegisterVersions<'a, '_> {
     }
 }
 
-/// For each version the previous one, and the transaction that wrote the version.
+/// Maps a version to `(previous version, transaction that overwrote it)`.
 type Predecessors<'a> = IndexMap<&'a Value, (&'a Value, usize), BuildWordHasher>;

@@ -93,8 +93,8 @@ impl<S: Store> Figures<S> {
     }
 }
 
-/// Returns the name of an anomaly in Elle's results. If Elle only knows that a cycle exists, it names the model that this violates, unless
-/// another anomaly in `all` violates the model, too.
+/// Returns Elle's name for an anomaly. An unclassified cycle is named after the model that it violates, or omitted (`None`) if Elle
+/// reports another anomaly in `all` that violates this model.
 fn name_in_elle(anomaly: &Anomaly, all: &[Anomaly]) -> Option<String> {
     let Kind::Cycle(_, shape) = anomaly.kind else { return Some(anomaly.kind.to_string()) };
     let (name, model) = match (anomaly.in_elle, shape) {

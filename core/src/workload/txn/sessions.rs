@@ -1,5 +1,4 @@
-//! Order of the versions of a register as each client shows it: a client that used one version and then another one shows that the
-//! first version is older.
+//! Infers the version order of a register from session order: if a client accessed version A and later B, then A is older.
 //!
 //! The rule holds if the store respects the order of each client, and if each value is written only once. It is that of Elle's option
 //! `:sequential-keys?`. This module knows no graph.
@@ -22,7 +21,7 @@ pub(super) struct VersionUse<'a> {
     pub(super) writer: usize,
 }
 
-/// Returns the pairs of versions that a client used one after the other. Uses by the same transaction must be in its order.
+/// Returns the pairs of versions that a client accessed consecutively. Within a transaction, `uses` must be in step order.
 pub(super) fn session_pairs<'a>(
     history: &History<'_, Registers>,
     mut uses: Vec<VersionUse<'a>>,
@@ -53,7 +52,7 @@ pub(super) fn session_pairs<'a>(
 pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
     let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>, BuildWordHasher> = IndexMap::default();
     pairs.iter().for_each(|pair| successors.entry(pair.older).or_default().push(pair));
-    // A depth-first search. Versions that are done lead to no cycle.
+    // Depth-first search. `done` holds fully explored versions; `on_path` maps each version on the stack to its next edge.
     let mut done: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
     for start in successors.keys() {
         let mut path: Vec<&OrderedPair<'a>> = Vec::new();

@@ -34,10 +34,10 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     const FUTURE_READ_IN_ELLE: InElle = InElle::Reported;
     /// Whether more can be inferred about the order of versions than Elle infers with Maelstrom's options.
     const INFERS_BEYOND_ELLE: bool = false;
-    /// Has no effect. Earlier versions had it.
+    /// Unused; kept for backward compatibility.
     #[doc(hidden)]
     const INVENTED_IS_FATAL: bool = false;
-    /// Has no effect. Earlier versions had it.
+    /// Unused; kept for backward compatibility.
     #[doc(hidden)]
     const LEARNS_FROM_TIME: bool = false;
     /// The content of a key, as a read shows it. A key that was never written has none.

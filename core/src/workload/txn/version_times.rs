@@ -1,5 +1,4 @@
-//! Order of the versions of a register as real time shows it: if a transaction that used one version ended before a transaction
-//! began that used another one, the first version is older.
+//! Infers the version order of a register from real time: if an access to version A ended before an access to B began, A is older.
 //!
 //! The rule holds if the store respects real time, and if each value is written only once. It is that of Elle's option
 //! `:linearizable-keys?`. This module knows no graph.
@@ -10,14 +9,14 @@ use super::register::Registers;
 use crate::base::value::Value;
 use crate::workload::HistoryIndex;
 
-/// The time during which the transactions that used a version ran.
+/// The earliest completion and the latest invocation among the transactions that accessed a version.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct VersionTimes<'a> {
     value: &'a Value,
     writer: usize,
-    /// The transaction that ended first. `None` if all of them are unanswered.
+    /// `(completion, index)` of the transaction that ended first. `None` if no transaction was acknowledged.
     first_ended: Option<(HistoryIndex, usize)>,
-    /// The transaction that began last.
+    /// `(invocation, index)` of the transaction that began last.
     last_began: (HistoryIndex, usize),
 }
 
@@ -48,10 +47,12 @@ impl<'a> VersionTimes<'a> {
         times
     }
 
+    /// Returns whether some access to this version ended before some access to `other` began.
     fn is_before(&self, other: &VersionTimes<'_>) -> bool {
         self.first_ended.is_some_and(|(end, _)| end < other.last_began.0)
     }
 
+    /// Pairs this version with `newer`, naming the two transactions that prove their order.
     fn pair(&self, newer: &VersionTimes<'a>) -> Option<OrderedPair<'a>> {
         let proof = OrderProof { ended: self.first_ended?.1, began: newer.last_began.1 };
         Some(OrderedPair { older: self.value, newer: newer.value, newer_writer: newer.writer, proof })
@@ -62,8 +63,8 @@ impl<'a> VersionTimes<'a> {
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
     versions.sort_by_key(|version| version.first_ended.map_or((true, None), |end| (false, Some(end))));
     let ended = versions.partition_point(|version| version.first_ended.is_some());
-    // For each prefix of `versions`, the index of the version that was in use last. If any version of the prefix contradicts a later one,
-    // this one does. Comparing all pairs would take quadratic time.
+    // Prefix maximum: `latest[i]` is the index of the version with the greatest `last_began` in `versions[..=i]`. Only that version
+    // needs checking against later ones, which avoids comparing all pairs.
     let mut latest: Vec<usize> = Vec::with_capacity(ended);
     for index in 0..ended {
         let version = &versions[index];
@@ -80,7 +81,7 @@ pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Optio
     None
 }
 
-/// Returns the pairs of versions whose order is known. Pairs that follow from other pairs are left out.
+/// Returns the pairs of versions that real time orders, omitting pairs that follow by transitivity.
 pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<OrderedPair<'a>> {
     versions.sort_by_key(|version| version.last_began);
     let mut pairs = Vec::new();

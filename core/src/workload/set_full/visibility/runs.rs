@@ -7,8 +7,8 @@ use super::VisibilityMatrix;
 use crate::base::value::Value;
 use crate::workload::set_full::{IndexScope, Read};
 
-/// Processes all reads that extend the previous read of their node. Returns the numbers of the other reads in order; the caller
-/// must process each of them completely. Elements must be numbered in the order of the requests to add them.
+/// Records in `matrix` each node's reads for as long as each extends the previous one. Returns the sorted indexes of the remaining
+/// reads, which need a full scan. Elements must be indexed in the invocation order of their adds.
 pub(in super::super) fn scan_incrementally(
     reads: &[Read<'_>],
     matrix: &mut VisibilityMatrix,
@@ -40,7 +40,7 @@ struct ReadRun<'a> {
     completed: u64,
     /// Whether the last read showed each element.
     present: Vec<bool>,
-    /// Each element that is shown, with the position in `reads` of the first read that shows it.
+    /// `(element index, position in reads of the first read that shows it)`, in order of appearance.
     first_reads: Vec<(u32, u32)>,
     /// Number of elements that clients had tried to add when the last read completed.
     attempted: usize,
@@ -49,7 +49,7 @@ struct ReadRun<'a> {
 }
 
 impl<'a> ReadRun<'a> {
-    /// Adds the read to the run if it extends the previous one. Otherwise the run ends.
+    /// Appends the read if it extends the previous one. Otherwise returns `false`, and no more reads may be appended.
     fn try_extend(
         &mut self,
         read_id: usize,
@@ -83,7 +83,7 @@ impl<'a> ReadRun<'a> {
         for (index, block) in read.values.blocks().enumerate() {
             block_count += 1;
             let previous = self.blocks.get(index).copied().unwrap_or_default();
-            // Blocks that both reads show are mostly the same block in memory.
+            // Successive reads share most blocks, so compare pointers first.
             if std::ptr::eq(previous, block) {
                 continue;
             }
@@ -102,7 +102,7 @@ impl<'a> ReadRun<'a> {
         (is_in_order && block_count >= self.blocks.len()).then_some(())
     }
 
-    /// Records which elements the last read lacks; `rank` is the rank of that read.
+    /// Updates `matrix.last_absent` for the elements that the last read lacks. `rank` is that read's invocation rank plus 1.
     fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
         let ReadRun { attempted, missing, present, completed, .. } = self;
         while matrix.add_invoked.get(*attempted).is_some_and(|index| index < completed) {
@@ -127,8 +127,8 @@ impl<'a> ReadRun<'a> {
         (*completed, *attempted) = (0, 0);
     }
 
-    /// Records for each element the first-completed and the latest-invoked read that show it. All reads from the first one with the
-    /// element show it, so one pass from the last read backwards is enough.
+    /// Records for each element the first-completed and the latest-invoked read that show it. Once an element appears, all later reads
+    /// of the run show it, so one backward pass with a running minimum and maximum suffices.
     fn finish(&self, matrix: &mut VisibilityMatrix) {
         let (mut first, mut last, mut end) = (u32::MAX, 0, self.reads.len());
         for (element, ordinal) in self.first_reads.iter().copied().rev() {
