@@ -25,8 +25,8 @@ pub struct Answer {
     /// The number of rounds until all nodes are informed, if rounds go on without a limit. `None` if this is not almost certain to happen,
     /// or if the tail of the distribution is too long to compute.
     pub rounds_to_all: Option<RoundsToAll>,
-    /// The number of rounds until all nodes are informed, over only those runs that achieve this within the rounds of the setting. Monte
-    /// Carlo simulation estimates this number. `None` if the probability of such runs is below 10^-12, or if only the end is known.
+    /// The number of rounds until all nodes are informed, conditional on this happening within the round limit. Monte Carlo simulation
+    /// estimates this number. `None` if the condition has a probability below 10^-12, or if only the final state is known.
     pub rounds_to_all_if_reached: Option<RoundsToAll>,
     /// The distribution of the number of informed nodes at the end: entry i is the probability of i. `None` for approximations.
     pub informed: Option<Vec<f64>>,
@@ -76,7 +76,7 @@ pub enum Method {
         /// probability below 10^-22.
         error_bound: f64,
     },
-    /// Large numbers of nodes were represented by mean and variance.
+    /// The distribution of the number of informed nodes was approximated by a mixture of normal distributions.
     Approximate {
         /// An estimate of the absolute error of `per_node_miss` and `p_not_all`: several times the error measured by comparison with exact
         /// answers.

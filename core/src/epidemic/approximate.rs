@@ -19,8 +19,7 @@ use super::{Answer, Method, Mode, NoAnswer, Round, Setting};
 /// Minimum number of nodes. In smaller clusters the normal distributions are not accurate.
 const MIN_APPROXIMATE_NODES: u64 = 2_000;
 
-/// Bound on the relative error of `per_node_miss` and `p_not_all`. In comparisons with exact answers the error is less than a tenth of
-/// this.
+/// Bound on the relative error of `per_node_miss` and `p_not_all`: over ten times the error measured against exact answers.
 const RELATIVE_ERROR: f64 = 1e-3;
 
 /// Computes an approximate answer for [`Mode::Push`], within [`Work::DEFAULT`].
@@ -34,19 +33,19 @@ pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
     answer_within(setting, Work::DEFAULT)
 }
 
-/// Computes an approximate answer like [`answer`], with a limit on the work.
+/// Computes an approximate answer like [`answer`], within a budget of multiply-adds.
 ///
 /// # Errors
 /// The same errors as for [`answer`].
-pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnswer> {
-    answer_with_budget(setting, AnswerDetail::All, &mut work)
+pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAnswer> {
+    answer_with_budget(setting, AnswerDetail::All, &mut budget)
 }
 
-/// Computes an approximate answer and subtracts its cost from `work`.
+/// Advances the approximate distribution round by round and summarizes it. Subtracts the multiply-adds from `budget`.
 pub(super) fn answer_with_budget(
     setting: &Setting,
     detail: AnswerDetail,
-    work: &mut Work,
+    budget: &mut Work,
 ) -> Result<Answer, NoAnswer> {
     if setting.mode != Mode::Push || setting.nodes < MIN_APPROXIMATE_NODES {
         return Err(NoAnswer::TooLarge);
@@ -56,25 +55,26 @@ pub(super) fn answer_with_budget(
     let mut states = vec![epidemic.state()];
     let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
     while !cannot_spread && states.len() <= rounds as usize && epidemic.state().p_not_all > 0.0 {
-        epidemic.step(work)?;
+        epidemic.step(budget)?;
         states.push(epidemic.state());
     }
     let end = epidemic.state();
     let Round { per_node_miss, p_not_all, .. } = end.to_round(setting.nodes);
     let var_informed = epidemic.second_moment(end.informed);
     let computed_rounds = states.len().min(rounds as usize);
-    let senders = states[..computed_rounds].iter().map(|state| state.informed).sum::<f64>()
+    // Every informed node sends in every round. Rounds that were not computed repeat the final state.
+    let total_senders = states[..computed_rounds].iter().map(|state| state.informed).sum::<f64>()
         + f64::from(rounds - computed_rounds as u32) * end.informed;
     Ok(Answer {
         per_node_miss,
         p_not_all,
         mean_informed: end.informed,
         var_informed,
-        expected_messages: setting.contacts() as f64 * senders,
+        expected_messages: setting.contacts() as f64 * total_senders,
         expected_answers: 0.0,
         rounds: states.iter().map(|state| state.to_round(setting.nodes)).collect(),
         rounds_to_all: match detail {
-            AnswerDetail::All if !cannot_spread => epidemic.run_to_completion(states.clone(), work),
+            AnswerDetail::All if !cannot_spread => epidemic.run_to_completion(states.clone(), budget),
             AnswerDetail::All | AnswerDetail::End => None,
         },
         rounds_to_all_if_reached: rounds_to_all(&states),
@@ -83,7 +83,7 @@ pub(super) fn answer_with_budget(
     })
 }
 
-/// Returns a lower bound of the per-node miss of [`Mode::Push`], or `None` without a number of rounds.
+/// Returns a lower bound on the probability that [`Mode::Push`] leaves a given node uninformed; `None` without a round limit.
 ///
 /// This is the mean-field approximation: every round starts from the mean number of uninformed nodes. The mean after a round is a convex
 /// function of the number of uninformed nodes before it, so the true mean is at least as large as the result. The mode of the setting is
@@ -95,8 +95,7 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     }
     let model = PushModel::new(setting);
     let nodes = setting.nodes as f64;
-    // The informed and the uninformed nodes are counted separately, because a difference would lose digits: an `f64` cannot distinguish
-    // 2^60 from 2^60 - 1.
+    // Track both counts, because `nodes - missed` would lose precision: an `f64` cannot distinguish 2^60 from 2^60 - 1.
     let (mut informed, mut missed) = (1.0, nodes - 1.0);
     let iterations = rounds.min(1_000_000);
     for _ in 0..iterations {

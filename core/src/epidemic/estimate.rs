@@ -17,7 +17,7 @@ impl Estimate {
         Estimate { mean, standard_error: Some(0.0) }
     }
 
-    /// Returns the distance of the mean from `truth` in standard errors. `None` if the standard error is unknown or 0.
+    /// Returns the z-score `(mean - truth) / standard_error`, or `None` if the standard error is unknown or 0.
     pub fn z(self, truth: f64) -> Option<f64> {
         self.standard_error.filter(|error| *error > 0.0).map(|error| (self.mean - truth) / error)
     }

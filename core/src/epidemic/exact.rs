@@ -1,7 +1,7 @@
 //! Exact answers: sums over all possible outcomes.
 //!
 //! All terms are products of non-negative numbers, so small probabilities keep their precision. The order of the sums is fixed, so the
-//! result is the same on every machine. The work is counted, and settings that take too much of it are rejected.
+//! result is the same on every machine. A computation fails if it exceeds its budget of multiply-adds.
 
 mod ages;
 mod chain;
@@ -20,7 +20,7 @@ use super::{Answer, Mode, NoAnswer, Sender, Setting};
 /// Maximum number of nodes.
 const MAX_EXACT_NODES: u64 = 4_000_000;
 
-/// Maximum work, in multiply-adds, for the states after each round if the state at the end is already known without them.
+/// Budget, in multiply-adds, for the optional per-round states when the final state is already known.
 const MAX_WORK_FOR_ROUNDS: u64 = 300_000_000;
 
 /// Computes the exact answer, within [`Work::DEFAULT`].
@@ -34,12 +34,12 @@ pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
     answer_within(setting, Work::DEFAULT)
 }
 
-/// Computes the exact answer like [`answer`], with a limit on the work.
+/// Computes the exact answer like [`answer`], within a budget of multiply-adds.
 ///
 /// # Errors
 /// The same errors as for [`answer`].
-pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnswer> {
-    answer_with_budget(setting, AnswerDetail::All, &mut work)
+pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAnswer> {
+    answer_with_budget(setting, AnswerDetail::All, &mut budget)
 }
 
 /// Which parts of an answer to compute.
@@ -47,16 +47,15 @@ pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnsw
 pub(super) enum AnswerDetail {
     /// All parts.
     All,
-    /// Everything except [`Answer::rounds_to_all`]. The states after each round are also omitted if the final state can be computed
-    /// without them.
+    /// Omits [`Answer::rounds_to_all`], and also the per-round states unless the final state depends on them.
     End,
 }
 
-/// Computes the exact answer and subtracts its cost from `work`.
+/// Runs the exact algorithm for the setting's mode. Subtracts the multiply-adds from `budget`.
 pub(super) fn answer_with_budget(
     setting: &Setting,
     detail: AnswerDetail,
-    work: &mut Work,
+    budget: &mut Work,
 ) -> Result<Answer, NoAnswer> {
     let rounds = match (setting.mode, setting.rounds) {
         (Mode::Push | Mode::Pull | Mode::PushPull, None) => return Err(NoAnswer::Endless),
@@ -71,18 +70,18 @@ pub(super) fn answer_with_budget(
     let setting = &simplify(setting);
     let trajectory = match (setting.mode, rounds) {
         (Mode::Push | Mode::Pull | Mode::PushPull, _) => {
-            chain::run(setting, rounds.unwrap_or(0), detail, work)?
+            chain::run(setting, rounds.unwrap_or(0), detail, budget)?
         }
-        (Mode::PushOnce(_) | Mode::Limited { .. }, None) => run_to_quiescence(setting, detail, work)?,
-        (Mode::PushOnce(_), rounds) => once::run(setting, rounds, work)?,
-        (Mode::Limited { .. }, rounds) => ages::run(setting, rounds, work)?,
+        (Mode::PushOnce(_) | Mode::Limited { .. }, None) => run_to_quiescence(setting, detail, budget)?,
+        (Mode::PushOnce(_), rounds) => once::run(setting, rounds, budget)?,
+        (Mode::Limited { .. }, rounds) => ages::run(setting, rounds, budget)?,
     };
     Ok(trajectory.into_answer(setting))
 }
 
 /// Returns an equivalent setting with a simpler mode, if there is one.
 ///
-/// If all copies are sent in one round, the limited mode is push-once. If no node can run out of copies, it is push.
+/// `Limited` equals `PushOnce` if a node reaches its message limit in one round, and `Push` if the limit never stops a node.
 fn simplify(setting: &Setting) -> Setting {
     let contacts = setting.contacts();
     let Mode::Limited { copies } = setting.mode else { return *setting };
@@ -98,24 +97,23 @@ fn simplify(setting: &Setting) -> Setting {
     }
 }
 
-/// Computes the final state by letting one node after the other send all its messages. Also computes the states after each round if they
-/// are wanted and do not take too much work.
+/// Computes the state in which no node sends any more. Adds the per-round states if `detail` requests them and the budget suffices.
 fn run_to_quiescence(
     setting: &Setting,
     detail: AnswerDetail,
-    work: &mut Work,
+    budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
-    let (end, relative_error) = silence::final_distribution(setting, work)?;
-    let run = work.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
+    let (end, relative_error) = silence::final_distribution(setting, budget)?;
+    let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
         (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
         (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
         (AnswerDetail::All, Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull) => {
             once::run(setting, None, budget)
         }
     });
-    let states = run.map_or(Vec::new(), |run| run.states);
-    let informed_later = (setting.nodes - 1) as f64 - end.mean();
-    let messages = copies(setting, None, true) + copies(setting, None, false) * informed_later;
+    let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
+    let mean_forwarders = (setting.nodes - 1) as f64 - end.mean();
+    let messages = messages_per_node(setting, None, SenderRole::Source) + messages_per_node(setting, None, SenderRole::Forwarder) * mean_forwarders;
     Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
 }
 
@@ -123,17 +121,23 @@ fn run_to_quiescence(
 fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadState]) -> f64 {
     let rounds_left =
         |informed_after: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(informed_after as u64));
-    let steps = states.windows(2).zip(1..);
+    let newly_informed = states.windows(2).map(|pair| pair[0].missed - pair[1].missed).zip(1..);
     let forwarded =
-        steps.map(|(pair, t)| (pair[0].missed - pair[1].missed) * copies(setting, rounds_left(t), false));
-    copies(setting, rounds_left(0), true) + forwarded.sum::<f64>()
+        newly_informed.map(|(count, round)| count * messages_per_node(setting, rounds_left(round), SenderRole::Forwarder));
+    messages_per_node(setting, rounds_left(0), SenderRole::Source) + forwarded.sum::<f64>()
 }
 
-/// Returns the number of messages that a node sends in the rounds that are left after it was informed.
-fn copies(setting: &Setting, rounds_left: Option<u64>, is_source: bool) -> f64 {
+#[derive(Clone, Copy)]
+enum SenderRole {
+    Source,
+    Forwarder,
+}
+
+/// Returns how many messages a newly informed node sends in the remaining rounds. `None` means unlimited rounds.
+fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRole) -> f64 {
     let contacts = setting.contacts();
     let sent = match setting.mode {
-        Mode::PushOnce(Sender::LeftOut) if !is_source => contacts.min(setting.nodes - 2),
+        Mode::PushOnce(Sender::LeftOut) if matches!(role, SenderRole::Forwarder) => contacts.min(setting.nodes - 2),
         Mode::Limited { copies } if contacts > 0 => {
             u64::from(copies).min(contacts.saturating_mul(rounds_left.unwrap_or(u64::MAX)))
         }

@@ -33,7 +33,7 @@ pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
     }
 }
 
-/// Returns the smallest fanout with which a given node is missed with a probability of at most `1 - target`, compared with 12 digits.
+/// Returns the smallest fanout with which a given node is missed with a probability of at most `1 - target`, to 12 significant digits.
 ///
 /// Costs O(log nodes). For a target of 1 the result is `nodes - 1`.
 ///

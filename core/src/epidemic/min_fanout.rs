@@ -40,13 +40,12 @@ pub struct MinFanout {
     pub below: Option<Answer>,
 }
 
-/// Maximum cost of all answers of a search. This takes about two seconds.
+/// Computation budget for a whole search: about two seconds.
 const MAX_SEARCH_WORK: Work = Work::new(4_000_000_000);
 
-/// Returns the smallest fanout whose probability of failure is at most `1 - target`, compared with 12 digits.
+/// Returns the smallest fanout whose probability of failure is at most `1 - target`, to 12 significant digits.
 ///
-/// [`Answer::method`] says whether the answers are exact or approximate. The fanout of the setting is ignored. The search needs about twice
-/// as many answers as the result has binary digits.
+/// Ignores `setting.fanout`. Evaluates about 2 log2(K) fanouts for a result K. [`Answer::method`] says whether the answers are exact.
 ///
 /// # Errors
 /// [`NoAnswer::NoRounds`], [`NoAnswer::AllLost`] or [`NoAnswer::AllNotEnough`] if no fanout reaches the target. Otherwise the errors of
@@ -55,7 +54,7 @@ pub fn min_fanout(setting: &Setting, target: Chance, criterion: Criterion) -> Re
     min_fanout_within(setting, target, criterion, MAX_SEARCH_WORK)
 }
 
-/// Searches like [`min_fanout`], with a limit on the work. A single answer takes at most twice [`Work::DEFAULT`].
+/// Searches like [`min_fanout`], within a budget of multiply-adds. Evaluating one fanout costs at most twice [`Work::DEFAULT`].
 ///
 /// # Errors
 /// The same errors as for [`min_fanout`].
@@ -63,16 +62,17 @@ pub fn min_fanout_within(
     setting: &Setting,
     target: Chance,
     criterion: Criterion,
-    work: Work,
+    budget: Work,
 ) -> Result<MinFanout, NoAnswer> {
-    let mut search = FanoutSearch { setting: *setting, target, criterion, work, cache: Vec::new() };
+    let mut search = FanoutSearch { setting: *setting, target, criterion, budget, cache: Vec::new() };
     let max_fanout = search.max_fanout();
     if search.reaches_target(0)? {
         return search.finish(0);
     }
-    if let Some(reason) = search.known_failure(max_fanout) {
+    if let Some(reason) = search.why_unreachable(max_fanout) {
         return Err(reason);
     }
+    // Exponential search, then binary search. Invariant: `low` misses the target, and `high` reaches it.
     let (mut low, mut step) = (0, 1);
     let mut high = loop {
         let next = max_fanout.min(low + step);
@@ -98,7 +98,7 @@ struct FanoutSearch {
     setting: Setting,
     target: Chance,
     criterion: Criterion,
-    work: Work,
+    budget: Work,
     cache: Vec<(u64, Answer)>,
 }
 
@@ -113,11 +113,11 @@ impl FanoutSearch {
     }
 
     /// Returns why no fanout reaches the target, if that is known without computing an answer.
-    fn known_failure(&self, max_fanout: u64) -> Option<NoAnswer> {
-        match self.target == Chance::ALWAYS {
+    fn why_unreachable(&self, max_fanout: u64) -> Option<NoAnswer> {
+        match self.target {
             _ if self.setting.rounds == Some(0) => Some(NoAnswer::NoRounds),
             _ if self.setting.loss == Chance::ALWAYS => Some(NoAnswer::AllLost),
-            true if !self.is_certain(max_fanout) => Some(NoAnswer::AllNotEnough),
+            Chance::ALWAYS if !self.always_informs_all(max_fanout) => Some(NoAnswer::AllNotEnough),
             _ => None,
         }
     }
@@ -126,25 +126,24 @@ impl FanoutSearch {
         match self.target {
             Chance::NEVER => Ok(true),
             // A computed failure probability of nearly 0 does not prove that it is 0.
-            Chance::ALWAYS => Ok(self.is_certain(fanout)),
-            target if self.is_below_cheap_bound(fanout, target) => Ok(false),
-            target => Ok(self.criterion.failure(self.answer(fanout)?) <= max_failure(target)),
+            Chance::ALWAYS => Ok(self.always_informs_all(fanout)),
+            target if self.is_ruled_out_by_mean_field(fanout, target) => Ok(false),
+            target => Ok(self.criterion.failure(self.cached_answer(fanout)?) <= max_failure(target)),
         }
     }
 
-    /// Returns whether a cheap lower bound of the failure probability shows that the fanout misses the target. Then no answer is computed
-    /// for it.
-    fn is_below_cheap_bound(&self, fanout: u64, target: Chance) -> bool {
+    /// Returns whether the mean-field approximation, a cheap lower bound on the failure probability, already misses the target.
+    fn is_ruled_out_by_mean_field(&self, fanout: u64, target: Chance) -> bool {
         let setting = Setting { fanout, ..self.setting };
         // The bound holds for both criteria, because the probability to miss any node is at least the probability to miss a given node.
         setting.mode == Mode::Push
             && mean_field(&setting).is_some_and(|missed| missed > 1.000_001 * max_failure(target))
     }
 
-    /// Returns whether all nodes are informed with probability 1. That is not so if each random choice of peers can miss the same node.
-    fn is_certain(&self, fanout: u64) -> bool {
+    /// Returns whether this fanout informs all nodes, regardless of which peers are drawn.
+    fn always_informs_all(&self, fanout: u64) -> bool {
         let Setting { nodes, rounds, mode, .. } = self.setting;
-        let (others, two_rounds) = (nodes.saturating_sub(1), rounds.is_none_or(|rounds| rounds >= 2));
+        let (others, has_second_round) = (nodes.saturating_sub(1), rounds.is_none_or(|rounds| rounds >= 2));
         if others == 0 {
             return true;
         }
@@ -153,21 +152,20 @@ impl FanoutSearch {
         }
         fanout >= others
             || match mode {
-                // The source may skip one node. All nodes that it informs contact this node, because they exclude only the source.
-                Mode::PushOnce(Sender::LeftOut) => two_rounds && fanout > 0 && fanout + 1 >= others,
-                // After one round an uninformed node has more contacts than there are other uninformed nodes, so it pulls from an informed
-                // one.
-                Mode::PushPull => two_rounds && fanout >= others - fanout,
+                // The source misses at most one node. In round 2, each node that it informed contacts all nodes except the source.
+                Mode::PushOnce(Sender::LeftOut) => has_second_round && fanout > 0 && fanout + 1 >= others,
+                // In round 2 the fanout exceeds the number of other uninformed nodes, so each node pulls from an informed one.
+                Mode::PushPull => has_second_round && fanout >= others - fanout,
                 Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Limited { .. } | Mode::Pull => false,
             }
     }
 
-    fn answer(&mut self, fanout: u64) -> Result<&Answer, NoAnswer> {
+    fn cached_answer(&mut self, fanout: u64) -> Result<&Answer, NoAnswer> {
         if let Some(index) = self.cache.iter().position(|&(key, _)| key == fanout) {
             return Ok(&self.cache[index].1);
         }
         let mut answer =
-            answer_with_budget(&Setting { fanout, ..self.setting }, AnswerDetail::End, &mut self.work)?;
+            answer_with_budget(&Setting { fanout, ..self.setting }, AnswerDetail::End, &mut self.budget)?;
         // The distributions are large, and the search does not need them.
         answer.informed = None;
         self.cache.push((fanout, answer));
@@ -175,8 +173,8 @@ impl FanoutSearch {
     }
 
     fn finish(mut self, fanout: u64) -> Result<MinFanout, NoAnswer> {
-        let at = self.answer(fanout)?.clone();
-        let below = fanout.checked_sub(1).and_then(|below| self.answer(below).cloned().ok());
+        let at = self.cached_answer(fanout)?.clone();
+        let below = fanout.checked_sub(1).and_then(|below| self.cached_answer(below).cloned().ok());
         Ok(MinFanout { fanout, at, below })
     }
 }

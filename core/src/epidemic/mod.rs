@@ -106,31 +106,31 @@ pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
 ///
 /// # Errors
 /// The same errors as for [`answer()`].
-pub fn answer_within(setting: &Setting, mut work: Work) -> Result<Answer, NoAnswer> {
-    answer_with_budget(setting, AnswerDetail::End, &mut work)
+pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAnswer> {
+    answer_with_budget(setting, AnswerDetail::End, &mut budget)
 }
 
-/// Computes an answer and subtracts its cost from `work`.
-fn answer_with_budget(setting: &Setting, detail: AnswerDetail, work: &mut Work) -> Result<Answer, NoAnswer> {
+/// Tries the exact method, and falls back to the approximation for push. Subtracts the multiply-adds from `budget`.
+fn answer_with_budget(setting: &Setting, detail: AnswerDetail, budget: &mut Work) -> Result<Answer, NoAnswer> {
     let limit = Work::DEFAULT.multiply_adds();
-    // The approximate cost of a round in which the distribution is wide.
+    // Estimated multiply-adds for the most expensive round of the exact method.
     let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
-    let is_too_costly = round_cost > 2.0 * limit.min(work.multiply_adds()) as f64;
+    let is_too_costly = round_cost > 2.0 * limit.min(budget.multiply_adds()) as f64;
     if setting.mode != Mode::Push {
-        return work.with_limit(limit, |budget| exact::answer_with_budget(setting, detail, budget));
+        return budget.with_limit(limit, |budget| exact::answer_with_budget(setting, detail, budget));
     }
     // The first round is cheap, because only the source sends.
     let exact = match is_too_costly && setting.rounds != Some(1) {
         true => Err(NoAnswer::TooLarge),
-        // A failed attempt must leave enough work for the approximation and for the next answer.
+        // Spend at most half of the budget, so that enough remains for the approximation and for later calls.
         false => {
-            let half = work.multiply_adds() / 2;
-            work.with_limit(limit.min(half), |budget| exact::answer_with_budget(setting, detail, budget))
+            let half = budget.multiply_adds() / 2;
+            budget.with_limit(limit.min(half), |budget| exact::answer_with_budget(setting, detail, budget))
         }
     };
     match exact {
         Err(NoAnswer::TooLarge) => {
-            work.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))
+            budget.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))
         }
         other => other,
     }

@@ -18,7 +18,7 @@ pub struct Mongering {
     pub sites: u32,
     /// Whether sites push or pull.
     pub direction: Direction,
-    /// Which contacts count towards the end of a site's interest.
+    /// Which contacts count towards the limit `k`, at which a site stops spreading the rumour.
     pub interest: Interest,
     /// How a site stops spreading the rumour.
     pub removal: Removal,
@@ -35,7 +35,7 @@ pub enum Direction {
     Pull,
 }
 
-/// Which contacts count towards the end of a site's interest.
+/// Which contacts count towards the limit `k`, at which a site stops spreading the rumour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Interest {
     /// Every contact counts, whether or not the other site needed the rumour.
@@ -230,7 +230,7 @@ impl Sites {
         });
     }
 
-    /// Makes the sites infective that received the rumour in this cycle.
+    /// Marks the sites that received the rumour in this cycle as infective.
     fn end_cycle(&mut self) {
         for site in &self.newly_informed {
             self.sites[*site as usize] = Site::Infective { count: 0, contact: ContactResult::NoContact };

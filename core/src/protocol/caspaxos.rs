@@ -277,7 +277,7 @@ impl CasPaxos {
         index
     }
 
-    /// Returns the index of the key and its proposal in progress, if that has this ballot.
+    /// Returns the index of the key and its proposal in progress, or `None` if no such proposal has this ballot.
     fn proposal(&mut self, key: &Value, ballot: Ballot) -> Option<(usize, &mut Proposal)> {
         let (index, _, state) = self.keys.get_full_mut(key)?;
         let proposal = state.proposal.as_mut().filter(|proposal| proposal.ballot == ballot)?;
@@ -365,8 +365,7 @@ impl CasPaxos {
         }
     }
 
-    /// Completes a decided proposal: returns the answers to the nodes that submitted its batches, and proposes the batches that were queued
-    /// in the meantime.
+    /// Completes a decided proposal: sends each batch's answers to the node that submitted it, then proposes the queued batches.
     fn finish(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index_mut(index) else { return };
         let Some(Proposal { batches, ballot, phase: PaxosPhase::Accepting { register, .. }, .. }) =
@@ -392,7 +391,7 @@ impl CasPaxos {
         }
     }
 
-    /// Handles a refusal. If a majority is out of reach, waits for a random time and starts again with a greater ballot.
+    /// Handles a refusal. If a majority is no longer possible, retries with a greater ballot after a random backoff.
     fn handle_refusal(&mut self, index: usize, from: NodeId, promised: Ballot, ctx: &mut Context<'_, Self>) {
         let state = &mut self.keys[index];
         state.round = state.round.max(promised.round);

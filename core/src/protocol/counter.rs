@@ -18,7 +18,7 @@ use crate::workload::counter::{self as workload, Any, Deltas, Event, Growing, Re
 
 pub use super::knobs::{Config, Timer};
 
-/// The totals of one slot.
+/// The totals of one slot: the part of the counter that a single node updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Tally {
     /// The slot.

@@ -28,7 +28,7 @@ pub struct Repair {
     pub want: Vec<u64>,
 }
 
-/// A message of an exchange, for protocols that have no messages of their own for it.
+/// A message of the anti-entropy exchange, for protocols to embed in their own message type.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
@@ -53,7 +53,7 @@ impl Step {
             Step::Differ(differ) => repair(seen, differ).map(Step::Repair),
             Step::Repair(repair) => {
                 for value in repair.messages {
-                    let is_new = seen.learn(&value).1;
+                    let (_, is_new) = seen.learn(&value);
                     on_value(value, is_new);
                 }
                 requested_values(seen, &repair.want).map(Step::Repair)
@@ -62,7 +62,7 @@ impl Step {
     }
 }
 
-/// Returns the sums of the fingerprints of all values, in buckets of about eight values.
+/// Returns a digest of the set: the sum of the fingerprints in each hash bucket, with about eight values per bucket.
 pub(super) fn sums(seen: &mut ValueSet) -> Vec<u64> {
     seen.sums((seen.len() as u64 / 8).next_power_of_two().clamp(1, MAX_DIGEST_BUCKETS))
 }
@@ -98,7 +98,7 @@ pub(super) fn compare(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> {
 fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
     let mut indices = Vec::with_capacity(ours.len().min(16));
     for (offset, (ours, theirs)) in (0..).step_by(64).zip(ours.chunks(64).zip(theirs.chunks(64))) {
-        // Which sums differ cannot be predicted, so a branch for each would be slow.
+        // Build a bit mask of the differences, because a branch for each comparison would often be mispredicted.
         let bits =
             ours.iter().zip(theirs).fold(0, |bits, (ours, theirs)| bits << 1 | u64::from(ours != theirs));
         let mut rest = bits << (64 - ours.len());
@@ -111,8 +111,7 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
     indices
 }
 
-/// Compares the fingerprints of a peer with those of this node. Returns the values that the peer lacks, and a request for those that this node
-/// lacks.
+/// Compares a peer's fingerprints with `seen`. Returns the values that the peer lacks and the fingerprints that this node lacks.
 pub(super) fn repair(
     seen: &mut ValueSet,
     Differ { of: bucket_count, buckets, have }: Differ,

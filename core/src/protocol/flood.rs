@@ -96,9 +96,9 @@ pub struct Flood {
     /// The neighbours in the overlay. Empty if the topology defines them, or if all nodes are neighbours.
     overlay_peers: Vec<NodeId>,
     durable: Durable,
-    /// New values that this node has not sent yet, each with the neighbour that sent the value to this node and so does not need it.
+    /// Values for the next flush, each with the neighbour to skip because the value came from there.
     pending: Vec<(Told, Option<NodeId>)>,
-    /// Neighbours that get all values, not only new ones, when this node sends values next.
+    /// Neighbours that get a full resync (all stored values) at the next flush.
     needs_all_values: BTreeSet<NodeId>,
     unacked: UnackedMessages,
     /// A buffer for `flush`, empty between calls. Reusing it avoids allocations.
@@ -163,7 +163,7 @@ impl Node for Flood {
         match message {
             Message::Tell { messages, receipt } => {
                 let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
-                    || receipt.as_ref().is_none_or(|receipt| self.durable.is_latest(from, receipt.disk));
+                    || receipt.as_ref().is_none_or(|receipt| self.durable.is_current_disk(from, receipt.disk));
                 for entry in messages {
                     let value = entry.message.clone();
                     if !self.learn(entry, sender_has_values.then_some(from), ctx) {
@@ -189,6 +189,7 @@ impl Node for Flood {
         }
     }
 
+    /// In reliable mode, stops retransmitting to former neighbours, and resends all values and any pending Hello to the current ones.
     fn on_topology(&mut self, ctx: &mut Context<'_, Flood>) {
         if self.retry.is_none() || self.overlay != Overlay::Given {
             return;
@@ -226,11 +227,13 @@ impl Flood {
     /// Adds a value and queues it for all neighbours except `except`. Returns `false` if the value is already known.
     fn learn(&mut self, entry: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
         let Told { message: value, hops } = entry;
-        if !self.durable.values.learn(&value).1 {
+        let (_, is_new) = self.durable.values.learn(&value);
+        if !is_new {
             return false;
         }
         if self.neighbours(ctx).iter().any(|peer| Some(peer) != except) {
-            if self.pending.is_empty() && self.needs_all_values.is_empty() && self.batch > Span::ZERO {
+            let starts_batch = self.pending.is_empty() && self.needs_all_values.is_empty();
+            if starts_batch && self.batch > Span::ZERO {
                 ctx.set_timer(Timer::Flush, self.batch);
             }
             let next = Told { message: value.clone(), hops: hops.map(|hops| hops.saturating_add(1)) };
@@ -263,7 +266,7 @@ impl Flood {
                     .pending
                     .iter()
                     .filter(|(_, except)| *except != Some(peer))
-                    .map(without_source)
+                    .map(|(entry, _)| entry.clone())
                     .collect(),
             };
             if !messages.is_empty() {
@@ -287,6 +290,7 @@ impl Flood {
         self.durable.values.iter().map(|value| Told { message: value.clone(), hops: None })
     }
 
+    /// Sends values in one message. In reliable mode, assigns a sequence number and keeps a copy for retransmission.
     fn send_values(&mut self, peer: NodeId, messages: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
         self.tells_sent += 1;
         let receipt = self.retry.map(|retry| {
@@ -322,31 +326,31 @@ impl Flood {
         }
     }
 
-    /// Repeats the messages that have waited for at least half of `retry`, merged into as few as possible. The tolerance of one half keeps
-    /// merged messages together at the next retry. Merged messages keep their sequence numbers, so a late Ack still counts.
+    /// Retransmits the unacknowledged messages that are at least `retry / 2` old, merged into as few messages as possible. Including those
+    /// that are not quite due lets their retries coalesce. Sequence numbers are kept, so a late Ack still counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
         let (now, disk) = (ctx.now(), self.durable.disk.nonce());
-        let half = Span::from_nanos(retry.as_nanos() / 2);
+        let min_age = Span::from_nanos(retry.as_nanos() / 2);
         let mut merged: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
         let mut bytes_left = 0;
         // A message with a timestamp in the future was sent before this node's clock was set back. Repeat it, too.
-        let has_waited = |sent_at: Time| sent_at > now || sent_at + half <= now;
-        for tell in in_flight.iter_mut().filter(|tell| has_waited(tell.sent_at)) {
-            tell.sent_at = now;
-            let size: usize = tell.messages.iter().map(size).sum();
+        let is_due = |sent_at: Time| sent_at > now || sent_at + min_age <= now;
+        for unacked in in_flight.iter_mut().filter(|unacked| is_due(unacked.sent_at)) {
+            unacked.sent_at = now;
+            let size: usize = unacked.messages.iter().map(size).sum();
             if size > bytes_left || merged.is_empty() {
                 merged.push((Vec::new(), Vec::new()));
                 bytes_left = MAX_TELL_BYTES;
             }
             bytes_left = bytes_left.saturating_sub(size);
             if let Some((numbers, messages)) = merged.last_mut() {
-                numbers.push(tell.seq);
-                messages.extend_from_slice(&tell.messages);
+                numbers.push(unacked.seq);
+                messages.extend_from_slice(&unacked.messages);
             }
         }
-        if let Some(earliest) = in_flight.iter().map(|tell| tell.sent_at).min() {
+        if let Some(earliest) = in_flight.iter().map(|unacked| unacked.sent_at).min() {
             ctx.set_timer(Timer::Retry(peer), (earliest + retry).since(now));
         }
         for (numbers, messages) in merged {
@@ -359,7 +363,7 @@ impl Flood {
 
 /// Recovery after a restart.
 impl Flood {
-    /// Initialises the reliable mode, at the first start and after each restart.
+    /// Starts recovery: resends all stored values, and requests the neighbours' values if this node may have lost its disk.
     fn start_reliable_mode(&mut self, ctx: &mut Context<'_, Flood>) {
         // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would round larger numbers.
         let (nonce, first_seq) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
@@ -398,7 +402,7 @@ impl Flood {
         self.needs_all_values.insert(peer);
     }
 
-    /// Sends Hello to the neighbours that have not replied yet.
+    /// Sends Hello, the request for all values after a disk loss, to each neighbour that has not replied. Ends recovery if none is left.
     fn send_hellos(&mut self, ctx: &mut Context<'_, Flood>) {
         let (Some(retry), Disk::Asking(disk)) = (self.retry, self.durable.disk) else { return };
         let awaited = self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
@@ -411,7 +415,7 @@ impl Flood {
         self.awaiting_welcome = Some(awaited);
     }
 
-    /// Replies to a Hello: the peer has a new disk. Sends it all values, once for each new disk.
+    /// Handles a peer's announcement of a blank disk with the nonce `disk`. Acknowledges it, and resends all values once per nonce.
     fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
         let is_duplicate = self.durable.asked.insert(from, disk) == Some(disk);
@@ -422,7 +426,7 @@ impl Flood {
         }
     }
 
-    /// Handles a Welcome: the neighbour has received this node's Hello.
+    /// Handles the acknowledgement of a Hello. Recovery from the disk loss is complete once all neighbours have acknowledged.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         let (Some(awaited), Disk::Asking(own_disk)) = (&mut self.awaiting_welcome, self.durable.disk) else {
             return;
@@ -433,10 +437,6 @@ impl Flood {
             ctx.cancel_timer(Timer::Hello);
         }
     }
-}
-
-fn without_source((entry, _): &(Told, Option<NodeId>)) -> Told {
-    entry.clone()
 }
 
 #[cfg(test)]

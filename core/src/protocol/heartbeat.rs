@@ -1,5 +1,5 @@
 //! Heartbeats that spread by gossip: each node counts periods, and sends the counters of all nodes to some random peers. A member whose counter
-//! stands still for too long is removed.
+//! does not increase for too long is removed.
 //!
 //! "Too long" is a fixed time, or follows from how regularly the heartbeats of this member have arrived (van Renesse, Minsky and Hayden, "A
 //! gossip-style failure detection service", 1998; Hayashibara et al., "The φ accrual failure detector", 2004).
@@ -59,7 +59,7 @@ impl Default for Config {
 pub enum Message {
     /// All counters that the sender knows.
     Heartbeats {
-        /// The counter of each node, in the order of their names; 0 if it is unknown.
+        /// The heartbeat counter of each node, indexed by node id; 0 if it is unknown.
         counters: Vec<u64>,
         /// Numbers of the nodes that have left.
         left: BTreeSet<u32>,
@@ -69,7 +69,7 @@ pub enum Message {
 /// The state that survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
-    /// A number above all counters that the node has used.
+    /// Upper bound of the heartbeat counters used so far. After a restart, the counter continues above it.
     reserved: u64,
     has_left: bool,
 }

@@ -52,7 +52,7 @@ pub(super) fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Resul
     Some(delay).filter(|delay| **delay != Span::EVER).serialize(serializer)
 }
 
-/// Deserializes a setting that 0 switches off. Null does the same.
+/// Deserializes null as zero, for settings where zero means disabled.
 pub(super) fn null_as_zero<'de, T, D>(deserializer: D) -> Result<T, D::Error>
 where
     T: Default + Deserialize<'de>,
@@ -78,7 +78,7 @@ impl Config {
     /// Sets the first timer, unless anti-entropy is off.
     pub(super) fn set_first_timer<N: Node<Timer = Timer>>(&self, ctx: &mut Context<'_, N>) {
         if let Some(period) = self.anti_entropy {
-            // The first delay is random, so that nodes that start together do not all compare their values at the same time.
+            // Add jitter, so that nodes that start together do not all run anti-entropy at the same time.
             let phase = ctx.rng().span(Span::from_nanos(1), period);
             ctx.set_timer(Timer::AntiEntropy, phase);
         }

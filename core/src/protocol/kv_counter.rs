@@ -7,7 +7,7 @@
 //! reads its stored sum and tries again.
 //!
 //! Nodes store nothing themselves and never send messages to each other, so partitions and lost disks do no harm. For this reason nodes
-//! emit no events, and the judge excuses no lost add that was acknowledged.
+//! emit no events, and the judge counts every lost acknowledged add as a failure.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -51,7 +51,7 @@ struct SumFetch {
 
 /// Id of the service request that updates this node's sum.
 const UPDATE: u64 = 0;
-/// Id of the service request that reads this node's own sum, after an update failed because seq-kv had another sum than expected.
+/// Id of the service request that rereads this node's own sum after a failed compare-and-swap.
 const READ_OWN_SUM: u64 = 1;
 /// Id of the first fetch of the other nodes' sums. All requests of one fetch have the same id, and each further fetch uses the next id.
 const FIRST_FETCH: u64 = 2;

@@ -200,8 +200,7 @@ impl Log {
         self.send_next(index, ctx);
     }
 
-    /// Replies to a client request whose operations are all complete. `offset` is the offset of the appended message, if the request
-    /// appended one.
+    /// Replies to a client request whose operations are all complete. `offset` is that of the appended message, for `Send` only.
     fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
         let LogRequest { request, call, .. } =
             self.requests.remove(&id).expect("each client request is answered only once");
@@ -267,7 +266,7 @@ impl Record {
         self.messages.len() as i64 - 1
     }
 
-    /// Whether the operation needs no change of the record.
+    /// Whether applying the operation would leave the record unchanged.
     fn satisfies(&self, op: &LogOp) -> bool {
         match op {
             LogOp::Read => true,

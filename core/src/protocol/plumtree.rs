@@ -66,21 +66,21 @@ pub enum Message {
         /// Hop count that the value would have if the sender forwarded it.
         hops: u32,
     },
-    /// Asks for a value, and for all later ones.
+    /// Requests a missing value, and adds the link to the tree, so that later values are pushed eagerly.
     Graft {
         /// The fingerprint of the value.
         print: u64,
         /// The hop count from the announcement.
         hops: u32,
     },
-    /// Asks for announcements only.
+    /// Removes the link from the tree: the receiver should send only `IHave` from now on.
     Prune,
-    /// Part of a comparison of all values.
+    /// A message of the anti-entropy exchange.
     Compare {
-        /// The part.
+        /// The step of the exchange.
         step: Step,
     },
-    /// A message about the neighbours.
+    /// A HyParView membership message.
     View {
         /// The message.
         message: ViewMessage,
@@ -90,7 +90,7 @@ pub enum Message {
 /// The timers of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// An announced value has not arrived.
+    /// The announced value with this fingerprint has not arrived in time.
     Missing(u64),
     /// Time to compare values with a random peer.
     AntiEntropy,
@@ -183,11 +183,11 @@ impl Node for Plumtree {
                 if !self.seen.with_prints(&[print]).is_empty() {
                     return;
                 }
-                let holders = self.missing.entry(print).or_default();
-                if holders.is_empty() {
+                let announcers = self.missing.entry(print).or_default();
+                if announcers.is_empty() {
                     ctx.set_timer(Timer::Missing(print), ctx.config().graft_after);
                 }
-                holders.push_back((from, hops));
+                announcers.push_back((from, hops));
             }
             Message::Graft { print, hops } => {
                 self.make_eager(from);
@@ -227,11 +227,11 @@ impl Node for Plumtree {
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
             Timer::Missing(hash) => {
-                let Some(holders) = self.missing.get_mut(&hash) else { return };
-                match holders.pop_front() {
-                    Some((holder, hops)) => {
-                        self.make_eager(holder);
-                        ctx.send(holder, Message::Graft { print: hash, hops });
+                let Some(announcers) = self.missing.get_mut(&hash) else { return };
+                match announcers.pop_front() {
+                    Some((announcer, hops)) => {
+                        self.make_eager(announcer);
+                        ctx.send(announcer, Message::Graft { print: hash, hops });
                         ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
                     }
                     None => _ = self.missing.remove(&hash),

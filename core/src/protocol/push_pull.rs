@@ -1,4 +1,4 @@
-//! Push and pull: in each period a node calls a random peer, and both send each other the values that are still news to them.
+//! Push and pull: in each period a node calls a random peer, and both send each other their hot rumours (recently received values).
 //!
 //! A node cannot know when all others have a value. It uses the median counter of Karp, Schindelhauer, Shenker and Vöcking ("Randomized rumor
 //! spreading", 2000): a value has a level at each node, and rises when most partners of a period have it at the same level or a higher one.
@@ -44,7 +44,7 @@ impl Default for Config {
 pub struct Rumour {
     /// The value.
     pub value: Value,
-    /// The level at the sender, from 1.
+    /// The sender's median counter for this value, from 1. It determines when the sender stops spreading the value.
     pub level: u32,
     /// Number of hops from the origin, including this message.
     pub hops: u32,
@@ -56,19 +56,19 @@ pub struct Rumour {
 pub enum Message {
     /// Pushes the sender's rumours, and pulls those of the receiver.
     Exchange {
-        /// The news.
+        /// The rumours that the sender is still spreading.
         news: Vec<Rumour>,
     },
     /// The reply.
     News {
-        /// The news of the sender.
+        /// The rumours that the sender is still spreading.
         news: Vec<Rumour>,
         /// The fingerprints of the values in the call that the sender did not have.
         missed: Vec<u64>,
     },
-    /// Part of a comparison of all values.
+    /// A message of the anti-entropy exchange.
     Compare {
-        /// The part.
+        /// The step of the exchange.
         step: Step,
     },
 }
@@ -88,7 +88,7 @@ struct HotRumour {
     value: Value,
     hops: u32,
     level: u32,
-    /// Partners of this period with the same level or a higher one, less the partners with a lower one.
+    /// Votes for raising `level` in this period: +1 for each peer at the same or a higher level, -1 for each peer at a lower one.
     balance: i64,
 }
 
@@ -195,7 +195,7 @@ impl Node for PushPull {
 impl PushPull {
     /// Adds a value, and returns whether it is new.
     fn learn(&mut self, value: Value, hops: u32, ctx: &mut Context<'_, Self>) -> bool {
-        let is_new = self.seen.learn(&value).1;
+        let (_, is_new) = self.seen.learn(&value);
         if is_new {
             let hot = HotRumour { value: value.clone(), hops, level: 1, balance: 0 };
             self.hot.insert(fingerprint(&value), hot);

@@ -61,7 +61,7 @@ use vector::VersionVector;
 pub struct Config {
     /// Time between two flushes of a hub, in which it sends all new values to the other nodes. A longer period needs fewer messages, but
     /// values arrive later.
-    #[serde(deserialize_with = "some_time")]
+    #[serde(deserialize_with = "nonzero_period")]
     pub period: Span,
     /// How long before a flush of the hub the values of other nodes should arrive at the hub. Null is the same as 0s.
     #[serde(deserialize_with = "null_as_zero")]
@@ -93,7 +93,7 @@ impl Default for Config {
     }
 }
 
-fn some_time<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
+fn nonzero_period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     match Span::deserialize(deserializer)? {
         Span::ZERO => {
             Err(de::Error::custom("the period of a hub cannot be 0s; write a longer time, such as \"440ms\""))
@@ -138,13 +138,12 @@ pub enum Timer {
     FollowUp,
 }
 
-/// What `Timer::HubSendWait` waits for.
+/// Why the next message to the hub is delayed until [`Timer::Up`] fires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HubSendWait {
-    /// This instant. A message sent then arrives just before the hub's next flush.
+    /// The message is scheduled for this time, so that it arrives just before the hub's next flush.
     InSlot(Time),
-    /// The arrival of the hub's next flush, or the time when that flush is overdue. A message sent now would arrive too late for that
-    /// flush.
+    /// The message would miss the hub's next flush, so it waits until that flush arrives or is overdue.
     Late,
 }
 
@@ -166,7 +165,7 @@ pub struct Relay {
     /// The hub that this node follows; the node itself if it has no hub.
     hub: NodeId,
     schedule: FlushSchedule,
-    /// What `Timer::HubSendWait` waits for; `None` if the timer is not set.
+    /// Why the next message to the hub is delayed; `None` if [`Timer::Up`] is not set.
     hub_send: Option<HubSendWait>,
     /// Whether the next flush has values or acknowledgements to send.
     needs_flush: bool,
@@ -174,8 +173,8 @@ pub struct Relay {
     is_within_period: bool,
     /// Time of this node's last flush.
     flushed_at: Time,
-    /// Time of the last follow-up flush (an additional flush for late values), or of this node's start. Right after the start, nodes do not
-    /// know yet when to send to the hub. So most values arrive late then, and justify no follow-up.
+    /// Time of the last follow-up flush (an extra flush for late values), for rate limiting. Initially the start time, which suppresses
+    /// follow-ups while followers are still learning the hub's schedule.
     followed_up_at: Time,
     pull: Option<Pull>,
     /// The next timeout for a message from the hub, or from any node if this node has no hub.

@@ -15,8 +15,7 @@ use crate::base::value::{Value, ValueList, ValueSet};
 use crate::node::{Context, Interface, Node};
 use crate::workload::deliveries::Event;
 
-/// A message between nodes. Rumours are small and by far the most frequent. The other variants are boxed, to keep all messages in flight
-/// small.
+/// A message between nodes. Variants other than the frequent `Rumor` are boxed to keep the enum small.
 #[derive(Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message {
@@ -65,7 +64,7 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 {
 }
 
-/// The values of a node. Very large clusters have one for each node, so it does not store the settings.
+/// A node's replica of the set. It has no copy of the settings, to save memory in very large clusters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Rumors {
     /// In order of arrival. A value is on disk before the client receives an acknowledgement.
@@ -138,7 +137,7 @@ impl Rumors {
             }
             Message::Repair(repair) => {
                 for value in repair.messages {
-                    let is_new = self.seen.learn(&value).1;
+                    let (_, is_new) = self.seen.learn(&value);
                     ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
                 }
                 if let Some(repair) = exchange::requested_values(&mut self.seen, &repair.want) {

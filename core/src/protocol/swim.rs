@@ -2,7 +2,7 @@
 //! weakly-consistent infection-style process group membership protocol", 2002).
 //!
 //! Each period a node probes one member. If the member does not answer, the node asks some others to probe it, too. If nobody gets an answer,
-//! the member is suspected, and removed some time later unless it refutes the suspicion. All news travels with the probes and their answers.
+//! the member is suspected, and removed some time later unless it refutes the suspicion. Updates are piggybacked on pings and acks.
 //!
 //! Lifeguard (Dadgar, Phillips and Currey, "Lifeguard: local health awareness for more accurate failure detection", 2017) adds three parts
 //! against false alarms of slow nodes. The [settings](Config) switch each on.
@@ -40,9 +40,9 @@ pub enum Timer {
     Period,
     /// The probed member has not answered directly.
     NoAnswer,
-    /// A member was suspected for long enough.
+    /// The suspicion timeout of this member has expired.
     Suspected(NodeId),
-    /// A member that this node probes for another node has not answered.
+    /// The indirect probe with this sequence number has timed out.
     NoAnswerFor(u64),
     /// Time to probe a removed member.
     Reconnect,
@@ -72,7 +72,7 @@ pub struct Swim {
     round: ProbeRound,
     probe: Option<Probe>,
     forwarded: ForwardedProbes,
-    /// Number of the last probe.
+    /// Sequence number of the last probe.
     last_probe: u64,
     /// Lifeguard: how slow this node seems to be, from 0 to `slowdown`.
     slowness: u32,
@@ -111,7 +111,7 @@ impl Node for Swim {
         if !node.disk.has_left {
             ctx.emit(Event::Began { everybody });
             if node.disk.incarnation > FIRST_INCARNATION || !everybody {
-                node.gossip.add(node.news_of_self(ctx.me(), Status::Alive));
+                node.gossip.add(node.own_update(ctx.me(), Status::Alive));
             }
             // Nodes that start together do not probe at the same instants.
             let delay = ctx.rng().span(Span::ZERO, config.period);
@@ -135,7 +135,7 @@ impl Node for Swim {
             Request::Leave => {
                 self.disk.has_left = true;
                 // The receivers gossip the departure to the other members.
-                let news = vec![self.news_of_self(ctx.me(), Status::Left)];
+                let news = vec![self.own_update(ctx.me(), Status::Left)];
                 for peer in self.pick_members(ctx.config().repeats as usize + 2, None, ctx) {
                     let (number, incarnation) = (0, self.disk.incarnation);
                     ctx.send(peer, Message::Ack { number, incarnation, news: news.clone() });
@@ -148,7 +148,7 @@ impl Node for Swim {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         if self.disk.has_left {
             if let Message::Ping { number, .. } = message {
-                let news = vec![self.news_of_self(ctx.me(), Status::Left)];
+                let news = vec![self.own_update(ctx.me(), Status::Left)];
                 ctx.send(from, Message::Ack { number, incarnation: self.disk.incarnation, news });
             }
             return;
@@ -156,9 +156,9 @@ impl Node for Swim {
         match message {
             Message::Ping { number, incarnation, news } => {
                 // Look up the sender's status before its ping changes it, so that the sender can refute a suspicion.
-                let about_sender = self.news_of(from).filter(|news| news.status != Status::Alive);
+                let about_sender = self.update_about(from).filter(|news| news.status != Status::Alive);
                 self.handle_gossip(from, incarnation, news, ctx);
-                let mut news = self.news_for(from, ctx);
+                let mut news = self.take_updates_for(from, ctx);
                 news.extend(about_sender.filter(|update| update.incarnation >= incarnation));
                 ctx.send(from, Message::Ack { number, incarnation: self.disk.incarnation, news });
             }
@@ -176,7 +176,7 @@ impl Node for Swim {
                 self.handle_gossip(from, incarnation, news, ctx);
                 if let Some((requester, their_seq)) = self.forwarded.remove(number) {
                     ctx.cancel_timer(Timer::NoAnswerFor(number));
-                    let news = self.news_for(requester, ctx);
+                    let news = self.take_updates_for(requester, ctx);
                     let ack = Message::Ack { number: their_seq, incarnation: self.disk.incarnation, news };
                     ctx.send(requester, ack);
                 } else if let Some(probe) = self.probe.as_mut().filter(|probe| probe.number == number) {
@@ -200,7 +200,7 @@ impl Node for Swim {
         }
         match timer {
             Timer::Period => self.begin_period(ctx),
-            Timer::NoAnswer => self.ask_helpers(ctx),
+            Timer::NoAnswer => self.probe_indirectly(ctx),
             Timer::Suspected(node) => {
                 let Some(MemberEntry { status: Status::Suspect, incarnation }) = self.table.get(node) else {
                     return;
@@ -238,22 +238,22 @@ impl Swim {
         self.probes
     }
 
-    fn news_of_self(&self, me: NodeId, status: Status) -> News {
+    fn own_update(&self, me: NodeId, status: Status) -> News {
         News { node: me, status, incarnation: self.disk.incarnation, by: me }
     }
 
-    /// Returns what this node knows about another.
-    fn news_of(&self, node: NodeId) -> Option<News> {
+    /// Returns a member's table entry as a membership update.
+    fn update_about(&self, node: NodeId) -> Option<News> {
         let MemberEntry { status, incarnation } = self.table.get(node)?;
         Some(News { node, status, incarnation, by: node })
     }
 
     /// Returns the updates to piggyback on a message to `to`.
-    fn news_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
+    fn take_updates_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
         let Config { news, warns, .. } = ctx.config();
         let repeats = ctx.config().retransmit_limit(self.table.peer_count() + 1);
         let mut updates = self.gossip.take(*news as usize, repeats);
-        let suspicion = self.news_of(to).filter(|news| *warns && news.status == Status::Suspect);
+        let suspicion = self.update_about(to).filter(|news| *warns && news.status == Status::Suspect);
         if let Some(suspicion) =
             suspicion.filter(|suspicion| !updates.iter().any(|news| news.node == suspicion.node))
         {
@@ -262,7 +262,7 @@ impl Swim {
         updates
     }
 
-    /// Processes what a message says about its sender and about others.
+    /// Marks the sender as alive and applies its piggybacked updates. Exchanges member tables if the sender is new or has returned.
     fn handle_gossip(
         &mut self,
         from: NodeId,
@@ -285,14 +285,14 @@ impl Swim {
         news.into_iter().for_each(|news| self.learn(news, ctx));
     }
 
-    /// Processes a piece of news, and passes it on if it is new.
+    /// Applies and gossips a membership update, unless it is stale. Refutes a suspicion of this node by raising its incarnation.
     fn learn(&mut self, news: News, ctx: &mut Context<'_, Self>) {
         let News { node, status, incarnation, by } = news;
         if node == ctx.me() {
             if status != Status::Alive && incarnation >= self.disk.incarnation {
                 self.disk.incarnation = incarnation + 1;
                 self.slowness = (self.slowness + 1).min(ctx.config().slowdown);
-                self.spread(self.news_of_self(node, Status::Alive), ctx);
+                self.spread(self.own_update(node, Status::Alive), ctx);
             }
             return;
         }
@@ -341,7 +341,7 @@ impl Swim {
         }
     }
 
-    /// Passes news on: with other messages, or to all members at once.
+    /// Queues an update for piggybacking. If piggybacking is disabled, the update's originator sends it directly to all members.
     fn spread(&mut self, news: News, ctx: &mut Context<'_, Self>) {
         if ctx.config().news > 0 {
             return self.gossip.add(news);
@@ -355,7 +355,7 @@ impl Swim {
         }
     }
 
-    /// Lifeguard: another node suspects a member that is suspected already, so the suspicion ends sooner.
+    /// Lifeguard: counts an independent confirmation of a suspicion, which shortens the suspicion timeout.
     fn confirm_suspicion(&mut self, node: NodeId, accuser: NodeId, news: News, ctx: &mut Context<'_, Self>) {
         let Some(Suspicion { since, accusers }) = self.suspicions.get_mut(&node) else { return };
         if ctx.config().confirmations == 0
@@ -376,11 +376,11 @@ impl Swim {
         let by = ctx.me();
         let entries =
             entries.map(|(node, MemberEntry { status, incarnation })| News { node, status, incarnation, by });
-        let entries = entries.chain([self.news_of_self(ctx.me(), Status::Alive)]).collect();
+        let entries = entries.chain([self.own_update(ctx.me(), Status::Alive)]).collect();
         ctx.send(to, Message::State { everybody: self.table.assumes_alive, entries, asks: wants_reply });
     }
 
-    /// Processes the table of another node.
+    /// Merges a peer's member table. `assumes_alive` means that members missing from `entries` are alive.
     fn merge_state(
         &mut self,
         from: NodeId,

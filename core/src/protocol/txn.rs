@@ -4,10 +4,10 @@
 //! step alone decides the order of transactions; everything else is an optimisation. So lost messages, wrong clocks and lost disks cannot
 //! change the order, and nodes store nothing on disk.
 //!
-//! One node, the *scribe*, appends for all nodes. The others send it their transactions, and it returns the results. So nodes rarely
-//! compete for an entry. A node that gets no reply within `patience` reads the log and appends its transactions itself. If a scribe that it
-//! cannot reach is always faster, the node writes an entry some places after the end of the log. The entry takes effect once the log has
-//! grown up to that place. A transaction may therefore be in the log twice; the second copy is ignored.
+//! A leader, the *scribe*, appends for all nodes, so appends rarely conflict. The others forward their transactions to it and get the
+//! results back. A node that gets no reply within `patience` reads the log and appends its transactions itself. If it keeps losing the race
+//! to an unreachable leader, it writes at an index beyond the end of the log. That entry takes effect once the gap is filled. A transaction
+//! may therefore be in the log twice; the second copy is ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -54,7 +54,7 @@ pub struct Job<S: Store> {
     pub txn: Vec<Step<S>>,
 }
 
-/// The unique id of a transaction.
+/// The unique id of a transaction: (node, incarnation, sequence number).
 type JobId = (NodeId, u64, u64);
 
 impl<S: Store> Job<S> {
@@ -67,7 +67,7 @@ impl<S: Store> Job<S> {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
 struct TxnLogEntry<S: Store> {
-    /// The scribe: the node that is to append the next entries for all nodes.
+    /// The leader: the node that should append the next entries for all nodes.
     scribe: NodeId,
     jobs: Vec<Job<S>>,
 }
@@ -76,7 +76,7 @@ struct TxnLogEntry<S: Store> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", bound = "")]
 pub enum Message<S: Store> {
-    /// Asks the scribe (the node that appends for all nodes) to append transactions.
+    /// Asks the leader to append transactions.
     Hand {
         /// The transactions to append.
         jobs: Vec<Job<S>>,
@@ -91,7 +91,7 @@ pub enum Message<S: Store> {
 /// Timers of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The scribe (the node that appends for all nodes) has not answered the transaction with this sequence number in time.
+    /// The leader has not answered the transaction with this sequence number in time.
     Patience(u64),
 }
 
@@ -119,9 +119,8 @@ pub struct Logger<S: Store> {
     next_seq: u64,
     /// Transactions that this node is to append.
     jobs: Vec<Job<S>>,
-    /// Number of log entries that this node failed to create because another node was faster. After the first failure, the node sends its
-    /// transactions to the scribe, if it knows one. After further failures it tries again itself. A scribe that does not answer in time
-    /// counts as the first failure. The count starts again at 0 when the node has nothing to append.
+    /// Number of append races lost since `jobs` was last empty; a leader timeout counts as the first. At 1 the node forwards its
+    /// transactions to the leader, if it knows one. Above 1 it retries itself.
     conflicts: u32,
     in_flight: LogAccess<S>,
 }
@@ -173,8 +172,8 @@ impl<S: Store> Node for Logger<S> {
         let job = Job { node: ctx.me(), life: self.incarnation, number: self.next_seq, txn };
         self.calls.insert(self.next_seq, (call, job.clone()));
         self.next_seq += 1;
-        match self.remote_scribe(ctx) {
-            Some(scribe) => self.send_to_scribe(scribe, vec![job], ctx),
+        match self.remote_leader(ctx) {
+            Some(scribe) => self.forward_to_leader(scribe, vec![job], ctx),
             None => self.jobs.push(job),
         }
         self.append_waiting(ctx);
@@ -194,6 +193,7 @@ impl<S: Store> Node for Logger<S> {
         self.append_waiting(ctx);
     }
 
+    /// Handles a leader timeout: forgets the leader, and queues the transaction for this node to append.
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Logger<S>>) {
         let Timer::Patience(seq) = timer;
         if let Some((_, job)) = self.calls.get(&seq) {
@@ -205,18 +205,19 @@ impl<S: Store> Node for Logger<S> {
         self.append_waiting(ctx);
     }
 
+    /// Handles the reply of lin-kv for the log entry at `index`. After a failed write, catches up by reading the log.
     fn on_answer(&mut self, index: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Logger<S>>) {
         match (std::mem::replace(&mut self.in_flight, LogAccess::Idle), answer) {
             (LogAccess::Idle, _) => {}
             (LogAccess::Write(entry), Ok(_)) if index == self.next_index => self.handle_append(entry, ctx),
-            // The entry is ahead of the log's end, so its transactions are not executed yet.
+            // Written beyond the log's end, so not executable yet. With 2 conflicts, the next write targets the end again.
             (LogAccess::Write(_), Ok(_)) => {
                 self.conflicts = 2;
-                self.read(FIRST_STRIDE, ctx);
+                self.fetch_entries(FIRST_STRIDE, ctx);
             }
             (LogAccess::Write(_), Err(_)) => {
                 self.conflicts += 1;
-                self.read(FIRST_STRIDE, ctx);
+                self.fetch_entries(FIRST_STRIDE, ctx);
             }
             (LogAccess::Read { stride, outstanding, mut entries }, answer) => {
                 if let Ok(Answer::Value(value)) = answer {
@@ -237,28 +238,28 @@ impl<S: Store> Node for Logger<S> {
 }
 
 impl<S: Store> Logger<S> {
-    /// Appends the waiting transactions, or sends them to the scribe, unless a request to lin-kv is in flight.
+    /// Appends the waiting transactions, or forwards them to the leader after one conflict. Waits if a lin-kv request is in flight.
     fn append_waiting(&mut self, ctx: &mut Context<'_, Logger<S>>) {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
         }
-        match (self.remote_scribe(ctx), self.conflicts) {
+        match (self.remote_leader(ctx), self.conflicts) {
             _ if self.jobs.is_empty() => self.conflicts = 0,
             (Some(scribe), 1) => {
                 let jobs = std::mem::take(&mut self.jobs);
-                self.send_to_scribe(scribe, jobs, ctx);
+                self.forward_to_leader(scribe, jobs, ctx);
                 self.conflicts = 0;
             }
-            (_, conflicts) => self.write(conflicts, ctx),
+            (_, conflicts) => self.try_append(conflicts, ctx),
         }
     }
 
-    /// Returns the scribe, unless this node is the scribe or does not know one.
-    fn remote_scribe(&self, ctx: &Context<'_, Logger<S>>) -> Option<NodeId> {
+    /// Returns the leader (`scribe`), unless it is unknown, is this node, or is not a member.
+    fn remote_leader(&self, ctx: &Context<'_, Logger<S>>) -> Option<NodeId> {
         self.scribe.filter(|scribe| *scribe != ctx.me() && ctx.nodes().contains(*scribe))
     }
 
-    fn send_to_scribe(&self, scribe: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Logger<S>>) {
+    fn forward_to_leader(&self, scribe: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Logger<S>>) {
         let me = ctx.me();
         for job in jobs.iter().filter(|job| job.node == me) {
             ctx.set_timer(Timer::Patience(job.number), ctx.config().patience);
@@ -266,9 +267,9 @@ impl<S: Store> Logger<S> {
         ctx.send(scribe, Message::Hand { jobs });
     }
 
-    /// Tries to create the next entry. If other nodes were faster more than twice, the node writes an entry some places after the end of
-    /// the log, which the others have not reached yet.
-    fn write(&mut self, conflicts: u32, ctx: &mut Context<'_, Logger<S>>) {
+    /// Tries to create the next log entry by compare-and-set. After more than two lost races, avoids starvation by writing `gap` entries
+    /// beyond the end of the log. The gap doubles with each conflict, up to 256.
+    fn try_append(&mut self, conflicts: u32, ctx: &mut Context<'_, Logger<S>>) {
         let gap = if conflicts > 2 { 1 << (conflicts - 3).min(8) } else { 0 };
         let scribe = self.scribe.filter(|_| gap > 0).unwrap_or(ctx.me());
         let entry =
@@ -281,15 +282,15 @@ impl<S: Store> Logger<S> {
         self.in_flight = LogAccess::Write(entry);
     }
 
-    /// Reads the next `stride` entries.
-    fn read(&mut self, stride: u64, ctx: &mut Context<'_, Logger<S>>) {
+    /// Requests the next `stride` log entries from lin-kv, in parallel.
+    fn fetch_entries(&mut self, stride: u64, ctx: &mut Context<'_, Logger<S>>) {
         for index in self.next_index..self.next_index + stride {
             ctx.ask(Service::LinKv, index, Ask::Read { key: Value::from(index as i64) });
         }
         self.in_flight = LogAccess::Read { stride, outstanding: stride, entries: BTreeMap::new() };
     }
 
-    /// Executes the entries that were read. If all of them existed there may be more, and the next read covers twice as many.
+    /// Executes the fetched entries up to the first gap. If all `stride` requested entries exist, fetches twice as many next.
     fn execute_entries(
         &mut self,
         stride: u64,
@@ -299,19 +300,18 @@ impl<S: Store> Logger<S> {
         let end = self.next_index + stride;
         while let Some(entry) = entries.remove(&self.next_index) {
             match entry {
-                Some(entry) => _ = self.apply(entry, ctx),
+                Some(entry) => _ = self.execute_entry(entry, ctx),
                 None => self.next_index += 1,
             }
         }
         if self.next_index == end {
-            self.read((2 * stride).min(MAX_STRIDE), ctx);
+            self.fetch_entries((2 * stride).min(MAX_STRIDE), ctx);
         }
     }
 
-    /// Handles the successful creation of an entry at the log's end: executes it, and returns the results to the nodes that submitted its
-    /// transactions.
+    /// Executes an entry that this node has just appended, and sends the results to the nodes that submitted its transactions.
     fn handle_append(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) {
-        let mut executed = self.apply(entry, ctx);
+        let mut executed = self.execute_entry(entry, ctx);
         executed.sort_by_key(|job| job.node);
         for jobs in executed.chunk_by(|a, b| a.node == b.node) {
             if ctx.nodes().contains(jobs[0].node) {
@@ -321,7 +321,7 @@ impl<S: Store> Logger<S> {
     }
 
     /// Executes the next entry and answers this node's clients. Returns the executed transactions of other nodes.
-    fn apply(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) -> Vec<Job<S>> {
+    fn execute_entry(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) -> Vec<Job<S>> {
         self.next_index += 1;
         self.scribe = Some(entry.scribe);
         let mut remote_jobs = Vec::new();

@@ -43,16 +43,15 @@ impl EarlyPhase {
         Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, rows }))
     }
 
-    /// Computes one round. States that then have more than `max_informed` informed nodes are removed, and `on_overflow` is called with their number of
-    /// informed nodes and their probability.
+    /// Computes one round. Moves states with more than `max_informed` informed nodes to `on_overflow(informed, probability)`.
     pub(super) fn step(
         &mut self,
-        work: &mut Work,
+        budget: &mut Work,
         mut on_overflow: impl FnMut(f64, f64),
     ) -> Result<(), NoAnswer> {
         self.next.clear();
         let (current, window) = (&self.current, self.current.window());
-        self.kernel.apply_round(window.start, &mut self.next, work, |u, next, _| {
+        self.kernel.apply_round(window.start, &mut self.next, budget, |u, next, _| {
             next.add(u, if u < window.end { current.at(u) } else { 0.0 });
             Ok(())
         })?;

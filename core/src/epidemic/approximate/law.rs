@@ -2,7 +2,7 @@
 
 use crate::epidemic::Setting;
 
-/// The parameters from which the first two moments of a round of pushes follow.
+/// Parameters for computing the mean and variance of the number of informed nodes after a round of pushes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PushModel {
     /// The logarithm of the probability that a sender misses a given node.
@@ -12,7 +12,7 @@ pub(super) struct PushModel {
     ln_pair_ratio: f64,
 }
 
-/// The moments after a round.
+/// Mean and variance of the node counts after a round.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RoundMoments {
     /// The mean number of nodes that are still uninformed.
@@ -30,7 +30,7 @@ impl PushModel {
         let contacts = setting.contacts() as f64;
         let p_arrive = 1.0 - setting.loss.as_f64();
         let p_miss = 1.0 - contacts * p_arrive / others;
-        // The probability of missing both nodes, minus the square of that of missing one, simplified to avoid cancellation.
+        // P(a sender misses both of two nodes) - P(it misses one given node)^2, simplified to avoid floating-point cancellation.
         let covariance = match setting.nodes - 1 - setting.contacts() {
             0 => -(0.0_f64),
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (others * others * (others - 1.0)),
@@ -47,7 +47,7 @@ impl PushModel {
         libm::exp(senders * self.ln_p_miss)
     }
 
-    /// Returns the moments after a round that starts with `informed` and `missed` nodes.
+    /// Returns the mean and variance after a round that starts with `informed` informed and `missed` uninformed nodes.
     ///
     /// Uses `expm1` for differences of numbers near 1, so that no digits are lost in clusters of 10^12 nodes.
     pub(super) fn after_round(&self, informed: f64, missed: f64) -> RoundMoments {

@@ -3,8 +3,7 @@
 /// Width of a bin on the scale ln(informed / uninformed nodes). Distributions whose means fall into the same bin are merged.
 const BIN_WIDTH: f64 = 0.015;
 
-/// One half of the 31 points of the Gauss-Hermite quadrature, with their weights, for a normal distribution with mean 0 and variance 1. The
-/// other half is symmetric.
+/// The non-negative half of the symmetric 31-point Gauss-Hermite quadrature for the standard normal distribution, as (point, weight).
 const QUADRATURE_POINTS: [(f64, f64); 16] = [
     (0.0, 0.2232941387424068),
     (0.5599475878410028, 0.19113200477464315),
@@ -63,7 +62,7 @@ impl Mixture {
         let merged = &mut self.bins[bin.min(last)];
         let (total, delta) = (merged.mass + mass, mean - merged.mean);
         let share = mass / total;
-        // The variance of a merged distribution is the mean of both variances, plus the contribution of the distance between the means.
+        // Law of total variance: the weighted mean of the two variances, plus the variance of the two means.
         merged.variance += share * (variance - merged.variance) + share * (1.0 - share) * delta * delta;
         merged.mean += share * delta;
         merged.mass = total;
@@ -73,10 +72,10 @@ impl Mixture {
     pub(super) fn points(&self) -> impl Iterator<Item = (f64, f64)> {
         let nodes = self.nodes;
         self.normals().flat_map(move |normal| {
-            let deviation = libm::sqrt(normal.variance);
-            let rescale = move |point: f64| (normal.mean + point * deviation).clamp(1.0, nodes);
+            let std_dev = libm::sqrt(normal.variance);
+            let rescale = move |point: f64| (normal.mean + point * std_dev).clamp(1.0, nodes);
             // Without variance all points are equal, so one is enough.
-            let halves = if deviation > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
+            let halves = if std_dev > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
             halves.iter().flat_map(move |&(point, weight)| {
                 let mirror = (point > 0.0).then_some(-point);
                 std::iter::once(point).chain(mirror).map(move |point| (rescale(point), normal.mass * weight))
@@ -88,17 +87,17 @@ impl Mixture {
         self.normals().map(|normal| normal.mass).sum::<f64>() + 0.0
     }
 
-    /// Returns the mass times the mean number of uninformed nodes.
+    /// Returns this mixture's contribution to the expected number of uninformed nodes.
     pub(super) fn missed(&self) -> f64 {
         self.normals().map(|normal| normal.mass * (self.nodes - normal.mean)).sum::<f64>() + 0.0
     }
 
-    /// Returns the mass times the mean number of informed nodes.
+    /// Returns this mixture's contribution to the expected number of informed nodes.
     pub(super) fn informed(&self) -> f64 {
         self.normals().map(|normal| normal.mass * normal.mean).sum::<f64>() + 0.0
     }
 
-    /// Returns the mass times the mean squared distance of the number of informed nodes from `informed`.
+    /// Returns this mixture's contribution to `E[(X - informed)^2]`, where X is the number of informed nodes.
     pub(super) fn second_moment(&self, informed: f64) -> f64 {
         let square = |normal: &Normal| {
             let delta = normal.mean - informed;

@@ -11,8 +11,7 @@ use crate::epidemic::{NoAnswer, RoundsToAll, Setting};
 /// The exact number of uninformed nodes is tracked as soon as their mean number is at most this.
 const MAX_LATE_MISSED: f64 = 1_000.0;
 
-/// Minimum number of nodes that a sender must inform in one round if even the first round is approximated. With fewer nodes the random
-/// variation is too large.
+/// Minimum mean deliveries per sender for approximating even the first round. With fewer, the relative variance is too large.
 const MIN_INFORMED_PER_SENDER: f64 = 400.0;
 
 /// Fixed cost of a round, and of each quadrature point, in multiply-adds.
@@ -56,12 +55,13 @@ impl EpidemicState {
         Ok(EpidemicState { nodes: setting.nodes as f64, model, early, middle, next_middle, late, next_late })
     }
 
-    pub(super) fn step(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
-        work.spend(ROUND_COST)?;
+    /// Computes one round. Probability mass moves from the early phase to the middle one, and from there to the late one.
+    pub(super) fn step(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
+        budget.spend(ROUND_COST)?;
         self.next_late.clear();
         self.next_middle.clear();
         for u in self.late.window() {
-            work.spend(add_missed(
+            budget.spend(add_missed(
                 &self.model,
                 self.nodes - u as f64,
                 u as f64,
@@ -72,7 +72,7 @@ impl EpidemicState {
         for (informed, mass) in self.middle.points() {
             let missed = self.nodes - informed;
             let after = self.model.after_round(informed, missed);
-            work.spend(match after.missed <= MAX_LATE_MISSED {
+            budget.spend(match after.missed <= MAX_LATE_MISSED {
                 true => add_missed(&self.model, informed, missed, mass, &mut self.next_late),
                 false => {
                     self.next_middle.add(informed + after.informed, after.variance, mass);
@@ -81,7 +81,7 @@ impl EpidemicState {
             })?;
         }
         if let Some(early) = &mut self.early {
-            early.step(work, |informed, mass| self.next_middle.add(informed, 0.0, mass))?;
+            early.step(budget, |informed, mass| self.next_middle.add(informed, 0.0, mass))?;
         }
         self.next_late.dropped += self.late.dropped;
         self.late.dropped = 0.0;
@@ -91,6 +91,7 @@ impl EpidemicState {
         Ok(())
     }
 
+    /// Returns the expected node counts and the probability that all nodes are informed, summed over the three phases.
     pub(super) fn state(&self) -> SpreadState {
         let (mut mass, mut informed, mut missed) =
             (self.middle.mass(), self.middle.informed(), self.middle.missed());
@@ -103,32 +104,31 @@ impl EpidemicState {
         SpreadState { informed, missed: missed + late_missed, p_not_all: (mass + late).min(1.0), p_all }
     }
 
-    /// Returns the mean squared distance of the number of informed nodes from `informed`.
+    /// Returns `E[(X - informed)^2]`, where X is the number of informed nodes. This is the variance if `informed` is the mean.
     pub(super) fn second_moment(&self, informed: f64) -> f64 {
         let early = self.early.iter().flat_map(EarlyPhase::masses);
         let early = early.map(|(count, p)| p * (count - informed) * (count - informed)).sum::<f64>() + 0.0;
         early + self.middle.second_moment(informed) + self.late.second_moment(self.nodes - informed)
     }
 
-    /// Computes further rounds until all nodes are almost certainly informed, and returns the number of rounds until all are informed.
-    /// `None` if that takes too much work.
+    /// Steps until all nodes are almost certainly informed. Returns statistics of the rounds needed, or `None` if the budget runs out.
     pub(super) fn run_to_completion(
         &mut self,
         mut states: Vec<SpreadState>,
-        work: &mut Work,
+        budget: &mut Work,
     ) -> Option<RoundsToAll> {
         loop {
             let p_miss = self.model.p_missed_by(self.nodes - self.late.window().end as f64);
             if p_miss < 1.0 && self.state().missed < MAX_TAIL_ERROR * (1.0 - p_miss) {
                 return rounds_to_all(&states);
             }
-            self.step(work).ok()?;
+            self.step(budget).ok()?;
             states.push(self.state());
         }
     }
 }
 
-/// Adds the distribution of the nodes that stay uninformed out of `missed` nodes. Returns the cost in multiply-adds.
+/// Adds to `out` the distribution of uninformed nodes after one round, weighted by `mass`. Returns the cost in multiply-adds.
 ///
 /// The distribution is a binomial one, because nodes are missed nearly independently. Its parameters are chosen to match mean and variance.
 fn add_missed(model: &PushModel, informed: f64, missed: f64, mass: f64, out: &mut Mass) -> u64 {

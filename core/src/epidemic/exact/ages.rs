@@ -10,14 +10,13 @@ use super::silence::Batches;
 use super::work::Work;
 use crate::epidemic::{NoAnswer, Setting};
 
-/// Maximum number of states.
 const MAX_AGE_STATES: usize = 2_000_000;
 
 /// Cost of merging a state, in multiply-adds.
 const MERGE_COST: usize = 100;
 
-/// The encoding of a state as digits of a number. The highest digit is the number of uninformed nodes. The others are the numbers of nodes
-/// that were informed 0, 1, ... rounds ago and still have copies to send.
+/// Packs a state into a `u128`, as digits of `bits` bits each. The highest digit counts the uninformed nodes. Digit i below it counts the
+/// nodes that were informed i rounds ago and are still sending.
 #[derive(Clone, Copy)]
 struct StateEncoding {
     bits: u32,
@@ -26,12 +25,11 @@ struct StateEncoding {
     has_partial: bool,
 }
 
-/// The values on which a round depends: the numbers of uninformed nodes, of nodes that send their last copies, and of nodes that send K
-/// copies.
+/// The node counts that determine a round: (uninformed, senders of a final partial batch, senders with the full fanout).
 type Senders = (usize, usize, usize);
 
 /// Computes the given number of rounds. If it is `None`, continues until no node has anything left to send.
-pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Result<Trajectory, NoAnswer> {
+pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> Result<Trajectory, NoAnswer> {
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;
     let encoding = StateEncoding::new(setting, &batches)?;
@@ -39,9 +37,9 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Re
     let mut current = encoding.start(nodes);
     let mut states = vec![SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes)];
     while rounds.is_none_or(|rounds| states.len() <= rounds as usize)
-        && current.iter().any(|&(state, _)| !encoding.is_silent(state))
+        && current.iter().any(|&(state, _)| !encoding.is_absorbing(state))
     {
-        current = encoding.round(&current, &mut batches, &mut mass, work)?;
+        current = encoding.round(&current, &mut batches, &mut mass, budget)?;
         states.push(SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes));
     }
     let mut end = encoding.marginal(&current, nodes);
@@ -63,7 +61,7 @@ impl StateEncoding {
         }
     }
 
-    /// Returns the first state: only the source is informed.
+    /// Returns the initial distribution as (packed state, probability): only the source is informed.
     fn start(self, nodes: usize) -> Vec<(u128, f64)> {
         vec![((nodes as u128 - 1) << (self.bits * self.ages) | u128::from(self.ages > 0), 1.0)]
     }
@@ -78,31 +76,32 @@ impl StateEncoding {
     }
 
     /// Returns whether nothing can change any more: no node has copies to send, or all nodes are informed.
-    fn is_silent(self, state: u128) -> bool {
+    fn is_absorbing(self, state: u128) -> bool {
         self.uninformed(state) == 0 || state & ((1 << (self.bits * self.ages)) - 1) == 0
     }
 
+    /// Unpacks the numbers of (uninformed nodes, senders of a partial batch, senders of a full batch).
     fn senders(self, state: u128) -> Senders {
         let last = self.ages - u32::from(self.has_partial);
         let full = (0..last).map(|age| self.digit(state, age)).sum();
         (self.uninformed(state), if self.has_partial { self.digit(state, last) } else { 0 }, full)
     }
 
-    /// Returns the state one round later, with `v` uninformed nodes. If `v` is 0, the numbers of sending nodes are set to 0, because
-    /// nothing can change any more.
-    fn next(self, state: u128, v: usize) -> u128 {
-        let informed = (self.uninformed(state) - v) as u128;
+    /// Returns the packed state one round later, with `still_uninformed` uninformed nodes. If that is 0, clears the sender counts.
+    fn next(self, state: u128, still_uninformed: usize) -> u128 {
+        let informed = (self.uninformed(state) - still_uninformed) as u128;
         let older = state << self.bits & ((1 << (self.bits * self.ages)) - 1);
-        let ages = if v == 0 { 0 } else { older | informed };
-        (v as u128) << (self.bits * self.ages) | ages
+        let ages = if still_uninformed == 0 { 0 } else { older | informed };
+        (still_uninformed as u128) << (self.bits * self.ages) | ages
     }
 
+    /// Advances a distribution of (packed state, probability) by one round. `mass` is a scratch buffer.
     fn round(
         self,
         current: &[(u128, f64)],
         batches: &mut Batches,
         mass: &mut Mass,
-        work: &mut Work,
+        budget: &mut Work,
     ) -> Result<Vec<(u128, f64)>, NoAnswer> {
         let mut by_senders: Vec<(Senders, u128, f64)> =
             current.iter().map(|&(state, p)| (self.senders(state), state, p)).collect();
@@ -112,11 +111,11 @@ impl StateEncoding {
             let (uninformed, partial, full) = group[0].0;
             mass.clear();
             mass.add(uninformed, 1.0);
-            (0..partial).try_for_each(|_| batches.apply_partial(mass, work))?;
-            (0..full).try_for_each(|_| batches.apply_full(mass, work))?;
-            work.spend((MERGE_COST * group.len() * mass.window().len()) as u64)?;
+            (0..partial).try_for_each(|_| batches.apply_partial(mass, budget))?;
+            (0..full).try_for_each(|_| batches.apply_full(mass, budget))?;
+            budget.spend((MERGE_COST * group.len() * mass.window().len()) as u64)?;
             for &(_, state, p) in group {
-                next.extend(mass.window().map(|v| (self.next(state, v), p * mass.at(v))));
+                next.extend(mass.window().map(|left| (self.next(state, left), p * mass.at(left))));
             }
             if next.len() > 2 * MAX_AGE_STATES {
                 next = merge_states(next, mass)?;
@@ -136,10 +135,10 @@ impl StateEncoding {
 /// Merges equal states and drops those with very little mass. The sort is stable, so the order of the sums is deterministic.
 fn merge_states(mut states: Vec<(u128, f64)>, mass: &mut Mass) -> Result<Vec<(u128, f64)>, NoAnswer> {
     states.sort_by_key(|&(state, _)| state);
-    states.dedup_by(|later, earlier| {
-        let is_same = later.0 == earlier.0;
+    states.dedup_by(|(state, p), (kept_state, kept_p)| {
+        let is_same = *state == *kept_state;
         if is_same {
-            earlier.1 += later.1;
+            *kept_p += *p;
         }
         is_same
     });

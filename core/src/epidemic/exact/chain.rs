@@ -26,7 +26,7 @@ struct MarkovChain<'a> {
     kernel: Option<Kernel>,
     current: Mass,
     next: Mass,
-    /// Working memory for the distribution of informed nodes among the targets of a pull.
+    /// Scratch buffer: entry h is the probability that h of a node's pull targets are informed.
     hits: Vec<f64>,
     round: u32,
 }
@@ -40,31 +40,31 @@ struct RoundTraffic {
     answers: f64,
 }
 
-/// Computes this number of rounds, and then continues until all nodes are informed, as far as the work allows.
+/// Runs the Markov chain for `rounds` rounds. With [`AnswerDetail::All`], continues within the budget to compute `rounds_to_all`.
 pub(super) fn run(
     setting: &Setting,
     rounds: u32,
     detail: AnswerDetail,
-    work: &mut Work,
+    budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
     let mut chain = MarkovChain::new(setting);
     let mut states = vec![chain.state()];
     let mut per_round = vec![chain.traffic()];
     let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
     while !cannot_spread && chain.round < rounds && chain.current.p_not_all() > 0.0 {
-        chain.step(work)?;
+        chain.step(budget)?;
         states.push(chain.state());
         per_round.push(chain.traffic());
     }
     let (end, relative_error) = (chain.current.clone(), chain.relative_error());
-    let computed = per_round.len().min(rounds as usize);
-    let (last, skipped) = (per_round[per_round.len() - 1], f64::from(rounds - computed as u32));
+    let computed_rounds = per_round.len().min(rounds as usize);
+    let (last, steady_rounds) = (per_round[per_round.len() - 1], f64::from(rounds - computed_rounds as u32));
     let total = |count: fn(&RoundTraffic) -> f64| {
-        per_round[..computed].iter().map(count).sum::<f64>() + skipped * count(&last)
+        per_round[..computed_rounds].iter().map(count).sum::<f64>() + steady_rounds * count(&last)
     };
     let (messages, answers) = (total(|traffic| traffic.messages), total(|traffic| traffic.answers));
     let rounds_to_all = match detail {
-        AnswerDetail::All if !cannot_spread => chain.run_to_completion(states.clone(), work),
+        AnswerDetail::All if !cannot_spread => chain.run_to_completion(states.clone(), budget),
         AnswerDetail::All | AnswerDetail::End => None,
     };
     Ok(Trajectory { states, end, messages, answers, relative_error, rounds_to_all })
@@ -72,17 +72,17 @@ pub(super) fn run(
 
 impl MarkovChain<'_> {
     fn new(setting: &Setting) -> MarkovChain<'_> {
-        let max_u = setting.nodes as usize - 1;
+        let max_uninformed = setting.nodes as usize - 1;
         let contacts = setting.contacts() as usize;
-        let mut current = Mass::empty(max_u + 1, contacts);
-        current.add(max_u, 1.0);
+        let mut current = Mass::empty(max_uninformed + 1, contacts);
+        current.add(max_uninformed, 1.0);
         MarkovChain {
             setting,
             pushes: !matches!(setting.mode, Mode::Pull),
             pulls: matches!(setting.mode, Mode::Pull | Mode::PushPull),
             kernel: None,
             current,
-            next: Mass::empty(max_u + 1, contacts),
+            next: Mass::empty(max_uninformed + 1, contacts),
             hits: vec![0.0; contacts + 1],
             round: 0,
         }
@@ -92,14 +92,15 @@ impl MarkovChain<'_> {
         SpreadState::from_mass(&self.current, self.setting.nodes as usize)
     }
 
-    fn step(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
-        work.spend(ROUND_COST)?;
+    /// Advances the distribution of the number of uninformed nodes by one round.
+    fn step(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
+        budget.spend(ROUND_COST)?;
         self.round += 1;
         self.next.clear();
         match (self.pushes, self.pulls) {
             (true, false) if self.round == 1 => add_source_round(self.setting, &mut self.next),
-            (true, _) => self.push(work)?,
-            (false, _) => self.pull(work)?,
+            (true, _) => self.push(budget)?,
+            (false, _) => self.pull(budget)?,
         }
         self.next.dropped += self.current.dropped;
         self.current.dropped = 0.0;
@@ -107,8 +108,8 @@ impl MarkovChain<'_> {
         Ok(())
     }
 
-    /// Computes a round of pushes, after the pulls if the mode has any.
-    fn push(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
+    /// Computes `next` from `current` for a round of pushes, preceded by pulls in push-pull mode. `u` counts uninformed nodes.
+    fn push(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         let (nodes, loss) = (self.setting.nodes, self.setting.loss.as_f64());
         let mut kernel = match self.kernel.take() {
             Some(kernel) => kernel,
@@ -116,11 +117,11 @@ impl MarkovChain<'_> {
         };
         let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
         let window = self.current.window();
-        kernel.apply_round(window.start, &mut next, work, |u, next, work| {
+        kernel.apply_round(window.start, &mut next, budget, |u, next, budget| {
             let mass = if u < window.end { self.current.at(u) } else { 0.0 };
             if mass > 0.0 && self.pulls {
-                let width = next.add_binomial(0, u as u64, self.p_pulls_fail(u), mass);
-                work.spend(8 * width as u64 + 8 * self.hits.len() as u64)?;
+                let entries_written = next.add_binomial(0, u as u64, self.p_pulls_fail(u), mass);
+                budget.spend(8 * entries_written as u64 + 8 * self.hits.len() as u64)?;
             } else {
                 next.add(u, mass);
             }
@@ -131,11 +132,12 @@ impl MarkovChain<'_> {
         Ok(())
     }
 
-    fn pull(&mut self, work: &mut Work) -> Result<(), NoAnswer> {
+    /// Computes `next` from `current` for a round of pulls: of `u` uninformed nodes, a binomially distributed number stay uninformed.
+    fn pull(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         for u in self.current.window() {
             let p_pulls_fail = self.p_pulls_fail(u);
-            let width = self.next.add_binomial(0, u as u64, p_pulls_fail, self.current.at(u));
-            work.spend(8 * width as u64 + 8 * self.hits.len() as u64)?;
+            let entries_written = self.next.add_binomial(0, u as u64, p_pulls_fail, self.current.at(u));
+            budget.spend(8 * entries_written as u64 + 8 * self.hits.len() as u64)?;
         }
         self.next.trim();
         Ok(())
@@ -151,11 +153,11 @@ impl MarkovChain<'_> {
         let p_fail = loss * (2.0 - loss);
         let (min_hits, max_hits) =
             hypergeometric(self.setting.nodes - 1, self.setting.nodes - u as u64, &mut self.hits);
-        let mut power = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
+        let mut p_all_lost = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
         let mut sum = 0.0;
         for p in &self.hits[min_hits..=max_hits] {
-            sum += p * power;
-            power *= p_fail;
+            sum += p * p_all_lost;
+            p_all_lost *= p_fail;
         }
         sum.min(1.0)
     }
@@ -172,26 +174,24 @@ impl MarkovChain<'_> {
                 RoundTraffic { messages: contacts * nodes, answers: contacts * p_arrive * informed }
             }
             (true, true) => {
-                let pairs: f64 =
+                let mixed_pairs: f64 =
                     self.current.window().map(|u| u as f64 * (nodes - u as f64) * self.current.at(u)).sum();
-                let answers = contacts * p_arrive * pairs / (nodes - 1.0);
+                let answers = contacts * p_arrive * mixed_pairs / (nodes - 1.0);
                 RoundTraffic { messages: contacts * nodes, answers }
             }
         }
     }
 
-    /// Computes further rounds until all nodes are almost certainly informed, and returns the number of rounds until all are informed.
-    /// `None` if that takes too much work.
-    fn run_to_completion(&mut self, mut states: Vec<SpreadState>, work: &mut Work) -> Option<RoundsToAll> {
+    /// Steps until all nodes are almost certainly informed. Returns statistics of the rounds needed, or `None` if the budget runs out.
+    fn run_to_completion(&mut self, mut states: Vec<SpreadState>, budget: &mut Work) -> Option<RoundsToAll> {
         loop {
-            // The probability to stay uninformed falls with the number of uninformed nodes. So a geometric series bounds the rest of the
-            // mean.
-            let max_u = self.current.window().end.saturating_sub(1);
-            let p_miss = self.p_miss(max_u);
-            if max_u == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss)) {
+            // `p_miss` only decreases in later rounds, so a geometric series bounds their contribution to the mean number of rounds.
+            let max_uninformed = self.current.window().end.saturating_sub(1);
+            let p_miss = self.p_miss(max_uninformed);
+            if max_uninformed == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss)) {
                 return rounds_to_all(&states);
             }
-            self.step(work).ok()?;
+            self.step(budget).ok()?;
             states.push(self.state());
         }
     }
@@ -205,13 +205,13 @@ impl MarkovChain<'_> {
         p_no_push * if self.pulls { self.p_pulls_fail(u) } else { 1.0 }
     }
 
-    /// Returns a bound on the relative error after N senders in each round, except for a first round with only the source.
+    /// Bounds the relative rounding error so far. Each sender adds an error: up to N per round, but one in the first push-only round.
     fn relative_error(&self) -> f64 {
         let per_sender = (8 * self.hits.len() + 16) as f64 * f64::EPSILON;
-        let (solo_rounds, factor) =
+        let (source_only_rounds, pull_factor) =
             (f64::from(u8::from(!self.pulls)), f64::from(1 + 2 * u8::from(self.pulls)));
         per_sender
-            * (solo_rounds
-                + factor * self.setting.nodes as f64 * (f64::from(self.round) - solo_rounds).max(0.0))
+            * (source_only_rounds
+                + pull_factor * self.setting.nodes as f64 * (f64::from(self.round) - source_only_rounds).max(0.0))
     }
 }

@@ -3,8 +3,7 @@
 use super::mass::Mass;
 use crate::epidemic::{Answer, Method, Round, RoundsToAll, Setting};
 
-/// If the probability that all nodes are informed is below this, the number of rounds until then is not computed, because it would be
-/// imprecise.
+/// Minimum probability of informing all nodes for which the number of rounds needed can be computed accurately.
 const MIN_P_ALL: f64 = 1e-12;
 
 /// The state after a round.
@@ -12,7 +11,7 @@ const MIN_P_ALL: f64 = 1e-12;
 pub(in crate::epidemic) struct SpreadState {
     /// The mean number of informed nodes.
     pub(in crate::epidemic) informed: f64,
-    /// The mean number of uninformed nodes. Both means are stored, because one may be too small to be computed from the other.
+    /// The mean number of uninformed nodes. Stored separately, because `nodes - informed` would lose precision.
     pub(in crate::epidemic) missed: f64,
     /// The probability that at least one node is uninformed.
     pub(in crate::epidemic) p_not_all: f64,
@@ -71,7 +70,7 @@ impl Trajectory {
     }
 }
 
-/// Returns the distribution of the first round after which all nodes are informed, over the runs in which this happens within these states.
+/// Returns statistics of the number of rounds until all nodes are informed, conditional on this happening within `states`.
 pub(in crate::epidemic) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     // `p_all` rises by as much as `p_not_all` falls. The difference between the smaller numbers is more precise.
     let increase = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
@@ -86,7 +85,7 @@ pub(in crate::epidemic) fn rounds_to_all(states: &[SpreadState]) -> Option<Round
     let mean = pmf.iter().zip(1..).map(|(p, t)| p * f64::from(t)).sum::<f64>() / total;
     let squared_error = |t: i32| (f64::from(t) - mean) * (f64::from(t) - mean);
     let variance = pmf.iter().zip(1..).map(|(p, t)| p * squared_error(t)).sum::<f64>() / total;
-    // Returns the first round after which at most this share of runs needs more rounds.
+    // Returns the smallest t with P(more than t rounds are needed) <= `max_tail`.
     let quantile = |max_tail: f64| {
         let (mut tail, mut t) = (0.0, pmf.len());
         while t > 0 && (tail + pmf[t - 1]) / total <= max_tail * (1.0 + 1e-12) {
@@ -118,7 +117,7 @@ pub(super) fn answer_without_others(nodes: u64) -> Answer {
     }
 }
 
-/// Adds the distribution after the source alone has pushed.
+/// Adds the distribution of the number of uninformed nodes after the first round, in which only the source pushes.
 pub(super) fn add_source_round(setting: &Setting, mass: &mut Mass) {
     let contacts = setting.contacts();
     let untouched = (setting.nodes - 1 - contacts) as usize;

@@ -61,7 +61,7 @@ impl Kernel {
         })
     }
 
-    /// Returns the number of additional entries that a mass must have after its last one.
+    /// Returns how many zero entries a [`Mass`] needs at its end, because `apply` reads beyond the window.
     pub(in crate::epidemic) fn padding(&self) -> usize {
         self.fanout
     }
@@ -72,11 +72,11 @@ impl Kernel {
     }
 
     /// Applies the pushes of one sender to a distribution of uninformed nodes.
-    pub(in crate::epidemic) fn apply(&mut self, mass: &mut Mass, work: &mut Work) -> Result<(), NoAnswer> {
+    pub(in crate::epidemic) fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         let window = mass.window();
-        self.build(window.start, work)?;
+        self.build(window.start, budget)?;
         let low = window.start.saturating_sub(self.fanout);
-        work.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
+        budget.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
         let mut block = [0.0; BLOCK];
         // The update is in place and goes upwards, because an entry depends only on itself and on higher entries.
         for start in (low..window.end).step_by(BLOCK) {
@@ -97,19 +97,19 @@ impl Kernel {
         &mut self,
         first: usize,
         mass: &mut Mass,
-        work: &mut Work,
+        budget: &mut Work,
         mut add_mass: impl FnMut(usize, &mut Mass, &mut Work) -> Result<(), NoAnswer>,
     ) -> Result<(), NoAnswer> {
         for u in first..self.stride {
-            add_mass(u, mass, work)?;
+            add_mass(u, mass, budget)?;
             if !mass.is_empty() {
-                self.apply(mass, work)?;
+                self.apply(mass, budget)?;
             }
         }
         Ok(())
     }
 
-    /// Computes the new masses from `start` on. It handles four diagonals at a time, and the remaining ones one by one.
+    /// Computes the matrix-vector product of the kernel and `from`, for the entries from `start` on. Unrolled by four diagonals.
     fn fill(&self, block: &mut [f64], from: &[f64], start: usize) {
         let n = block.len();
         block.fill(0.0);
@@ -133,10 +133,10 @@ impl Kernel {
     }
 
     /// Computes the missing rows from `low` on.
-    fn build(&mut self, low: usize, work: &mut Work) -> Result<(), NoAnswer> {
+    fn build(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
         if low < self.first_built {
             let row_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout } + 16;
-            work.spend(((self.first_built - low) * row_cost) as u64)?;
+            budget.spend(((self.first_built - low) * row_cost) as u64)?;
         }
         while self.first_built > low {
             self.first_built -= 1;
@@ -145,6 +145,7 @@ impl Kernel {
         Ok(())
     }
 
+    /// Computes the probabilities that one sender informs d of u uninformed nodes: it contacts h of them, and d of these pushes arrive.
     fn build_row(&mut self, row: usize) {
         let u = self.min_u + row as u64;
         let (min, max) = hypergeometric(self.candidates, u, &mut self.hits);
@@ -162,7 +163,7 @@ impl Kernel {
 
 /// Computes the hypergeometric distribution: entry h of `pmf` is the probability that a draw contains h of the `marked` candidates.
 ///
-/// The draw has `into.len() - 1` distinct nodes. Returns the smallest and the largest possible h.
+/// The draw has `pmf.len() - 1` distinct nodes. Returns the smallest and the largest possible h.
 pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (usize, usize) {
     let fanout = pmf.len() as u64 - 1;
     let unmarked = candidates - marked;

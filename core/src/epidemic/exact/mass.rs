@@ -30,7 +30,7 @@ impl Mass {
         self.low..self.end
     }
 
-    /// Returns the mass at `u`.
+    /// Returns the probability that `u` nodes are uninformed.
     pub(in crate::epidemic) fn at(&self, u: usize) -> f64 {
         self.entries[u]
     }
@@ -47,7 +47,7 @@ impl Mass {
         }
     }
 
-    /// Adds mass at `u`.
+    /// Adds `mass` to the probability that `u` nodes are uninformed.
     pub(in crate::epidemic) fn add(&mut self, u: usize, mass: f64) {
         if mass > 0.0 {
             self.widen(u, u + 1);
@@ -60,10 +60,9 @@ impl Mass {
         std::mem::take(&mut self.entries[u])
     }
 
-    /// Adds `mass`, distributed over the entries `base + k`, where k is the number of survivors among `n` nodes that each survive with
-    /// probability `chance`. Returns the number of these entries.
+    /// Spreads `mass` over the entries `base + k`, with k ~ Binomial(`n`, `chance`). Returns the number of entries written.
     ///
-    /// This is a binomial distribution. It is computed from its peak by ratios of neighbours, and scaled to its sum.
+    /// Computes the terms outwards from the mode, using the ratio of consecutive terms, and then normalizes them.
     pub(in crate::epidemic) fn add_binomial(&mut self, base: usize, n: u64, chance: f64, mass: f64) -> usize {
         if n == 0 || chance <= 0.0 || chance >= 1.0 {
             self.add(base + if chance >= 1.0 { n as usize } else { 0 }, mass);
@@ -113,12 +112,12 @@ impl Mass {
         (self.low, self.end) = (0, 0);
     }
 
-    /// Returns the sum of mass times u over all entries: the mean number of uninformed nodes.
+    /// Returns the expected number of uninformed nodes.
     pub(in crate::epidemic) fn mean(&self) -> f64 {
         self.window().map(|u| u as f64 * self.entries[u]).sum::<f64>() + 0.0
     }
 
-    /// Returns the mean squared distance of u, the number of uninformed nodes, from `centre`.
+    /// Returns `E[(u - centre)^2]`, where u is the number of uninformed nodes. This is the variance if `centre` is the mean.
     pub(in crate::epidemic) fn second_moment(&self, centre: f64) -> f64 {
         self.window().map(|u| (u as f64 - centre) * (u as f64 - centre) * self.entries[u]).sum::<f64>() + 0.0
     }

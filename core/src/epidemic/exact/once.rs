@@ -20,13 +20,13 @@ struct PushOnceChain {
     /// now. The `before - u` nodes that were informed in between send next.
     active: Vec<f64>,
     /// The probability of states in which no node has anything left to send, by the number of uninformed nodes.
-    silent: Mass,
+    absorbed: Mass,
     /// Working memory: the states that follow from all states with a given number of uninformed nodes.
     mass: Mass,
 }
 
 /// Computes the given number of rounds. If it is `None`, continues until no node has anything left to send.
-pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Result<Trajectory, NoAnswer> {
+pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> Result<Trajectory, NoAnswer> {
     if setting.nodes > MAX_PUSH_ONCE_NODES {
         return Err(NoAnswer::TooLarge);
     }
@@ -40,8 +40,8 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, work: &mut Work) -> Re
         mass = chain.first_round(setting);
         states.push(SpreadState::from_mass(&mass, nodes));
         while rounds.is_none_or(|rounds| states.len() <= rounds as usize) && chain.is_active() {
-            work.spend((nodes * nodes) as u64 + 10_000)?;
-            mass = chain.round(work)?;
+            budget.spend((nodes * nodes) as u64 + 10_000)?;
+            mass = chain.round(budget)?;
             states.push(SpreadState::from_mass(&mass, nodes));
         }
         mass.dropped = chain.mass.dropped;
@@ -66,7 +66,7 @@ impl PushOnceChain {
         let batches = Batches::new(setting)?;
         let mass = Mass::empty(nodes, batches.padding());
         let active = vec![0.0; nodes * nodes];
-        Ok(PushOnceChain { nodes, batches, active, silent: Mass::empty(nodes, 0), mass })
+        Ok(PushOnceChain { nodes, batches, active, absorbed: Mass::empty(nodes, 0), mass })
     }
 
     /// Computes the first round, in which only the source pushes.
@@ -83,10 +83,10 @@ impl PushOnceChain {
 
     /// Computes a round. Returns the distribution of uninformed nodes after it.
     ///
-    /// The loop goes upwards in u. The states that follow from u are written to the entries with `before` = u. These entries are read only
-    /// for numbers below u, which are already finished.
-    fn round(&mut self, work: &mut Work) -> Result<Mass, NoAnswer> {
-        let mut after = self.silent.clone();
+    /// Updates `active` in place, in ascending order of u, the number of uninformed nodes. Iteration u writes row u, which only earlier
+    /// iterations read.
+    fn round(&mut self, budget: &mut Work) -> Result<Mass, NoAnswer> {
+        let mut after = self.absorbed.clone();
         for u in 1..self.nodes {
             for before in (u + 1..self.nodes).rev() {
                 let mass = std::mem::take(&mut self.active[before * self.nodes + u]);
@@ -95,23 +95,22 @@ impl PushOnceChain {
                     false => self.mass.add(u, mass),
                 }
                 if !self.mass.is_empty() {
-                    self.batches.apply_full(&mut self.mass, work)?;
+                    self.batches.apply_full(&mut self.mass, budget)?;
                 }
             }
-            self.mass.window().for_each(|v| after.add(v, self.mass.at(v)));
+            self.mass.window().for_each(|left| after.add(left, self.mass.at(left)));
             self.store_successors(u);
         }
         Ok(after)
     }
 
-    /// Stores the states that follow from u uninformed nodes. A state is silent (no node sends any more) if the round informed no node, or
-    /// if all nodes are informed.
+    /// Moves `mass`, the successors of the states with `u` uninformed nodes, to `active`, or to `absorbed` if the epidemic has ended.
     fn store_successors(&mut self, u: usize) {
-        for v in self.mass.window() {
-            let mass = self.mass.at(v);
-            match v == u || v == 0 {
-                true => self.silent.add(v, mass),
-                false => self.active[u * self.nodes + v] = mass,
+        for still_uninformed in self.mass.window() {
+            let mass = self.mass.at(still_uninformed);
+            match still_uninformed == u || still_uninformed == 0 {
+                true => self.absorbed.add(still_uninformed, mass),
+                false => self.active[u * self.nodes + still_uninformed] = mass,
             }
         }
         self.mass.clear();

@@ -11,16 +11,16 @@ use super::work::Work;
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting};
 
 /// Returns the distribution of uninformed nodes when no node has anything left to send, and a bound on its relative error.
-pub(super) fn final_distribution(setting: &Setting, work: &mut Work) -> Result<(Mass, f64), NoAnswer> {
+pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result<(Mass, f64), NoAnswer> {
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;
     let mut mass = Mass::empty(nodes, batches.padding());
     let mut end = Mass::empty(nodes, 0);
-    apply_source(setting, &mut batches, &mut mass, work)?;
+    apply_source(setting, &mut batches, &mut mass, budget)?;
     for informed in 1..=nodes {
         let u = nodes - informed;
         if informed > 1 {
-            batches.apply(&mut mass, work)?;
+            batches.apply(&mut mass, budget)?;
         }
         end.add(u, mass.take(u));
         mass.trim();
@@ -33,18 +33,17 @@ pub(super) fn final_distribution(setting: &Setting, work: &mut Work) -> Result<(
     Ok((end, relative_error))
 }
 
-/// Applies the messages of the source. Unlike other nodes, the source received the rumour from no node, so it excludes no node from its
-/// targets.
+/// Applies the messages of the source, which differs from other nodes in having no sender to exclude from its targets.
 fn apply_source(
     setting: &Setting,
     batches: &mut Batches,
     mass: &mut Mass,
-    work: &mut Work,
+    budget: &mut Work,
 ) -> Result<(), NoAnswer> {
     match setting.mode {
         Mode::Limited { .. } => {
             mass.add(setting.nodes as usize - 1, 1.0);
-            batches.apply(mass, work)
+            batches.apply(mass, budget)
         }
         Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => {
             add_source_round(setting, mass);
@@ -53,7 +52,7 @@ fn apply_source(
     }
 }
 
-/// All messages that a node sends: batches to K distinct peers each, and a last batch to fewer.
+/// Transition matrices for all messages of one node: `full_count` batches with the full fanout, and possibly one smaller batch.
 pub(super) struct Batches {
     full: Option<Kernel>,
     pub(super) full_count: u64,
@@ -80,25 +79,25 @@ impl Batches {
     }
 
     /// Applies all messages of one node to the distribution.
-    fn apply(&mut self, mass: &mut Mass, work: &mut Work) -> Result<(), NoAnswer> {
+    fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         for _ in 0..self.full_count {
             // If all nodes are informed, further messages have no effect.
             if mass.window().end <= 1 {
                 break;
             }
-            self.apply_full(mass, work)?;
+            self.apply_full(mass, budget)?;
         }
-        self.apply_partial(mass, work)
+        self.apply_partial(mass, budget)
     }
 
     /// Applies one batch of messages to K peers.
-    pub(super) fn apply_full(&mut self, mass: &mut Mass, work: &mut Work) -> Result<(), NoAnswer> {
-        self.full.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, work))
+    pub(super) fn apply_full(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
+        self.full.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, budget))
     }
 
     /// Applies the last batch of messages, if the node has one with fewer than K copies.
-    pub(super) fn apply_partial(&mut self, mass: &mut Mass, work: &mut Work) -> Result<(), NoAnswer> {
-        self.partial.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, work))
+    pub(super) fn apply_partial(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
+        self.partial.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, budget))
     }
 
     pub(super) fn has_partial(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use crate::epidemic::NoAnswer;
 
-/// A number of multiply-add operations. A billion take about half a second.
+/// A computation budget, in multiply-add operations. A billion take about half a second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Work(u64);
 
@@ -18,23 +18,23 @@ impl Work {
     /// Subtracts the cost of a step.
     ///
     /// # Errors
-    /// [`NoAnswer::TooLarge`] if less than this is left. The remaining work is then 0.
+    /// [`NoAnswer::TooLarge`] if the cost exceeds the remaining budget, which is then set to 0.
     pub(in crate::epidemic) fn spend(&mut self, multiply_adds: u64) -> Result<(), NoAnswer> {
         let remaining = self.0.checked_sub(multiply_adds);
         self.0 = remaining.unwrap_or(0);
         remaining.map(|_| ()).ok_or(NoAnswer::TooLarge)
     }
 
-    /// Runs a computation that may spend at most `limit`. Work that it does not spend stays available.
+    /// Runs `compute` with at most `limit` multiply-adds taken from this budget, and refunds the unused part.
     pub(in crate::epidemic) fn with_limit<T>(
         &mut self,
         limit: u64,
         compute: impl FnOnce(&mut Work) -> T,
     ) -> T {
-        let mut budget = Work(self.0.min(limit));
-        self.0 -= budget.0;
-        let result = compute(&mut budget);
-        self.0 += budget.0;
+        let mut sub_budget = Work(self.0.min(limit));
+        self.0 -= sub_budget.0;
+        let result = compute(&mut sub_budget);
+        self.0 += sub_budget.0;
         result
     }
 

@@ -13,7 +13,7 @@ pub(super) const BLOCK: usize = 256;
 /// Maximum number of contacts of a node for which duplicates are found by comparing all pairs.
 const MAX_PAIRWISE_CONTACTS: usize = 16;
 
-/// Marks a lost contact. No peer has this index, because there are always fewer peers.
+/// Sentinel for a lost contact. It is never a valid peer index.
 const LOST: u32 = u32::MAX;
 
 /// The parameters of a draw: number of contacts, number of candidates, and the probability of loss.
@@ -21,14 +21,14 @@ const LOST: u32 = u32::MAX;
 pub(super) struct Contacts {
     /// Number of distinct peers that a node contacts.
     pub(super) fanout: usize,
-    /// Number of candidates.
+    /// Number of peers to choose from.
     candidates: u32,
     /// Rejection threshold of Lemire's method for 32 bits: 2^32 modulo `candidates`.
     threshold: u32,
     loss: SplitChance,
 }
 
-/// A probability in steps of 2^-53, split so that 32 random bits are nearly always enough to decide.
+/// A 53-bit fixed-point probability, split into its high 32 and low 21 bits. Sampling rarely needs the low bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct SplitChance {
     high: u64,
@@ -46,12 +46,11 @@ pub(super) struct ContactSampler {
 
 impl SplitChance {
     fn new(chance: Chance) -> SplitChance {
-        let steps = (chance.as_f64() * (1_u64 << 53) as f64) as u64;
-        SplitChance { high: steps >> 21, low: steps & ((1 << 21) - 1) }
+        let fixed_point = (chance.as_f64() * (1_u64 << 53) as f64) as u64;
+        SplitChance { high: fixed_point >> 21, low: fixed_point & ((1 << 21) - 1) }
     }
 
-    /// Decides at random whether an event with this probability happens. Uses the 32 given random bits, and draws more only if these do not
-    /// decide.
+    /// Returns `true` with this probability. Compares the random `bits` with the high 32 bits, and draws 21 more only on a tie.
     fn happens(self, bits: u32, stream: &mut Stream) -> bool {
         let bits = u64::from(bits);
         bits < self.high || (bits == self.high && stream.word() >> 43 < self.low)
@@ -72,17 +71,16 @@ impl Contacts {
 
     /// Returns the number of nodes whose contacts are drawn as a block.
     pub(super) fn nodes_per_block(&self) -> usize {
-        if self.has_few_targets() { BLOCK / self.fanout.max(1) } else { 1 }
+        if self.uses_rejection() { BLOCK / self.fanout.max(1) } else { 1 }
     }
 
-    /// Returns whether the contacts are so few that rejecting duplicates is fast.
-    fn has_few_targets(&self) -> bool {
+    /// Returns whether the fanout is small enough to draw distinct peers by rejection sampling instead of a shuffle.
+    fn uses_rejection(&self) -> bool {
         self.fanout <= 4
             || (self.fanout <= MAX_PAIRWISE_CONTACTS && 2 * self.fanout <= self.candidates as usize)
     }
 
-    /// Maps 32 uniform random bits to the index of a candidate, without bias (Lemire's method). Returns `None` if the bits must be
-    /// rejected.
+    /// Maps 32 random bits to a uniform candidate index (Lemire's method). Returns `None` if these bits would bias the result.
     #[inline(always)]
     fn index_from_bits(&self, bits: u32) -> Option<u32> {
         let product = u64::from(bits) * u64::from(self.candidates);
@@ -107,9 +105,9 @@ impl ContactSampler {
     /// If there is not enough memory.
     pub(super) fn new(contacts: &Contacts) -> Result<ContactSampler, TryReserveError> {
         let mut sampler = ContactSampler { targets: Vec::new(), lost: [false; BLOCK], order: Vec::new() };
-        let has_few = contacts.has_few_targets();
+        let uses_rejection = contacts.uses_rejection();
         sampler.targets.try_reserve_exact(contacts.fanout.max(BLOCK))?;
-        sampler.order.try_reserve_exact(if has_few { 0 } else { contacts.candidates as usize })?;
+        sampler.order.try_reserve_exact(if uses_rejection { 0 } else { contacts.candidates as usize })?;
         Ok(sampler)
     }
 
@@ -118,10 +116,9 @@ impl ContactSampler {
         self.order.clear();
     }
 
-    /// Returns the contacts of these nodes, grouped by node. There must be at most [`Contacts::nodes_per_block`] nodes.
+    /// Draws `fanout` distinct targets per node, as one flat list. Accepts at most [`Contacts::nodes_per_block`] nodes.
     ///
-    /// A node never contacts itself or, if `excluded` is given, the node at the same index in `excluded`. A lost contact is returned as a contact
-    /// of the node with itself, which has no effect.
+    /// `nodes[i]` never draws itself or `excluded[i]`. A lost contact is returned as the node's own id, so it informs no other node.
     pub(super) fn draw(
         &mut self,
         contacts: &Contacts,
@@ -130,17 +127,17 @@ impl ContactSampler {
         stream: &mut Stream,
     ) -> &[u32] {
         self.targets.resize(nodes.len() * contacts.fanout, 0);
-        if contacts.has_few_targets() {
+        if contacts.uses_rejection() {
             // A constant number of contacts lets the compiler unroll the loops.
             match contacts.fanout {
-                1 => self.draw_few(contacts, 1, stream),
-                2 => self.draw_few(contacts, 2, stream),
-                3 => self.draw_few(contacts, 3, stream),
-                4 => self.draw_few(contacts, 4, stream),
-                fanout => self.draw_few(contacts, fanout, stream),
+                1 => self.draw_by_rejection(contacts, 1, stream),
+                2 => self.draw_by_rejection(contacts, 2, stream),
+                3 => self.draw_by_rejection(contacts, 3, stream),
+                4 => self.draw_by_rejection(contacts, 4, stream),
+                fanout => self.draw_by_rejection(contacts, fanout, stream),
             }
         } else {
-            self.draw_many(contacts, stream);
+            self.draw_by_shuffle(contacts, stream);
         }
         match contacts.fanout {
             1 => self.map_to_node_ids(1, nodes, excluded),
@@ -152,9 +149,10 @@ impl ContactSampler {
         &self.targets
     }
 
-    /// Draws distinct indices for every node of a block and rejects duplicates.
+    /// Fills `targets` with `fanout` distinct candidate indices per node, and replaces lost contacts by [`LOST`]. Each 64-bit random word
+    /// yields two indices or, if loss is possible, one index and its loss decision.
     #[inline(always)]
-    fn draw_few(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
+    fn draw_by_rejection(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
         if contacts.loss.is_zero() {
             for pair in self.targets.chunks_mut(2) {
                 let word = stream.word();
@@ -188,8 +186,8 @@ impl ContactSampler {
         }
     }
 
-    /// Draws distinct indices for one node: the beginning of a partial Fisher-Yates shuffle. The shuffle may start from any permutation.
-    fn draw_many(&mut self, contacts: &Contacts, stream: &mut Stream) {
+    /// Fills `targets` for one node by a partial Fisher-Yates shuffle of `order`, which may start as any permutation.
+    fn draw_by_shuffle(&mut self, contacts: &Contacts, stream: &mut Stream) {
         if self.order.len() != contacts.candidates as usize {
             self.order.clear();
             self.order.extend(0..contacts.candidates);
@@ -197,14 +195,15 @@ impl ContactSampler {
         for i in 0..contacts.fanout {
             let remaining = u64::from(contacts.candidates) - i as u64;
             let word = stream.word();
-            let chosen = i + below(remaining, (word >> 32) as u32, stream);
+            let chosen = i + uniform_below(remaining, (word >> 32) as u32, stream);
             self.order.swap(i, chosen);
             let lost = contacts.loss.happens(word as u32, stream);
             self.targets[i] = if lost { LOST } else { self.order[i] };
         }
     }
 
-    /// Converts candidate indices into node ids by skipping the excluded nodes.
+    /// Converts the candidate indices in `targets` to node ids. Indices skip the sender and its excluded node, so an index is incremented
+    /// past each of the two. [`LOST`] becomes the sender's own id.
     #[inline(always)]
     fn map_to_node_ids(&mut self, fanout: usize, nodes: &[u32], excluded: Option<&[u32]>) {
         let fanout = fanout.max(1);
@@ -231,7 +230,6 @@ impl ContactSampler {
     }
 }
 
-/// Replaces duplicates by new draws.
 #[cold]
 fn redraw_duplicates(contacts: &Contacts, targets: &mut [u32], stream: &mut Stream) {
     for i in 1..targets.len() {
@@ -241,9 +239,8 @@ fn redraw_duplicates(contacts: &Contacts, targets: &mut [u32], stream: &mut Stre
     }
 }
 
-/// Returns a uniform number below `bound`, which must be at most 2^32. Uses the 32 given random bits, and draws more if these would cause a
-/// bias.
-fn below(bound: u64, bits: u32, stream: &mut Stream) -> usize {
+/// Maps random `bits` to a uniform number in `0..bound` (Lemire's method), redrawing to avoid bias. `bound` is at most 2^32.
+fn uniform_below(bound: u64, bits: u32, stream: &mut Stream) -> usize {
     let mut product = u64::from(bits) * bound;
     if u64::from(product as u32) < bound {
         let threshold = (1_u64 << 32) % bound;
@@ -334,7 +331,7 @@ mod tests {
         for _ in 0..30_000 {
             let index = sampler.draw(&contacts, &[bound], None, &mut stream)[0];
             thirds[(index % 3) as usize] += 1;
-            let other = below(bound.into(), (stream.word() >> 32) as u32, &mut stream);
+            let other = uniform_below(bound.into(), (stream.word() >> 32) as u32, &mut stream);
             thirds[other % 3] += 1;
         }
         assert!(thirds.iter().all(|third| third.abs_diff(20_000) < 600), "{thirds:?}");

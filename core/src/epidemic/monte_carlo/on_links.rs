@@ -1,6 +1,6 @@
 //! Trials in which nodes contact only their neighbours.
 //!
-//! This is plain code, because there is no exact calculation to compare it with, and clusters with a topology are small enough.
+//! The code is not optimised: there is no exact result to check it against, and clusters with a topology are small.
 
 use std::sync::atomic::AtomicBool;
 

@@ -63,6 +63,7 @@ impl Trials {
 /// Integer sums over trials.
 #[derive(Debug, Default)]
 pub(super) struct TrialSums {
+    /// Histogram: the number of trials for each final number of informed nodes.
     informed: BTreeMap<u64, u64>,
     rounds_to_all: BTreeMap<u32, u64>,
     messages: Moments,
@@ -129,6 +130,7 @@ fn moments<K: Copy + Into<u64>>(counts: &BTreeMap<K, u64>) -> Moments {
     moments
 }
 
+/// Returns the mean and percentiles of a histogram that maps a number of rounds to a number of trials.
 fn rounds_to_all(counts: &BTreeMap<u32, u64>) -> Option<RoundsToAll> {
     let count: u64 = counts.values().sum();
     let percentile = |percent: u128| {

@@ -37,8 +37,7 @@ pub(super) struct TrialRunner {
     /// Number of informed nodes.
     informed: usize,
     pub(super) waves: Vec<Wave>,
-    /// Number of entries of `waves` (nodes that were informed in the same round) whose nodes have finished their rounds with the full
-    /// fanout.
+    /// Number of leading entries of `waves` whose nodes no longer push with the full fanout.
     finished_waves: usize,
     /// Uninformed nodes that are waiting for their pull targets to be drawn as a block.
     pending_pulls: Vec<u32>,
@@ -56,7 +55,7 @@ struct ContactPlan {
     relay: Contacts,
     /// Number of rounds in which a node pushes with the full fanout.
     full_rounds: u64,
-    /// The pushes in the round after those with the full fanout, in which a node sends the copies that are left.
+    /// The pushes of a node's final round, if its message limit is not a multiple of the fanout.
     last: Contacts,
     pull: Contacts,
 }
@@ -152,6 +151,7 @@ impl TrialRunner {
         }
     }
 
+    /// Simulates one trial on the complete graph, and records in `waves` how many nodes each round informs.
     fn spread(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
         self.reset();
         check_stop(stop)?;
@@ -295,8 +295,7 @@ impl TrialRunner {
         self.pending_pulls.clear();
     }
 
-    /// Makes room in `order` for `additional` entries and a spare one. [`inform`] writes each target behind the last entry, even if the target is
-    /// already informed.
+    /// Grows `order` to fit `additional` more nodes, plus one spare slot for the unconditional write in [`inform`].
     fn make_room(&mut self, additional: usize) {
         let max_len = self.nodes as usize + 1;
         let needed = max_len.min(self.informed + additional + 1);

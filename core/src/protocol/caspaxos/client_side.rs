@@ -45,10 +45,11 @@ impl CasPaxos {
         self.submit(index, ctx);
     }
 
+    /// Sends the batch in flight to the leader of the key at `index`, and starts the timeout for trying the next leader.
     fn submit(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, work)) = self.keys.get_index(index) else { return };
-        let Some((batch, _)) = &work.client_requests.in_flight else { return };
-        let (batch, leader) = (batch.clone(), leader(key, work.client_requests.leader_timeouts, ctx));
+        let Some((key, state)) = self.keys.get_index(index) else { return };
+        let Some((batch, _)) = &state.client_requests.in_flight else { return };
+        let (batch, leader) = (batch.clone(), leader(key, state.client_requests.leader_timeouts, ctx));
         let timeout =
             Span::from_nanos(ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES));
         ctx.set_timer(Timer::Submit(index as u32), timeout);

@@ -50,7 +50,8 @@ impl Proposal {
     pub(super) fn record_promise(&mut self, from: NodeId, accepted: Ballot, register: Register) {
         if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
             promised.insert(from);
-            if accepted > newest.0 {
+            let (newest_ballot, _) = *newest;
+            if accepted > newest_ballot {
                 *newest = (accepted, register);
             }
         }
@@ -64,11 +65,11 @@ impl Proposal {
 
     /// Starts phase 2 if a majority has promised. Returns whether phase 2 has started.
     pub(super) fn try_start_phase_2(&mut self, majority: usize) -> bool {
-        let PaxosPhase::Preparing { promised, newest } = &mut self.phase else { return false };
+        let PaxosPhase::Preparing { promised, newest: (_, newest) } = &mut self.phase else { return false };
         if promised.len() < majority {
             return false;
         }
-        let register = std::mem::take(&mut newest.1);
+        let register = std::mem::take(newest);
         self.start_phase_2(register);
         true
     }
@@ -88,8 +89,8 @@ impl Proposal {
         matches!(&self.phase, PaxosPhase::Accepting { accepted, .. } if accepted.len() >= majority)
     }
 
-    /// Records that a node has promised a greater ballot. If more than `max_refusals` nodes have done so, no majority is left and the proposal is
-    /// defeated. Then returns the maximum pause before the next attempt, which grows with each defeat.
+    /// Records a refusal. When the refusals first exceed `max_refusals`, a majority is impossible: marks the proposal as defeated and
+    /// returns the upper limit of the exponential backoff.
     pub(super) fn record_refusal(&mut self, from: NodeId, max_refusals: usize, retry: Span) -> Option<Span> {
         self.refused.insert(from);
         if self.refused.len() <= max_refusals || matches!(self.phase, PaxosPhase::Defeated) {

@@ -73,7 +73,7 @@ pub(super) fn null() -> Value {
 }
 
 impl Register {
-    /// Applies a batch, unless it was served before.
+    /// Applies a batch at most once, and stores its answers. Detects duplicates by node, incarnation (`life`) and sequence number.
     pub(super) fn serve(&mut self, batch: &Batch) {
         let index = self.served.iter().position(|last| (last.node, last.life) == (batch.node, batch.life));
         if index.is_some_and(|index| self.served[index].number >= batch.number) {
@@ -98,8 +98,7 @@ impl Register {
         }
     }
 
-    /// Returns the answers to a batch, if no later batch of that node and incarnation was served. The batch is given as node, incarnation
-    /// and sequence number.
+    /// Returns the stored answers to the batch (node, incarnation, sequence number). Only each incarnation's last batch is stored.
     pub(super) fn answers(&self, batch: (NodeId, u64, u64)) -> Option<&[Answer]> {
         let is_match = |last: &&Served| (last.node, last.life, last.number) == batch;
         self.served.iter().find(is_match).map(|served| &served.answers[..])

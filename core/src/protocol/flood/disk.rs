@@ -38,13 +38,13 @@ pub(super) enum Disk {
     Blank,
     /// An earlier disk may have been lost with its values, and some neighbours have not replied to Hello.
     Asking(u64),
+    /// No recovery is in progress.
     Whole(u64),
 }
 
 impl Durable {
-    /// Whether the peer still uses this disk, as far as this node knows. If so, the peer still has the values that it sent while it used
-    /// this disk.
-    pub(super) fn is_latest(&self, peer: NodeId, disk: u64) -> bool {
+    /// Whether `disk` is the nonce of the peer's current disk, as far as this node knows. If not, the peer may have lost its values.
+    pub(super) fn is_current_disk(&self, peer: NodeId, disk: u64) -> bool {
         self.asked.get(&peer).is_none_or(|latest| *latest == disk)
     }
 }

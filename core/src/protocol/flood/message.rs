@@ -33,13 +33,12 @@ pub enum Message {
     },
 }
 
-/// A value in a message.
+/// A broadcast value with its hop count.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Told {
     /// The value.
     pub message: Value,
-    /// Number of hops from the node that received the value from a client, including the hop of this message; null if the value was ever
-    /// sent as a repair.
+    /// Hop count from the origin, including this message; null if the value was ever sent as a repair.
     pub hops: Option<u32>,
 }
 

@@ -4,17 +4,17 @@ use super::Config;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 
-/// Number of intervals from which mean and deviation are computed.
+/// Number of intervals from which the mean and standard deviation are computed.
 const WINDOW: usize = 100;
 
-/// Number of intervals that are needed before the φ detector decides. Until then the fixed timeout counts.
+/// Number of intervals that are needed before the φ detector decides. Until then the fixed timeout applies.
 const MIN_INTERVALS: usize = 5;
 
 /// The last intervals between heartbeats of a member.
 #[derive(Clone, Debug)]
 pub(super) struct ArrivalWindow {
     last_arrival: Time,
-    /// In milliseconds. The oldest is replaced first.
+    /// Ring buffer of inter-arrival times, in milliseconds.
     intervals: Vec<f32>,
     oldest: usize,
 }

@@ -45,7 +45,7 @@ impl Default for Views {
 pub enum ViewMessage {
     /// The sender is new, and becomes a neighbour of the receiver.
     Join,
-    /// A new node looks for more neighbours.
+    /// A random walk that finds more neighbours for a new node.
     Walk {
         /// The new node.
         node: NodeId,
@@ -57,25 +57,25 @@ pub enum ViewMessage {
         /// Whether the receiver must accept, because the sender has no other neighbour.
         is_urgent: bool,
     },
-    /// Whether the sender becomes a neighbour.
+    /// The reply to a join or neighbour request.
     Answer {
-        /// Whether it does.
+        /// Whether the sender has added the receiver to its active view.
         accepts: bool,
     },
     /// The sender is no longer a neighbour.
     Disconnect,
-    /// Nodes that can replace neighbours.
+    /// A random walk that carries a sample of nodes, to refresh passive views.
     Shuffle {
         /// The node that began the exchange.
         origin: NodeId,
         /// Number of steps left.
         steps: u32,
-        /// Some of its nodes.
+        /// The origin, and a sample of its active and passive views.
         nodes: Vec<NodeId>,
     },
-    /// Nodes in exchange.
+    /// The reply to a shuffle, from the last node of the walk.
     ShuffleReply {
-        /// Some nodes of the sender.
+        /// A sample of the sender's passive view.
         nodes: Vec<NodeId>,
     },
     /// A heartbeat.
@@ -85,7 +85,7 @@ pub enum ViewMessage {
 /// Number of neighbours in a shuffle (k_a in the paper).
 const SHUFFLED_ACTIVE: usize = 3;
 
-/// Number of replacements in a shuffle (k_p in the paper).
+/// Number of nodes from the passive view in a shuffle (k_p in the paper).
 const SHUFFLED_PASSIVE: usize = 4;
 
 /// The active view (neighbours) and the passive view (replacements) of a node.
@@ -94,7 +94,7 @@ pub(super) struct PartialView {
     /// The neighbours, each with the arrival time of its last message.
     active: BTreeMap<NodeId, Time>,
     passive: BTreeSet<NodeId>,
-    /// The nodes in this node's last shuffle. They make room for the nodes in the reply.
+    /// The passive nodes sent in the last shuffle. They are evicted first when the reply is merged.
     shuffled: Vec<NodeId>,
     /// The nodes that were asked to become neighbours, and have not answered.
     invited: BTreeSet<NodeId>,
@@ -130,8 +130,8 @@ fn sample(nodes: impl Iterator<Item = NodeId>, count: usize, rng: &mut Stream) -
 }
 
 impl PartialView {
-    /// Contacts a random node, as a new node does. Other random nodes become replacements: if all nodes start at once and each knows only one
-    /// other, they form several overlays.
+    /// Sends `Join` to a random node, and fills the passive view with other random nodes. With only one contact each, nodes that start
+    /// together would form disconnected overlays.
     pub(super) fn join(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut peers = Vec::new();
         ctx.pick_peers(config.passive.saturating_add(1) as usize, None, &mut peers);
@@ -172,8 +172,7 @@ impl PartialView {
         self.passive.insert(node);
     }
 
-    /// Adds the nodes of a shuffle to the replacements. If there is no room, the nodes in `sent`, which the other node now has, are removed
-    /// first.
+    /// Adds the nodes of a shuffle to the passive view. If the view is full, first evicts the nodes that were `sent` to the peer.
     fn merge_shuffle(&mut self, config: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
         for node in nodes {
             let is_new =

@@ -15,7 +15,7 @@ pub struct Durable {
     pub(super) disk: Option<u64>,
     /// All known streams.
     roster: StreamInterner,
-    /// For each stream, how many of its values are on this disk. They are always the first values of the stream.
+    /// For each stream, the length of the prefix that is on this disk.
     here: VersionVector,
     chains: WriteChains,
     /// All values in order of arrival, without duplicates.
@@ -82,7 +82,7 @@ impl Durable {
         &self.here
     }
 
-    /// Returns the index of a stream. A new stream gets the next free index.
+    /// Interns a stream: returns its id, assigning the next free one if the stream is new.
     pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
         self.roster.intern(stream)
     }

@@ -70,7 +70,7 @@ impl Relay {
         self.probe_early(from, ctx);
     }
 
-    /// Records what the sender reports about itself.
+    /// Updates the sender's peer state. `ids` has the stream of each batch in the message, and `claims` the sender's stream lengths.
     fn record_report(
         &mut self,
         from: NodeId,
@@ -86,8 +86,7 @@ impl Relay {
             peer.last_clock = Some((clock, ctx.now()));
         }
         for (id, batch) in ids.iter().zip(&message.data) {
-            // The sender repeats values that this node has already acknowledged, so the acknowledgement was lost. Send the acknowledgement
-            // again.
+            // The sender retransmitted acknowledged values, so the acknowledgement was lost and must be resent.
             if batch.end() <= peer.reported.len_of(*id) {
                 peer.reported.lower(*id, batch.start);
             }
@@ -111,6 +110,7 @@ impl Relay {
         }
     }
 
+    /// Appends the new values of a batch that begins at stream offset `start`. Buffers the batch if earlier values are missing.
     fn store_batch(
         &mut self,
         (stream, id): (Stream, StreamId),
@@ -140,9 +140,8 @@ impl Relay {
         }
     }
 
-    /// Schedules an acknowledgement if the sender has reported or sent values that this node also has. That is necessary only if the sender
-    /// is this node's hub, if this node must send it all new values, or if the sender may wait for the acknowledgement. Without this limit,
-    /// two nodes would acknowledge each other's acknowledgements.
+    /// Schedules an acknowledgement of the stream lengths in `claims`, if one is owed. Only the hub, peers that this node serves, and
+    /// senders that expect an acknowledgement get one. Otherwise two nodes would acknowledge each other's acknowledgements.
     fn schedule_acknowledgement(
         &mut self,
         from: NodeId,

@@ -44,8 +44,7 @@ pub struct Relayed {
     /// The sender's clock at the time of sending. Only messages to the hub have it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock: Option<Time>,
-    /// The last clock value that came from the receiver of this message, and the time since it arrived. The receiver computes the
-    /// round-trip time from both.
+    /// Timestamp echo for measuring the round-trip time: the receiver's last `clock`, and how long the sender has held it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub echo: Option<(Time, Span)>,
 }
@@ -59,8 +58,7 @@ pub struct Batch {
     pub disk: u64,
     /// Index of the first value in the stream.
     pub start: u64,
-    /// Number of hops from the node that received the values from clients, including the hop of this message; `None` if the values were
-    /// ever sent in the answer to a query.
+    /// Hop count from the origin, including this message; `None` if the values were ever sent in the answer to a query.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hops: Option<u32>,
     /// The values.

@@ -23,8 +23,7 @@ enum PullStage {
 /// How long a node waits for missing values before it queries a peer for them.
 const PULL_DELAY: Span = Span::from_millis(200);
 
-/// Timeout for the answer to a query for missing values. After it, another peer is queried. If the queried peer becomes suspected earlier,
-/// another peer is queried at once.
+/// Timeout of a query for missing values. Another peer is queried when it expires, or as soon as the first peer is suspected.
 const PULL_TIMEOUT: Span = Span::from_secs(1);
 
 /// First timeout for a message from the hub, or from any node if there is no hub. It applies when the whole cluster starts. If a node
@@ -50,8 +49,7 @@ impl Relay {
         self.peers.get(&node).is_some_and(|peer| peer.is_ahead(self.durable.lengths()))
     }
 
-    /// Handles [`Timer::Pull`]: queries a peer that has the missing values. If a peer was queried before and has not answered, queries
-    /// another peer.
+    /// Handles [`Timer::Pull`]: queries a peer that has the missing values. After a timeout, prefers a different peer.
     pub(super) fn pull(&mut self, ctx: &mut Context<'_, Relay>) {
         let Some(Pull { peer, stage }) = self.pull.take() else { return };
         let is_ahead = |node: &NodeId| self.is_ahead(*node);

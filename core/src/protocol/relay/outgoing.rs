@@ -61,8 +61,7 @@ impl Relay {
             peer.reported.clear();
         }
         if plan.answer.is_some() && self.config.without != Some(Safeguard::SendAgain) {
-            // The query has shown which values the peer has. Send all others, even those that were sent before, because they may have been
-            // lost.
+            // The query lists what the peer has. Resend everything else, because earlier messages may have been lost.
             peer.sent.clear();
         }
         let data = self.build_batches(&mut peer, plan);
@@ -135,8 +134,7 @@ impl Relay {
         data
     }
 
-    /// Returns how many values of each stream this node has. Leaves out the numbers that the peer knows or can infer from the values in the
-    /// message.
+    /// Returns the stream lengths not yet reported to the peer, as (node, disk, length), and marks them as reported.
     fn digest(&self, peer: &mut RelayPeer) -> Vec<(NodeId, u64, u64)> {
         let ours = self.durable.lengths();
         let reported = std::mem::replace(&mut peer.reported, ours.clone());
@@ -195,7 +193,7 @@ impl Relay {
         if self.peers.get(&self.hub).is_none_or(|hub| hub.awaiting_ack.is_empty()) {
             return;
         }
-        // Leave out the nodes that this node must send all new values to: they get these values anyway.
+        // Skip the peers that this node serves: its flushes send them these values anyway.
         let is_eligible = |node: &NodeId| {
             ![self.hub, ctx.me()].contains(node) && !self.suspects(*node) && !self.serves(*node, ctx)
         };
@@ -216,8 +214,7 @@ impl Relay {
         self.forwarded.get(id).is_some()
     }
 
-    /// Sends a flush: each node that this node must send all new values to gets the values that it lacks, and an acknowledgement of the
-    /// values that it has reported.
+    /// Sends each served peer the values that it lacks and any pending acknowledgement, and starts the next flush period.
     pub(super) fn flush(&mut self, ctx: &mut Context<'_, Relay>) {
         (self.needs_flush, self.flushed_at) = (false, ctx.now());
         for node in self.served_nodes(ctx) {
@@ -242,8 +239,8 @@ impl Relay {
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
         let (now, period) = (ctx.now(), self.config.period.as_nanos());
         let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
-        let is_rare = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period);
-        if self.is_within_period && is_rare && is_within(self.flushed_at, period / 8) {
+        let is_cooldown_over = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period);
+        if self.is_within_period && is_cooldown_over && is_within(self.flushed_at, period / 8) {
             self.followed_up_at = now;
             ctx.set_timer(Timer::FollowUp, self.config.margin);
         }

@@ -50,7 +50,7 @@ pub(super) enum PeerStatus {
 pub(super) enum DiskChange {
     /// The same disk as in the last message, or the first disk.
     Same,
-    /// Another disk than in the last message. Everything that was known or assumed about the peer is void.
+    /// The disk differs from that in the last message, so the record of the peer's values is reset.
     Replaced,
     /// A disk that the peer seems to have lost.
     Lost,
@@ -99,8 +99,7 @@ impl RelayPeer {
         ours.ahead_of([&self.known, &self.sent]).next().is_some()
     }
 
-    /// Whether this node must still acknowledge values to the peer: both nodes have the values, but this node has not reported them to the
-    /// peer.
+    /// Whether the peer is owed an acknowledgement: both nodes have values that this node has not yet reported to the peer.
     pub(super) fn needs_acknowledgement(&self, ours: &VersionVector) -> bool {
         ours.both_exceed(&self.known, &self.reported)
     }
@@ -120,7 +119,7 @@ impl RelayPeer {
         self.sent.ahead_of([&self.known]).collect()
     }
 
-    /// Whether the peer has acknowledged all values that have a timeout.
+    /// Whether the peer has acknowledged every stream length in `awaiting_ack`.
     pub(super) fn has_acknowledged_awaited(&self) -> bool {
         self.awaiting_ack.iter().all(|(id, length)| self.known.len_of(*id) >= *length)
     }

@@ -84,8 +84,7 @@ impl Relay {
         }
     }
 
-    /// Queries a suspected peer, if this node depends on the answer: the peer could become its hub, or this node would have to send it
-    /// values.
+    /// Queries a suspected peer if it could be this node's hub or follower. Schedules the next probe after the backoff, with 20 % jitter.
     pub(super) fn probe(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let is_needed = self.is_root(ctx) || node <= self.hub;
         let Some(peer) = self.peers.get_mut(&node) else { return };
@@ -111,8 +110,7 @@ impl Relay {
         }
     }
 
-    /// Queries a suspected peer earlier than planned, because one of its messages has arrived and the link may work in both directions
-    /// again.
+    /// Resets the backoff and probes a suspected peer now: one of its messages has arrived, so the link may have recovered.
     pub(super) fn probe_early(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         if let PeerStatus::Suspect { backoff, .. } = &mut peer.status
@@ -139,8 +137,7 @@ impl Relay {
                 self.cancel_ack_timeout(node, ctx);
             }
         }
-        // Values from flushes have probably reached all nodes, so they are not sent again. If a node lacks some of them, its answer shows
-        // it.
+        // Assume that flushed values have reached all nodes, and do not resend them. The answers to the queries reveal any gaps.
         let receivers = if self.is_root(ctx) { self.served_nodes(ctx) } else { vec![hub] };
         let include = if self.is_root(ctx) { Include::All } else { Include::Forwarded };
         for node in receivers {

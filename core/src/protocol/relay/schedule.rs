@@ -20,8 +20,7 @@ pub(super) enum SendTime {
     Now,
     /// After this time, so that the message arrives just before a flush of the hub.
     InSlot(Span),
-    /// After this time at the latest. The message would arrive too late for the hub's next flush. When that flush arrives, a new time is
-    /// chosen.
+    /// The message would miss the hub's next flush. Reschedule when that flush arrives, but wait at most this long.
     Late(Span),
 }
 
@@ -38,8 +37,7 @@ const MAX_RTT: Span = Span::from_secs(5);
 const FLUSH_GRACE: Span = Span::from_millis(40);
 
 impl FlushSchedule {
-    /// Records that a flush arrived at `now`. `period` is the minimum time until the next flush, and `rtt` the measured round-trip time, if
-    /// there is one.
+    /// Records the arrival of a flush. `period` is the minimum time until the next one, and `rtt` an optional round-trip sample.
     pub(super) fn record_flush(&mut self, now: Time, period: Span, rtt: Option<Span>) {
         self.last_flush = Some((now, period.max(Span::from_millis(1))));
         if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
@@ -73,8 +71,7 @@ impl FlushSchedule {
                 Span::from_nanos((period.as_nanos() - phase) % period.as_nanos())
             }
         };
-        // Allow four times the variation, like TCP's retransmission timeout (RFC 6298): if latencies vary much, most late flushes still
-        // arrive.
+        // Add four times the RTT variation, like TCP's retransmission timeout (RFC 6298), so that jitter rarely causes a timeout.
         let slack = Span::from_nanos(4 * self.rtt_variation.as_nanos());
         rtt + until_flush + slack + FLUSH_GRACE
     }

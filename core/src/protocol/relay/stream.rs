@@ -51,8 +51,7 @@ impl<T> StreamMap<T> {
     }
 }
 
-/// Ensures capacity for `length` items. The capacity grows by an eighth: each node of a large cluster has many lists as long as the cluster
-/// is large, and doubling would leave up to half of their memory unused.
+/// Ensures capacity for `length` items. Grows by an eighth instead of doubling, because large clusters have many long lists.
 pub(super) fn ensure_capacity<T>(list: &mut Vec<T>, length: usize) {
     if length > list.capacity() {
         list.reserve_exact(length + length / 8 + 3 - list.len());
@@ -95,7 +94,7 @@ impl StreamInterner {
         self.order.binary_search_by_key(&stream, |id| self.stream(*id))
     }
 
-    /// Returns the index of a stream. A new stream gets the next free index.
+    /// Interns a stream: returns its id, assigning the next free one if the stream is new.
     pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
         match self.find(stream) {
             Ok(index) => self.order[index],

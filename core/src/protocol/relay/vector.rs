@@ -1,6 +1,6 @@
 //! How many values of each stream a node has. Streams are identified by their indices ([`StreamId`]).
 //!
-//! A node stores several vectors for each peer, and most of them are equal to its own. So copies share memory until one of them changes.
+//! A node stores several vectors for each peer, and most of them are equal to its own. So vectors are copy-on-write.
 
 use std::sync::Arc;
 
@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use super::stream::StreamId;
 
-/// How many values of each stream a node has, by stream index. They are always the first values of the stream. A missing entry means zero.
+/// The length of the prefix of each stream that a node has, indexed by [`StreamId`]. A missing entry means zero.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct VersionVector(Arc<[u32]>);
 
-/// Replaces a number of values that does not fit into 32 bits. No disk can hold that many values, so the peer's report is wrong.
+/// Sentinel for a reported length that overflows 32 bits. No disk holds that many values, so such a report is wrong.
 const IMPOSSIBLE_LENGTH: u32 = u32::MAX;
 
 impl VersionVector {
@@ -51,7 +51,7 @@ impl VersionVector {
         }
     }
 
-    /// Raises the number of values of each stream to the number in `other`, if that is greater.
+    /// Sets this vector to the element-wise maximum of itself and `other`.
     pub(super) fn join(&mut self, other: &VersionVector) {
         if other.covers(self) {
             self.0 = Arc::clone(&other.0);
@@ -69,7 +69,7 @@ impl VersionVector {
                 && other.0[overlap..].iter().all(|length| *length == 0)
     }
 
-    /// Returns the streams of which this vector has more values than each of `others`, with the number of values in this vector.
+    /// Returns (stream, length) for each stream that is longer in this vector than in all `others`.
     pub(super) fn ahead_of<'a, const N: usize>(
         &'a self,
         others: [&'a VersionVector; N],
@@ -82,7 +82,7 @@ impl VersionVector {
         longer.map(|(index, length)| (StreamId::from(index), u64::from(*length)))
     }
 
-    /// Whether this vector and `other` both have more values of some stream than `base` has.
+    /// Whether `min(self, other) > base` holds for any stream.
     pub(super) fn both_exceed(&self, other: &VersionVector, base: &VersionVector) -> bool {
         let base_lengths = base.0.iter().copied().chain(std::iter::repeat(0));
         let is_same = Arc::ptr_eq(&self.0, &base.0);

@@ -91,13 +91,13 @@ impl Config {
         Span::from_nanos(((longest - (longest - shortest as f64) * share) as u64).max(shortest))
     }
 
-    /// Returns how often each node repeats a piece of news in a cluster of this size.
+    /// Returns how often each node piggybacks an update in a cluster of this size.
     pub(super) fn retransmit_limit(&self, members: u32) -> u32 {
         self.repeats * rounds(members)
     }
 }
 
-/// Returns ln(members + 1), rounded up: the number of rounds in which news reaches everybody, up to a factor.
+/// Returns ln(members + 1), rounded up: proportional to the number of gossip rounds needed to reach all members.
 fn rounds(members: u32) -> u32 {
     // Each message needs this number, and a few multiplications are faster than a logarithm.
     let (mut rounds, mut reached) = (1, E);

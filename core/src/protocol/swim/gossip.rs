@@ -1,4 +1,4 @@
-//! News that a node passes on, attached to its other messages. Newer pieces go first, and each is sent a limited number of times.
+//! Membership updates to piggyback on other messages. The least often sent go first, and each has a retransmit limit.
 
 use std::collections::{BTreeMap, VecDeque};
 

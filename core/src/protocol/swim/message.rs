@@ -11,35 +11,35 @@ use crate::base::id::NodeId;
 pub enum Message {
     /// Asks whether the receiver is alive.
     Ping {
-        /// Number of the probe. The answer has the same.
+        /// Sequence number of the probe. The `Ack` echoes it.
         number: u64,
         /// Incarnation of the sender.
         incarnation: u32,
-        /// News of members.
+        /// Piggybacked membership updates.
         news: Vec<News>,
     },
     /// Asks the receiver to probe another member.
     PingFor {
-        /// Number of the probe.
+        /// Sequence number of the probe.
         number: u64,
         /// The member.
         #[serde(with = "crate::base::id::by_name")]
         member: NodeId,
-        /// News of members.
+        /// Piggybacked membership updates.
         news: Vec<News>,
     },
-    /// The answer of a live node, or of a node that was asked to probe it.
+    /// The reply to a probe, sent directly or relayed by the node that probed indirectly.
     Ack {
-        /// Number of the probe.
+        /// Sequence number of the probe.
         number: u64,
         /// Incarnation of the sender.
         incarnation: u32,
-        /// News of members.
+        /// Piggybacked membership updates.
         news: Vec<News>,
     },
     /// Lifeguard: the sender probes the member, but has no answer yet.
     Nack {
-        /// Number of the probe.
+        /// Sequence number of the probe.
         number: u64,
     },
     /// The whole table of the sender.

@@ -18,8 +18,7 @@ pub(super) struct Probe {
     pub(super) missing_nacks: u32,
 }
 
-/// A pass through all nodes in a random order, so that each member is probed once in each pass. The order is a walk with a fixed step, which
-/// needs no list.
+/// A pseudorandom permutation of the nodes for round-robin probing. It needs no list: `index` advances by `step` modulo the node count.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ProbeRound {
     index: u32,
@@ -31,7 +30,7 @@ impl ProbeRound {
     pub(super) fn new(ctx: &mut Context<'_, Swim>) -> ProbeRound {
         let nodes = ctx.nodes().count();
         let index = ctx.rng().below(nodes.into()) as u32;
-        // The walk visits every node if its step and the number of nodes have no common divisor.
+        // The walk visits every node if its step and the number of nodes are coprime.
         let step = loop {
             let step = 1 + ctx.rng().below(nodes.into()) as u32;
             if greatest_common_divisor(step, nodes) == 1 {
@@ -62,7 +61,7 @@ impl Swim {
             self.ping(member, self.last_probe, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
-        // A new node contacts each of the first nodes until it knows them. Otherwise two groups may form that do not know of each other.
+        // A new node contacts the seed nodes until it knows them all. Otherwise two groups may form that do not know of each other.
         let seeds = ctx.nodes().iter().take(config.seeds.unwrap_or(0) as usize);
         let unknown: Vec<NodeId> =
             seeds.filter(|node| *node != ctx.me() && self.table.get(*node).is_none()).collect();
@@ -75,14 +74,15 @@ impl Swim {
     /// Suspects the probed member if there was no answer.
     fn end_probe(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { member, is_answered, missing_nacks, .. }) = self.probe.take() else { return };
-        let max = ctx.config().slowdown;
-        self.probes.0 += 1;
-        self.probes.1 += u64::from(!is_answered);
+        let max_slowness = ctx.config().slowdown;
+        let (total, unanswered) = &mut self.probes;
+        *total += 1;
+        *unanswered += u64::from(!is_answered);
         if is_answered {
             self.slowness = self.slowness.saturating_sub(1);
             return;
         }
-        self.slowness = (self.slowness + if max > 0 { missing_nacks.max(1) } else { 0 }).min(max);
+        self.slowness = (self.slowness + if max_slowness > 0 { missing_nacks.max(1) } else { 0 }).min(max_slowness);
         let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
             return;
         };
@@ -91,21 +91,21 @@ impl Swim {
     }
 
     /// Asks other nodes to probe the member that has not answered.
-    pub(super) fn ask_helpers(&mut self, ctx: &mut Context<'_, Self>) {
+    pub(super) fn probe_indirectly(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { number, member, is_answered: false, .. }) = self.probe else { return };
         let helpers = self.pick_members(ctx.config().helpers as usize, Some(member), ctx);
         if let Some(probe) = &mut self.probe {
             probe.missing_nacks = helpers.len() as u32;
         }
         for helper in helpers {
-            let news = self.news_for(helper, ctx);
+            let news = self.take_updates_for(helper, ctx);
             ctx.send(helper, Message::PingFor { number, member, news });
         }
     }
 
     pub(super) fn ping(&mut self, to: NodeId, number: u64, ctx: &mut Context<'_, Self>) {
         if to != ctx.me() {
-            let news = self.news_for(to, ctx);
+            let news = self.take_updates_for(to, ctx);
             ctx.send(to, Message::Ping { number, incarnation: self.disk.incarnation, news });
         }
     }
@@ -140,7 +140,7 @@ impl Swim {
         let available = self.table.peer_count() as usize
             - usize::from(except.is_some_and(|node| self.table.is_member(node)));
         let mut picked = Vec::new();
-        // If many nodes are gone, a list of the others is faster than drawing again and again.
+        // With few eligible members, shuffling a list of them is faster than rejection sampling.
         if available <= 2 * count || available * 4 < self.table.nodes as usize {
             let mut candidates: Vec<NodeId> =
                 (0..self.table.nodes).map(NodeId).filter(|node| is_eligible(*node)).collect();
@@ -158,7 +158,7 @@ impl Swim {
     }
 }
 
-/// Probes that a node forwarded for others and that have no answer yet, sorted by their numbers at this node.
+/// Unanswered indirect probes, as (local sequence number, (requester, requester's sequence number)), in ascending order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ForwardedProbes(VecDeque<(u64, (NodeId, u64))>);
 

@@ -1,4 +1,4 @@
-//! What a node knows about the members. In a large cluster most members have never changed, so only the others are stored.
+//! A node's member table. It is sparse: members that are still in their initial state are not stored.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,27 +8,27 @@ use crate::base::id::{NodeId, by_name};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
-    /// It answers.
+    /// The member answers probes.
     Alive,
-    /// It did not answer. It can refute this.
+    /// The member missed a probe, but can still refute the suspicion.
     Suspect,
-    /// It was removed.
+    /// The member was declared failed and removed.
     Dead,
-    /// It has said that it leaves.
+    /// The member left voluntarily.
     Left,
 }
 
-/// A piece of news: the state of a member.
+/// A membership update: the state of one member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct News {
     /// The member.
     #[serde(with = "by_name")]
     pub node: NodeId,
-    /// What happened to it.
+    /// The member's new status.
     pub status: Status,
     /// A number that only the member itself raises: when it starts, and when it refutes a suspicion.
     pub incarnation: u32,
-    /// The node that noticed it.
+    /// The node that reported this status.
     #[serde(with = "by_name")]
     pub by: NodeId,
 }
@@ -69,8 +69,8 @@ impl MemberTable {
         self.find(node).map_or(self.assumes_alive.then_some(initial), |index| Some(self.entries[index].1))
     }
 
-    /// Returns the index of a node's entry, or where to insert it. The index is the node's number minus the gaps before it, so a table with
-    /// few gaps, as after a long run, is searched in a step or two.
+    /// Binary search for a node's entry or insertion point. If `gaps` ids have no entry, the index is between `id - gaps` and `id`, so a
+    /// nearly full table takes only a step or two.
     fn find(&self, node: NodeId) -> Result<usize, usize> {
         let gaps = self.entries.last().map_or(0, |(last, _)| last.index() + 1 - self.entries.len());
         let end = self.entries.len().min(node.index() + 1);
@@ -107,7 +107,7 @@ impl MemberTable {
         self.peer_count
     }
 
-    /// Returns the entries that differ from the first state.
+    /// Returns the entries that differ from the initial state.
     pub(super) fn entries(&self) -> impl Iterator<Item = (NodeId, MemberEntry)> {
         self.entries.iter().copied()
     }
