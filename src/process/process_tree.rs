@@ -50,7 +50,8 @@ impl CpuUsage {
                     std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
                 };
                 let schedstat = read_proc("schedstat");
-                let mut schedstat = schedstat.split_whitespace().map(|count| count.parse().unwrap_or_default());
+                let mut schedstat =
+                    schedstat.split_whitespace().map(|count| count.parse().unwrap_or_default());
                 usage.cpu_time += Duration::from_nanos(schedstat.next().unwrap_or_default());
                 let cpu_wait = Duration::from_nanos(schedstat.next().unwrap_or_default());
                 usage.cpu_wait += cpu_wait;

@@ -165,8 +165,10 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
             "additionalProperties": false, "minProperties": 1, "maxProperties": 1,
         })
     };
-    schema["properties"]["protocol"] = exactly_one_of(protocol_schemas, "The name of the protocol, with its settings.");
-    schema["properties"]["workload"] = exactly_one_of(workload_schemas, "The name of the workload, with its settings.");
+    schema["properties"]["protocol"] =
+        exactly_one_of(protocol_schemas, "The name of the protocol, with its settings.");
+    schema["properties"]["workload"] =
+        exactly_one_of(workload_schemas, "The name of the workload, with its settings.");
     if let Some(definitions) = schema["$defs"].as_object_mut() {
         definitions.remove("Choice");
     }

@@ -113,7 +113,8 @@ fn run_to_quiescence(
     });
     let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
     let mean_forwarders = (setting.nodes - 1) as f64 - end.mean();
-    let messages = messages_per_node(setting, None, SenderRole::Source) + messages_per_node(setting, None, SenderRole::Forwarder) * mean_forwarders;
+    let messages = messages_per_node(setting, None, SenderRole::Source)
+        + messages_per_node(setting, None, SenderRole::Forwarder) * mean_forwarders;
     Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
 }
 
@@ -122,8 +123,8 @@ fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadSta
     let rounds_left =
         |informed_after: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(informed_after as u64));
     let newly_informed = states.windows(2).map(|pair| pair[0].missed - pair[1].missed).zip(1..);
-    let forwarded =
-        newly_informed.map(|(count, round)| count * messages_per_node(setting, rounds_left(round), SenderRole::Forwarder));
+    let forwarded = newly_informed
+        .map(|(count, round)| count * messages_per_node(setting, rounds_left(round), SenderRole::Forwarder));
     messages_per_node(setting, rounds_left(0), SenderRole::Source) + forwarded.sum::<f64>()
 }
 
@@ -137,7 +138,9 @@ enum SenderRole {
 fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRole) -> f64 {
     let contacts = setting.contacts();
     let sent = match setting.mode {
-        Mode::PushOnce(Sender::LeftOut) if matches!(role, SenderRole::Forwarder) => contacts.min(setting.nodes - 2),
+        Mode::PushOnce(Sender::LeftOut) if matches!(role, SenderRole::Forwarder) => {
+            contacts.min(setting.nodes - 2)
+        }
         Mode::Limited { copies } if contacts > 0 => {
             u64::from(copies).min(contacts.saturating_mul(rounds_left.unwrap_or(u64::MAX)))
         }

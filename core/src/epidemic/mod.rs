@@ -111,7 +111,11 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
 }
 
 /// Tries the exact method, and falls back to the approximation for push. Subtracts the multiply-adds from `budget`.
-fn answer_with_budget(setting: &Setting, detail: AnswerDetail, budget: &mut Work) -> Result<Answer, NoAnswer> {
+fn answer_with_budget(
+    setting: &Setting,
+    detail: AnswerDetail,
+    budget: &mut Work,
+) -> Result<Answer, NoAnswer> {
     let limit = Work::DEFAULT.multiply_adds();
     // Estimated multiply-adds for the most expensive round of the exact method.
     let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;

@@ -163,7 +163,9 @@ impl Node for Flood {
         match message {
             Message::Tell { messages, receipt } => {
                 let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
-                    || receipt.as_ref().is_none_or(|receipt| self.durable.is_current_disk(from, receipt.disk));
+                    || receipt
+                        .as_ref()
+                        .is_none_or(|receipt| self.durable.is_current_disk(from, receipt.disk));
                 for entry in messages {
                     let value = entry.message.clone();
                     if !self.learn(entry, sender_has_values.then_some(from), ctx) {

@@ -218,7 +218,9 @@ impl<W: Write> Tracer<W> {
             }
             TraceEvent::Start(_, incarnation) => self.push_u64_field("incarnation", incarnation.into()),
             TraceEvent::PauseEnds(_) => self.push_json_field("down", &true),
-            TraceEvent::Invoke(.., effects) => self.push_json_field("changes", &(effects == ReadOrWrite::Changes)),
+            TraceEvent::Invoke(.., effects) => {
+                self.push_json_field("changes", &(effects == ReadOrWrite::Changes))
+            }
             TraceEvent::Response(.., Err(rejection)) => {
                 let (code, text) = rejection.code_and_text();
                 self.push_u64_field("code", code);

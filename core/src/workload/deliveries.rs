@@ -258,7 +258,10 @@ impl PropagationLog {
     ///
     /// A read proves that a node has a value, but not since when: the node may have had it long before. So the spreading time of a value
     /// is not known if a read was the first to show it at some node.
-    pub(crate) fn mark_revealed_by_reads(&self, reads: impl Iterator<Item = (Time, NodeId)>) -> Cow<'_, PropagationLog> {
+    pub(crate) fn mark_revealed_by_reads(
+        &self,
+        reads: impl Iterator<Item = (Time, NodeId)>,
+    ) -> Cow<'_, PropagationLog> {
         if self.observed.is_empty() {
             return Cow::Borrowed(self);
         }

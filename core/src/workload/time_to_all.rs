@@ -135,7 +135,8 @@ impl Arrivals {
     /// Returns the longest delay from `from` until a node had the value, or `None` if fewer than `nodes` nodes got it. For a node that
     /// resumed after `from`, the delay starts when it resumed.
     pub fn to_all(&self, from: Time, nodes: u32) -> Option<Span> {
-        let resumed_nodes = self.after_resume.iter().map(|(arrived, resumed)| arrived.since(from.max(*resumed)));
+        let resumed_nodes =
+            self.after_resume.iter().map(|(arrived, resumed)| arrived.since(from.max(*resumed)));
         (self.nodes >= nodes).then(|| resumed_nodes.fold(self.last.since(from), Span::max))
     }
 
@@ -220,7 +221,9 @@ impl ToAll {
                 format!("not known for {values}: reads show them, but no message does")
             }
             (Basis::Announced, _) => format!("{}  ms, over {values}", format_quantiles(times)),
-            (Basis::Observed, 0) => format!("{}  ms, over {values}, as messages show it", format_quantiles(times)),
+            (Basis::Observed, 0) => {
+                format!("{}  ms, over {values}, as messages show it", format_quantiles(times))
+            }
             (Basis::Observed, unknown) => {
                 let cells = format_quantiles(times);
                 format!("{cells}  ms, over {values}; not known for {unknown} of them, which only reads show")

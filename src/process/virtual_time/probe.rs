@@ -60,7 +60,8 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
         for address in (begin..end).step_by(CHUNK_BYTES) {
             let length = usize::try_from(end - address).unwrap_or(usize::MAX).min(chunk.len());
             // Large parts of a heap are often unused, and reading them would take most of the time.
-            if !is_file_backed && pagemap.as_ref().is_some_and(|pagemap| is_unused(pagemap, address, length)) {
+            if !is_file_backed && pagemap.as_ref().is_some_and(|pagemap| is_unused(pagemap, address, length))
+            {
                 continue;
             }
             // Some pages that the kernel maps cannot be read.
@@ -81,7 +82,11 @@ fn is_unused(pagemap: &File, begin: u64, length: usize) -> bool {
     let page_size = 4_096;
     let mut entries = vec![0; length.div_ceil(page_size) * ENTRY_BYTES];
     pagemap.read_exact_at(&mut entries, begin / page_size as u64 * ENTRY_BYTES as u64).is_ok()
-        && entries.as_chunks::<ENTRY_BYTES>().0.iter().all(|entry| u64::from_le_bytes(*entry) & ALLOCATED == 0)
+        && entries
+            .as_chunks::<ENTRY_BYTES>()
+            .0
+            .iter()
+            .all(|entry| u64::from_le_bytes(*entry) & ALLOCATED == 0)
 }
 
 /// Returns whether a text contains a word in UTF-8 or UTF-16.

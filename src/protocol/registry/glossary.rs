@@ -48,7 +48,9 @@ fn collapse_whitespace(text: &str) -> String {
 /// Returns the settings of each protocol, in the order of registration.
 pub fn of_protocols(protocols: &Protocols) -> Vec<(&Named, Vec<Knob>)> {
     let schema = schema(protocols);
-    let settings = |protocol: &Named| settings_from_schema(&schema["properties"]["protocol"]["properties"][protocol.name]);
+    let settings = |protocol: &Named| {
+        settings_from_schema(&schema["properties"]["protocol"]["properties"][protocol.name])
+    };
     protocols.iter().map(|protocol| (protocol, settings(protocol))).collect()
 }
 

@@ -188,7 +188,8 @@ impl MarkovChain<'_> {
             // `p_miss` only decreases in later rounds, so a geometric series bounds their contribution to the mean number of rounds.
             let max_uninformed = self.current.window().end.saturating_sub(1);
             let p_miss = self.p_miss(max_uninformed);
-            if max_uninformed == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss)) {
+            if max_uninformed == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss))
+            {
                 return rounds_to_all(&states);
             }
             self.step(budget).ok()?;
@@ -212,6 +213,8 @@ impl MarkovChain<'_> {
             (f64::from(u8::from(!self.pulls)), f64::from(1 + 2 * u8::from(self.pulls)));
         per_sender
             * (source_only_rounds
-                + pull_factor * self.setting.nodes as f64 * (f64::from(self.round) - source_only_rounds).max(0.0))
+                + pull_factor
+                    * self.setting.nodes as f64
+                    * (f64::from(self.round) - source_only_rounds).max(0.0))
     }
 }

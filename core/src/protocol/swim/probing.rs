@@ -82,7 +82,8 @@ impl Swim {
             self.slowness = self.slowness.saturating_sub(1);
             return;
         }
-        self.slowness = (self.slowness + if max_slowness > 0 { missing_nacks.max(1) } else { 0 }).min(max_slowness);
+        self.slowness =
+            (self.slowness + if max_slowness > 0 { missing_nacks.max(1) } else { 0 }).min(max_slowness);
         let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
             return;
         };

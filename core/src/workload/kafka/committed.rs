@@ -73,14 +73,18 @@ fn commits_by_key(history: &[Entry]) -> BTreeMap<&str, Commits> {
         let invoked = entry.invoked.index;
         match (&entry.request, polled_messages(entry)) {
             (Request::CommitOffsets { offsets }, _) => {
-                offsets.iter().for_each(|(key, offset)| commits.entry(key).or_default().record_attempt(invoked, *offset));
+                offsets.iter().for_each(|(key, offset)| {
+                    commits.entry(key).or_default().record_attempt(invoked, *offset)
+                });
             }
             // A client commits the last offsets of each poll, as a part of the same operation.
             (_, Some(msgs)) => {
                 let last = msgs.iter().filter_map(|(key, entries)| {
                     Some((key, entries.iter().map(|(offset, _)| *offset).max()?))
                 });
-                last.for_each(|(key, offset)| commits.entry(key).or_default().record_attempt(invoked, offset));
+                last.for_each(|(key, offset)| {
+                    commits.entry(key).or_default().record_attempt(invoked, offset)
+                });
             }
             (Request::Poll { offsets }, None) => {
                 let polls = offsets.iter().map(|(key, start)| (key, (invoked, *start)));

@@ -36,7 +36,8 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             let [a, b] = [index, indexes[1]].map(|index| &log.message(index).offsets);
             let shared = a.iter().find(|offset| b.contains(offset));
             let offset = shared.map_or(String::new(), i64::to_string);
-            let sends = indexes.iter().map(|index| format!("{} ({})", message(*index), describe_send(log, *index)));
+            let sends =
+                indexes.iter().map(|index| format!("{} ({})", message(*index), describe_send(log, *index)));
             let sends: Vec<String> = sends.collect();
             let sends = sends.join(" and ");
             format!("offset {offset} {of_key} was given to {} messages: {sends}", indexes.len())

@@ -36,8 +36,9 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) ->
             }
             RegisterAction::Read(_) | RegisterAction::Cas(..) | RegisterAction::Write(_) => "",
         };
-        let text =
-            format!("{response_text} ({from} to {to}), but no client had tried to write {observed} there{advice}");
+        let text = format!(
+            "{response_text} ({from} to {to}), but no client had tried to write {observed} there{advice}"
+        );
         return Problem::new("invented", text);
     }
     let conflict = minimal_conflict(&history.ops, failing_op);
@@ -48,7 +49,8 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) ->
     }
     let note =
         if action == RegisterAction::Read(NULL) { " (Maelstrom accepts null at any time)" } else { "" };
-    let text = format!("{response_text}, but the key cannot have held {observed} then: {}{note}", lines.join("; "));
+    let text =
+        format!("{response_text}, but the key cannot have held {observed} then: {}{note}", lines.join("; "));
     Problem::new("no order", text)
 }
 

@@ -145,8 +145,7 @@ impl Detection {
                 // A node that is down at time 0 joins later. This is not a failure.
                 if from > Time::ZERO {
                     let is_measured = is_measured(node, from);
-                    let delisted_at =
-                        timeline.first_time(from, to, |counts| counts.listed_by == 0);
+                    let delisted_at = timeline.first_time(from, to, |counts| counts.listed_by == 0);
                     if has_left {
                         leaves.add(from, delisted_at, is_measured);
                         continue;
@@ -170,8 +169,7 @@ impl Detection {
                 }
                 if to < Time::MAX {
                     let until = liveness.next_absence(node, to);
-                    let known_at =
-                        timeline.first_time(to, until, |counts| counts.listed_by == counts.live);
+                    let known_at = timeline.first_time(to, until, |counts| counts.listed_by == counts.live);
                     if known_at.is_some() || until == Time::MAX {
                         joins.add(to, known_at, is_measured(node, to));
                     }

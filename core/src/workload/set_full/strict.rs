@@ -100,8 +100,9 @@ impl SetHistory<'_> {
     ) -> Vec<Value> {
         let crashes = DowntimeIndex::of(crashes);
         let unreplicated = self.elements.values().filter(|element| !element.acknowledgements.is_empty());
-        let unreplicated = unreplicated
-            .filter(|element| lost_before_replication(ack_times(element), &crashes, first_two(element.value)));
+        let unreplicated = unreplicated.filter(|element| {
+            lost_before_replication(ack_times(element), &crashes, first_two(element.value))
+        });
         let lacking: IndexSet<&Value, BuildWordHasher> =
             strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
         let kept = unreplicated.filter(|element| !lacking.contains(element.value));

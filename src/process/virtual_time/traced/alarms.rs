@@ -284,7 +284,12 @@ impl PosixTimer {
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
             let value = u64::from(id.cast_unsigned());
-            return Ok(PosixTimer { clock, signal: nix::libc::SIGALRM, value, recipient: Some(Recipient::Process) });
+            return Ok(PosixTimer {
+                clock,
+                signal: nix::libc::SIGALRM,
+                value,
+                recipient: Some(Recipient::Process),
+            });
         }
         // Byte offsets: `sigev_value` at 0, `sigev_signo` at 8, `sigev_notify` at 12, the thread id at 16.
         let word = |offset| memory.read_u32(address + offset).ok_or(EFAULT);

@@ -30,16 +30,32 @@ pub(super) enum SyscallTimeout {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EnvironmentRequest {
     /// Random bytes. `is_for_malloc`: the C library uses them for its allocator, and the program never sees them.
-    Random { address: u64, length: u64, is_for_malloc: bool },
+    Random {
+        address: u64,
+        length: u64,
+        is_for_malloc: bool,
+    },
     /// The time of a clock: seconds, and a fraction in units of `unit` nanoseconds.
-    Time { clock: ClockKind, address: u64, unit: u64 },
+    Time {
+        clock: ClockKind,
+        address: u64,
+        unit: u64,
+    },
     /// The time of a clock in seconds, which is also the result of the call.
-    Seconds { clock: ClockKind, address: u64 },
+    Seconds {
+        clock: ClockKind,
+        address: u64,
+    },
     Pid,
     /// The CPU time of the process, in the format of times(2).
-    CpuTime { address: u64 },
+    CpuTime {
+        address: u64,
+    },
     /// The resource usage, in the format of getrusage(2). `is_own`: of the process itself, not of its children.
-    Rusage { address: u64, is_own: bool },
+    Rusage {
+        address: u64,
+        is_own: bool,
+    },
 }
 
 /// Calls that the simulator emulates or must observe.

@@ -266,7 +266,8 @@ impl VirtualEnvironment {
     /// If this mmap(2) call has mapped libstdc++ at `address`, patches `std::random_device` to call getrandom(2) instead of RDRAND.
     pub(super) fn on_code_mapped(&self, call: &Syscall, address: i64) {
         // push rax; mov rdi, rsp; mov esi, 4; xor edx, edx; mov eax, SYS_getrandom; syscall; pop rax; ret
-        const GETRANDOM_STUB: &[u8] = b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
+        const GETRANDOM_STUB: &[u8] =
+            b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
         let [_, length, _, _, fd, file_offset] = call.arguments;
         if let Ok(address) = u64::try_from(address)
             && let Some(path) = self.file_name(fd).filter(|path| path.contains("/libstdc++.so"))

@@ -29,7 +29,9 @@ impl SocketTable {
         for index in 0..caller.batch_size() {
             let layout = caller.layout(index)?;
             let explicit_peer = if layout.peer == 0 { None } else { caller.read_address(layout.peer)? };
-            let Some(remote) = explicit_peer.or(self.sockets[id].remote) else { return fail(libc::EDESTADDRREQ) };
+            let Some(remote) = explicit_peer.or(self.sockets[id].remote) else {
+                return fail(libc::EDESTADDRREQ);
+            };
             let mut data = Vec::new();
             for [address, length] in &layout.buffers {
                 if *length as usize > MAX_PAYLOAD - data.len() {
