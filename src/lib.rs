@@ -110,13 +110,13 @@ pub use rumormill_core::epidemic;
 /// The version of the crate `rand` whose traits the generator of [`Context::rng`](node::Context::rng) implements.
 pub use rumormill_core::rand;
 #[cfg(feature = "proptest")]
-#[doc(hidden)]
+#[doc(inline)]
 pub use rumormill_core::strategy;
 #[doc(inline)]
-pub use rumormill_core::{NodeId, Value, ValueSet, library, node, scenario, time, workload};
+pub use rumormill_core::{Members, NodeId, Value, ValueSet, library, node, scenario, solo, time, workload};
 #[doc(hidden)]
 pub use rumormill_core::{
-    figure, hash, id, ratio, rng, service, sim, solo, stdio, text, topology, value, watch, wire,
+    figure, hash, id, ratio, rng, service, sim, stdio, text, topology, value, watch, wire,
 };
 pub use run::{cluster, explore};
 #[cfg(feature = "cli")]

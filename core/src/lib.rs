@@ -19,17 +19,18 @@ pub mod sim;
 pub mod watch;
 pub mod workload;
 
-pub use base::id::NodeId;
+#[doc(inline)]
+pub use base::id::{Members, NodeId};
 pub use base::time;
 pub use base::value::{Value, ValueSet};
 #[doc(hidden)]
 pub use base::{figure, hash, id, ratio, rng, text, topology, value};
 pub use node::library;
+pub use node::solo;
 #[doc(hidden)]
-pub use node::{service, solo, stdio, wire};
+pub use node::{service, stdio, wire};
 pub use rand;
 #[cfg(any(test, feature = "proptest"))]
-#[doc(hidden)]
 pub use run::strategy;
 pub use run::{cluster, explore};
 #[doc(hidden)]

@@ -77,7 +77,8 @@ fn with_possible_values(command: clap::Command, protocols: &Protocols) -> clap::
         protocols.one_for_each_workload().map(|named| named.workload).collect();
     let protocols: Vec<&'static str> = protocols.iter().map(|named| named.name).collect();
     let scenarios: Vec<&'static str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
-    let kinds: Vec<&'static str> = FaultClass::ALL.map(FaultClass::name).to_vec();
+    let kinds: Vec<&'static str> =
+        [&FaultClass::ALL.map(FaultClass::name)[..], &["churn", "disk", "swarm"]].concat();
     let choices = [
         ("test", "workload", &workloads),
         ("test", "protocol", &protocols),

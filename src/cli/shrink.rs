@@ -162,6 +162,9 @@ impl Shrunk {
         let values: Vec<Value> = after.problems.iter().filter_map(|problem| problem.value.clone()).collect();
         let mut observer = SequenceDiagram::new(&values);
         protocol.run(&smallest, None, Some(&mut observer));
+        if after.stopped_at_failure() {
+            observer.keep_last_messages();
+        }
         let diagram = observer.tell(&smallest.members());
         Ok(Shrunk {
             before: (failing, before),

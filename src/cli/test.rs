@@ -75,7 +75,8 @@ pub(super) struct Args {
     /// scenario files, such as {"random-regular": 8}.
     #[arg(long, value_name = "SHAPE", default_value = "grid", help_heading = NETWORK)]
     topology: String,
-    /// Kinds of random faults, separated by commas: partition, kill, pause, crash, wipe, flaky, slow, skew.
+    /// Kinds of random faults, separated by commas: partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk. With swarm, each
+    /// seed draws its own kinds and rates.
     #[arg(long, value_name = "KINDS", value_delimiter = ',', help_heading = FAULTS)]
     nemesis: Vec<String>,
     /// Mean time until a fault begins, and mean time until it ends: 10 or 10s.

@@ -129,6 +129,10 @@ impl WhyAnalysis {
                 match runs.fails_with(reseed).unwrap_or_else(run_directly) {
                     None => ReplayOutcome::Passes,
                     Some(other) if other == *fingerprint => ReplayOutcome::Same,
+                    // A run whose verdict is unknown has not failed.
+                    Some(other) if other.starts_with(&format!("{}: unknown, ", expanded.workload.name)) => {
+                        ReplayOutcome::Passes
+                    }
                     Some(_) => ReplayOutcome::Other,
                 }
             }

@@ -122,7 +122,12 @@ pub(super) fn downtimes(
                 let from = down_since.remove(node);
                 down.entry(*node).or_default().extend(from.map(|from| (from, *time)));
             }
-            Lifecycle::Pauses | Lifecycle::Resumes | Lifecycle::MissesAnswer => {}
+            Lifecycle::Pauses
+            | Lifecycle::Resumes
+            | Lifecycle::MissesAnswer
+            | Lifecycle::WaitsForSync
+            | Lifecycle::HasSynced
+            | Lifecycle::LosesWrites => {}
         }
     }
     for (time, node) in leaves {

@@ -31,7 +31,7 @@ struct GroupCurve {
 
 /// Returns the parts of the cluster, and the part of each node.
 fn group_nodes(view: &RunView<'_>) -> (Vec<GroupCurve>, Vec<Option<usize>>) {
-    let mut group_of = vec![None; view.members.count() as usize];
+    let mut group_of = vec![None; view.members.id_count() as usize];
     let mut names: Vec<String> = Vec::new();
     if view.spread.regions.is_empty() {
         let sides = groups_of_longest(view.run, view.members);

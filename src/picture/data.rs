@@ -170,7 +170,7 @@ pub(super) fn data(
     bodies.lines("answers", &lines(run.operations.iter().map(|op| &*op.answer), MAX_BODY_BYTES));
     let (body_headers, packed_bodies) = bodies.pack();
     let at = |at| clock().at(at);
-    let absent = (0..view.members.count()).filter(|node| !view.members.contains(crate::NodeId(*node)));
+    let absent = (0..view.members.id_count()).filter(|node| !view.members.contains(crate::NodeId(*node)));
     let order: Vec<u32> = sorted_by_partition(run, view.members).into_iter().map(|node| node.0).collect();
     let moments = moments(view, subject, &periods);
     let ranges = |nodes: &NodeSet| nodes.ranges().map(|(first, last)| [first.0, last.0]).collect();
@@ -178,7 +178,7 @@ pub(super) fn data(
         shows: subject,
         unit,
         end: at(run.ended),
-        nodes: view.members.count(),
+        nodes: view.members.id_count(),
         absent: absent.collect(),
         topology,
         kinds: run.kinds.iter().collect(),
@@ -312,6 +312,9 @@ fn add_node_events(columns: &mut Columns, view: &RunView<'_>, new_clock: &impl F
         Lifecycle::Pauses => 3,
         Lifecycle::Resumes => 4,
         Lifecycle::MissesAnswer => 5,
+        Lifecycle::WaitsForSync => 6,
+        Lifecycle::HasSynced => 7,
+        Lifecycle::LosesWrites => 8,
     };
     columns.numbers("l_what", run.lives.iter().map(|(.., event)| life(*event)));
     let mut clock = new_clock();
@@ -360,7 +363,7 @@ fn add_values(columns: &mut Columns, view: &RunView<'_>, clock: &TimeEncoder) {
 
 /// Adds the links between neighbours. Larger clusters, and those in which all nodes are neighbours, have none on the page.
 fn add_links(columns: &mut Columns, view: &RunView<'_>, topology: Option<Topology>) {
-    let (nodes, mut links) = (view.members.count(), Vec::new());
+    let (nodes, mut links) = (view.members.id_count(), Vec::new());
     if let Some(topology) = topology.filter(|shape| *shape != Topology::Total && nodes <= MAX_LINKED_NODES) {
         let neighbours = topology.all_neighbours(nodes);
         for node in view.members.iter() {

@@ -87,7 +87,7 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
 /// Returns when the most nodes had removed a live member, and when half of the nodes had removed one that was down.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let removed = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
-    let mut outages = vec![Vec::new(); view.members.count() as usize];
+    let mut outages = vec![Vec::new(); view.members.id_count() as usize];
     for down in periods.iter().filter(|period| period.kind == PeriodKind::Down) {
         outages[down.node.index()].push(down.from..down.until);
     }

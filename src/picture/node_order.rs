@@ -15,7 +15,7 @@ pub(super) fn groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Opt
         Cut::Groups(groups) => Some(groups),
         Cut::OneWay(from, to) => {
             let group_of = |node| if from.contains(node) { Some(0) } else { to.contains(node).then_some(1) };
-            Some((0..members.count()).map(NodeId).map(group_of).collect())
+            Some((0..members.id_count()).map(NodeId).map(group_of).collect())
         }
         Cut::Ring { place: positions, .. } => Some(positions),
     }

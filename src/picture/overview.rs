@@ -109,7 +109,7 @@ fn label(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
 /// Returns whether a fault affects links, and not nodes.
 fn is_link_fault(fault: &Fault) -> bool {
     match &fault.fault {
-        FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) => true,
+        FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Hold { .. } | FaultKind::Link(_) => true,
         FaultKind::Crash(_)
         | FaultKind::Wipe(_)
         | FaultKind::Pause(_)
@@ -117,6 +117,7 @@ fn is_link_fault(fault: &Fault) -> bool {
         | FaultKind::Kill(_)
         | FaultKind::Join(_)
         | FaultKind::Busy(_)
+        | FaultKind::Disk(_)
         | FaultKind::Suspend(_) => false,
     }
 }

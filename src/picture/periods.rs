@@ -21,6 +21,8 @@ pub(super) enum PeriodKind {
     Suspected = 3,
     /// Other nodes had removed the node from their lists of members.
     Removed = 4,
+    /// The node waited for a sync of its disk.
+    Syncing = 5,
 }
 
 /// A period in which something was wrong with a node.
@@ -65,19 +67,23 @@ pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
     periods
 }
 
-/// Returns when nodes were paused. A crash ends a pause.
+/// Returns when nodes were paused or waited for a sync. A crash ends both.
 pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
-    let (mut paused_at, mut pauses) = (BTreeMap::new(), Vec::new());
-    let pause = |from, until, node| Period { from, until, node, kind: PeriodKind::Paused, count: 1 };
-    for (time, node, event) in &view.run.lives {
-        match event {
-            Lifecycle::Pauses => _ = paused_at.entry(*node).or_insert(*time),
-            Lifecycle::Resumes | Lifecycle::Starts | Lifecycle::Crashes | Lifecycle::IsWiped => {
-                pauses.extend(paused_at.remove(node).map(|from| pause(from, *time, *node)));
+    use Lifecycle::{Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync};
+    let mut pauses = Vec::new();
+    for (kind, begin, end) in
+        [(PeriodKind::Paused, Pauses, Resumes), (PeriodKind::Syncing, WaitsForSync, HasSynced)]
+    {
+        let mut began_at = BTreeMap::new();
+        let period = |from, until, node| Period { from, until, node, kind, count: 1 };
+        for (time, node, event) in &view.run.lives {
+            if *event == begin {
+                began_at.entry(*node).or_insert(*time);
+            } else if [end, Starts, Crashes, IsWiped].contains(event) {
+                pauses.extend(began_at.remove(node).map(|from| period(from, *time, *node)));
             }
-            Lifecycle::MissesAnswer => {}
         }
+        pauses.extend(began_at.into_iter().map(|(node, from)| period(from, view.run.ended, node)));
     }
-    pauses.extend(paused_at.into_iter().map(|(node, from)| pause(from, view.run.ended, node)));
     pauses
 }

@@ -229,7 +229,13 @@ fn lanes_caption(view: &RunView<'_>) -> String {
         legend.push(format!("yellow: {pronoun} lacks a value older than {}", view.spread.patience));
     }
     if view.run.lives.iter().any(|(time, ..)| *time > Time::ZERO) {
-        legend.push(format!("grey: {pronoun} is down or paused"));
+        let syncs = view
+            .run
+            .lives
+            .iter()
+            .any(|(.., event)| *event == crate::watch::recording::Lifecycle::WaitsForSync);
+        let or_syncs = if syncs { ", or waits for its disk" } else { "" };
+        legend.push(format!("grey: {pronoun} is down or paused{or_syncs}"));
     }
     let mut visible = view.run.messages.iter().filter(|message| view.stretch.shows(message.at));
     if visible.nth(MAX_DRAWN_MESSAGES).is_none() {
@@ -363,7 +369,7 @@ const PLAYER: &str = include_str!("script/player.html");
 const SHORTCUTS: &str = r#"<p class="quiet live">Space plays. Arrows move the cursor; n and p go to the next and the previous event; + and - zoom, 0 shows the whole run, e gives busy times more room, Escape selects nothing. Shift + drag selects a time range, Shift + wheel zooms.</p>
 "#;
 
-const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>request</span><span><i class="asked late">▼</i>request that failed, or lacked a value</span><span><i class="told"></i>message</span><span><i class="lost"></i>lost</span><span><i class="cut"></i>dropped by a cut link</span><span><i class="repair"></i>value from a repair</span><span><i class="stale"></i>node lacks old values</span><span><i class="down"></i>node down or paused</span></p>
+const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>request</span><span><i class="asked late">▼</i>request that failed, or lacked a value</span><span><i class="told"></i>message</span><span><i class="lost"></i>lost</span><span><i class="cut"></i>dropped by a cut link</span><span><i class="repair"></i>value from a repair</span><span><i class="stale"></i>node lacks old values</span><span><i class="down"></i>node down, paused or syncing</span></p>
 "#;
 
 const BELIEFS_LEGEND: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>

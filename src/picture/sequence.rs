@@ -197,6 +197,9 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
             Lifecycle::IsWiped => "crashes, and its disk is lost",
             Lifecycle::Pauses => "is paused",
             Lifecycle::Resumes => "resumes",
+            Lifecycle::WaitsForSync => "begins a sync",
+            Lifecycle::HasSynced => "has synced",
+            Lifecycle::LosesWrites => "loses unsynced writes",
             Lifecycle::MissesAnswer => continue,
         };
         add(*time, RowKind::Node(*node), format!("{node} {word}"));

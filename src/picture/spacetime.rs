@@ -38,7 +38,7 @@ struct Lanes {
 impl Lanes {
     fn new(view: &RunView<'_>) -> Lanes {
         let order = sorted_by_partition(view.run, view.members);
-        let mut lane_of = vec![0; view.members.count() as usize];
+        let mut lane_of = vec![0; view.members.id_count() as usize];
         order.iter().enumerate().for_each(|(lane, node)| lane_of[node.index()] = lane as u32);
         let pitch = (40_000 / order.len().max(1) as u32).clamp(1, 3_600);
         Lanes { order, lane_of, pitch }

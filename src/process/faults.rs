@@ -65,8 +65,12 @@ impl Runner<'_> {
                     self.take_down(node, now, DiskAfterKill::Kept);
                     self.backlogs.open_queue(node);
                 }
-                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => {
-                }
+                FaultKind::Partition(_)
+                | FaultKind::Cut { .. }
+                | FaultKind::Link(_)
+                | FaultKind::Skew(_)
+                | FaultKind::Disk(_)
+                | FaultKind::Hold { .. } => {}
             }
         }
     }
@@ -86,8 +90,12 @@ impl Runner<'_> {
                 FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
                     self.restart(node)?
                 }
-                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => {
-                }
+                FaultKind::Partition(_)
+                | FaultKind::Cut { .. }
+                | FaultKind::Link(_)
+                | FaultKind::Skew(_)
+                | FaultKind::Disk(_)
+                | FaultKind::Hold { .. } => {}
             }
         }
         Ok(())

@@ -149,7 +149,7 @@ pub(crate) fn run_with_errors<'a>(
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<(Ended, Vec<String>)> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
-    let count = setup.members.count();
+    let count = setup.members.id_count();
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
     let when_busy = match setup.when_busy {
         WhenBusy::StandIn => WhenBusy::NextFree,

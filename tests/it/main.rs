@@ -7,11 +7,13 @@
 )]
 
 mod bridge;
+mod by_hand;
 mod cli;
 mod convergence;
 mod definitions;
 mod determinism;
 mod digests;
+mod disks;
 mod epidemic;
 mod explore;
 mod flood;

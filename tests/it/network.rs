@@ -218,7 +218,7 @@ impl Case {
 
     /// Lets each node send to all others every 100 ms, for eight seconds.
     fn traffic(self) -> Case {
-        let nodes = self.0.members.count();
+        let nodes = self.0.members.id_count();
         let shouts =
             (1..80).flat_map(|tenth| (0..nodes).map(move |node| format!("{}ms n{node} shout", tenth * 100)));
         shouts.fold(self, |case, shout| case.requests(&shout))

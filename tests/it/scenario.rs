@@ -270,6 +270,8 @@ fn the_nemesis_depends_only_on_the_seed() {
         | FaultKind::Kill(_)
         | FaultKind::Join(_)
         | FaultKind::Busy(_)
+        | FaultKind::Disk(_)
+        | FaultKind::Hold { .. }
         | FaultKind::Suspend(_) => false,
     };
     assert_eq!(fewer, faults.iter().filter(of_kind).cloned().collect::<Vec<_>>());

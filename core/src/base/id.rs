@@ -319,6 +319,7 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
 pub struct Members {
     count: u32,
     present: u32,
+    end_of_present: u32,
     /// Bit set of the removed nodes, indexed by node id. Empty if none was removed.
     absent: Vec<u64>,
 }
@@ -346,7 +347,7 @@ impl Iterator for PresentNodes<'_> {
 impl Members {
     /// Returns a cluster of `count` nodes, all present.
     pub fn all(count: u32) -> Members {
-        Members { count, present: count, absent: Vec::new() }
+        Members { count, present: count, end_of_present: count, absent: Vec::new() }
     }
 
     /// Removes the nodes of `absent` from the cluster.
@@ -363,12 +364,26 @@ impl Members {
                 self.present -= 1;
             }
         }
+        self.end_of_present = (0..self.count).rfind(|id| self.contains(NodeId(*id))).map_or(0, |id| id + 1);
         self
     }
 
     /// Returns the number of ids, including those of removed nodes.
-    pub const fn count(&self) -> u32 {
+    pub const fn id_count(&self) -> u32 {
         self.count
+    }
+
+    /// Returns 1 more than the highest id that is present. That is the number of nodes only if no lower id is absent.
+    #[deprecated(
+        note = "ids can have gaps: use `majority` or `present` for quorums, and `id_count` for tables by id"
+    )]
+    pub const fn count(&self) -> u32 {
+        self.end_of_present
+    }
+
+    /// Returns the size of the smallest majority of the nodes that are present.
+    pub const fn majority(&self) -> u32 {
+        self.present / 2 + 1
     }
 
     /// Returns the number of nodes that are present.
@@ -406,7 +421,7 @@ mod tests {
     #[test]
     fn absent_nodes_keep_their_numbers() {
         let members = Members::all(70).without(&NodeSet::of([0, 64, 64].map(NodeId)));
-        assert_eq!((members.count(), members.present()), (70, 68));
+        assert_eq!((members.id_count(), members.present()), (70, 68));
         assert!(
             !members.contains(NodeId(64)) && members.contains(NodeId(65)) && !members.contains(NodeId(70))
         );

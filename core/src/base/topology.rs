@@ -173,7 +173,7 @@ impl Adjacency {
         if topology == Topology::Total {
             return adjacency;
         }
-        for peers in topology.all_neighbours(members.count()) {
+        for peers in topology.all_neighbours(members.id_count()) {
             adjacency.add(peers.into_iter().filter(|other| members.contains(*other)));
         }
         adjacency
@@ -181,7 +181,7 @@ impl Adjacency {
 
     /// Builds the adjacency from undirected links. Neighbours that are not members are left out.
     pub fn from_links(links: &[[NodeId; 2]], members: &Members) -> Adjacency {
-        let mut peers = vec![BTreeSet::new(); members.count() as usize];
+        let mut peers = vec![BTreeSet::new(); members.id_count() as usize];
         for [a, b] in links {
             peers[a.index()].insert(*b);
             peers[b.index()].insert(*a);

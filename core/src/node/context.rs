@@ -17,7 +17,7 @@ pub struct Context<'a, N: Node> {
     config: &'a N::Config,
     env: HandlerEnv<'a>,
     stream: Option<Stream>,
-    outbox: &'a mut Outbox<N>,
+    pub(super) outbox: &'a mut Outbox<N>,
 }
 
 impl<'a, N: Node> Context<'a, N> {
@@ -98,7 +98,7 @@ impl<'a, N: Node> Context<'a, N> {
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let (me, members) = (self.me(), self.nodes());
         let except = except.unwrap_or(me);
-        let is_complete = members.present() == members.count();
+        let is_complete = members.present() == members.id_count();
         let is_member = |node: NodeId| is_complete || members.contains(node);
         let is_peer = |node: NodeId| node != me && node != except && is_member(node);
         let is_free =
@@ -109,9 +109,9 @@ impl<'a, N: Node> Context<'a, N> {
         }
         let available = members.present() as usize - excluded;
         let target_len = list.len() + k.min(available);
-        if k >= available || 2 * (target_len - start) > members.count() as usize {
+        if k >= available || 2 * (target_len - start) > members.id_count() as usize {
             // Rejection sampling would repeat too many draws.
-            let mut candidates: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+            let mut candidates: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
             if k < available {
                 self.rng().shuffle(&mut candidates);
             }
@@ -121,7 +121,7 @@ impl<'a, N: Node> Context<'a, N> {
         // While the generator is a local variable, the compiler can keep its state in registers during the loop.
         let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
         while list.len() < target_len {
-            let node = NodeId(stream.below(members.count().into()) as u32);
+            let node = NodeId(stream.below(members.id_count().into()) as u32);
             if is_free(node, list) {
                 list.push(node);
             }
@@ -137,7 +137,7 @@ impl<'a, N: Node> Context<'a, N> {
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
         assert!(to != self.env.me, "{to} sends a message to itself");
-        assert!(to.0 < self.env.members.count(), "{to} is not a node of the cluster");
+        assert!(to.0 < self.env.members.id_count(), "{to} is not a node of the cluster");
         self.outbox.push(Effect::Send(to, message));
     }
 
@@ -224,7 +224,7 @@ impl Iterator for NeighbourIter<'_> {
         loop {
             let i = self.next;
             let (node, is_neighbour) = match self.neighbours {
-                Neighbours::All(_, members) if i == members.count() => return None,
+                Neighbours::All(_, members) if i == members.id_count() => return None,
                 Neighbours::All(me, members) => (NodeId(i), i != me.0 && members.contains(NodeId(i))),
                 Neighbours::Listed(nodes) => (*nodes.get(i as usize)?, true),
             };

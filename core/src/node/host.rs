@@ -4,11 +4,11 @@
 
 use std::hash::Hash;
 
-use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node};
+use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node, SyncRequest};
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter, Stream};
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::node::service::Service;
 
@@ -113,9 +113,11 @@ impl HandlerEnv<'_> {
 pub struct Outbox<N: Node> {
     /// The requested effects, with the replies to clients first.
     pub effects: Vec<QueuedEffect<N>>,
-    /// The receivers of all [`QueuedEffect::Tell`] messages, in the order of these messages in `effects`.
+    /// The receivers of all [`QueuedEffect::SendToMany`] messages, in the order of these messages in `effects`.
     pub receivers: Vec<NodeId>,
-    reply_count: usize,
+    /// Where the next reply is inserted into `effects`.
+    next_reply: usize,
+    pub(crate) syncs: Vec<SyncRequest<N>>,
 }
 
 /// A requested effect. Frequent effects have variants of their own, so that the host need not move them out of the list.
@@ -139,7 +141,7 @@ impl<N: Node> Default for Outbox<N> {
 impl<N: Node> Outbox<N> {
     /// Creates an empty outbox.
     pub const fn new() -> Outbox<N> {
-        Outbox { effects: Vec::new(), receivers: Vec::new(), reply_count: 0 }
+        Outbox { effects: Vec::new(), receivers: Vec::new(), next_reply: 0, syncs: Vec::new() }
     }
 
     /// Prepares the outbox for the next handler.
@@ -152,7 +154,7 @@ impl<N: Node> Outbox<N> {
             self.effects.is_empty(),
             "a host applies the effects of one handler before it calls the next"
         );
-        self.reply_count = 0;
+        self.next_reply = 0;
     }
 
     #[inline]
@@ -162,8 +164,31 @@ impl<N: Node> Outbox<N> {
 
     /// Adds a reply to a client after the earlier replies, but before all other effects.
     pub(super) fn push_reply(&mut self, effect: EffectOf<N>) {
-        self.effects.insert(self.reply_count, QueuedEffect::Effect(Some(effect)));
-        self.reply_count += 1;
+        self.effects.insert(self.next_reply, QueuedEffect::Effect(Some(effect)));
+        self.next_reply += 1;
+    }
+
+    /// Adds a sync. Later replies must not overtake one that blocks.
+    pub(super) fn push_sync(&mut self, state: N::Durable, timer: Option<N::Timer>) {
+        let (effects_before, receivers_before) = (self.effects.len(), self.receivers.len());
+        self.syncs.push(SyncRequest { effects_before, receivers_before, state, timer });
+        if timer.is_none() {
+            self.next_reply = effects_before;
+        }
+    }
+
+    /// Removes and returns all that was requested after the first blocking sync. `None` if no sync blocks.
+    pub(crate) fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
+        let blocking = self.syncs.iter().position(|sync| sync.timer.is_none())?;
+        let SyncRequest { effects_before, receivers_before, .. } = self.syncs[blocking];
+        let mut syncs = self.syncs.split_off(blocking + 1);
+        for sync in &mut syncs {
+            sync.effects_before -= effects_before;
+            sync.receivers_before -= receivers_before;
+        }
+        let effects = self.effects.split_off(effects_before);
+        let receivers = self.receivers.split_off(receivers_before);
+        Some(Box::new(Outbox { effects, receivers, next_reply: 0, syncs }))
     }
 
     /// Removes all effects after the host has applied them.
@@ -173,7 +198,7 @@ impl<N: Node> Outbox<N> {
         self.receivers.clear();
     }
 
-    /// Returns all effects, with one [`Effect::Send`] for each receiver of a message.
+    /// Returns all effects, with one [`Effect::Send`] for each receiver of a message. For hosts whose syncs take no time.
     pub fn effects(self) -> Vec<EffectOf<N>> {
         let (mut receivers, mut effects) = (self.receivers.into_iter(), Vec::new());
         for effect in self.effects {
@@ -185,6 +210,10 @@ impl<N: Node> Outbox<N> {
                 QueuedEffect::Emit(event) => effects.push(Effect::Emit(event)),
                 QueuedEffect::Effect(effect) => effects.extend(effect),
             }
+        }
+        if const { N::DURABILITY.needs_sync() } {
+            let timers = self.syncs.iter().filter_map(|sync| sync.timer);
+            effects.extend(timers.map(|timer| Effect::SetTimer(timer, Span::ZERO)));
         }
         effects
     }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::base::id::{Members, NodeId};
+use crate::base::text::printable;
 use crate::base::time::Time;
 
 /// The state of a cluster between two events.
@@ -16,7 +17,7 @@ pub trait ClusterState<N> {
 }
 
 /// A view of all nodes of a cluster between two events.
-pub struct View<'a, N>(&'a dyn ClusterState<N>);
+pub struct View<'a, N>(pub(crate) &'a dyn ClusterState<N>);
 
 /// `Clone` is not derived, because a derived `Clone` would require that `N` is `Clone`.
 impl<N> Clone for View<'_, N> {
@@ -59,8 +60,46 @@ impl<'a, N> View<'a, N> {
 #[derive(Debug)]
 pub struct Invariants<N>(Vec<Invariant<N>>);
 
-/// A condition on the state of a cluster.
-type Condition<N> = dyn FnMut(View<'_, N>) -> bool;
+/// What a condition returns: a `bool`, or a `Result<(), impl Display>` whose error says why the condition does not hold.
+pub trait Holds: sealed::IntoResult {}
+
+impl Holds for bool {}
+impl<E: fmt::Display> Holds for Result<(), E> {}
+
+mod sealed {
+    pub trait IntoResult {
+        fn into_result(self) -> Result<(), String>;
+    }
+
+    impl IntoResult for bool {
+        fn into_result(self) -> Result<(), String> {
+            if self { Ok(()) } else { Err(String::new()) }
+        }
+    }
+
+    impl<E: std::fmt::Display> IntoResult for Result<(), E> {
+        fn into_result(self) -> Result<(), String> {
+            self.map_err(|reason| reason.to_string())
+        }
+    }
+}
+
+/// An invariant that does not hold.
+pub(crate) struct Violation {
+    pub(crate) name: &'static str,
+    pub(crate) text: String,
+}
+
+impl Violation {
+    fn new(name: &'static str, when: &str, time: Time, reason: &str) -> Violation {
+        let (colon, reason) = (if reason.is_empty() { "" } else { ": " }, printable(reason));
+        let text = format!("the invariant \"{name}\" does not hold {when} at {time}{colon}{reason}");
+        Violation { name, text }
+    }
+}
+
+/// A condition on the state of a cluster. The error says why it does not hold, or is empty.
+type Condition<N> = dyn FnMut(View<'_, N>) -> Result<(), String>;
 
 struct Invariant<N> {
     name: &'static str,
@@ -97,32 +136,42 @@ impl<N> Invariants<N> {
     /// Adds a condition that must hold after every event. If the condition does not hold, the run fails at that instant, and `name` is the
     /// reason.
     ///
+    /// The closure returns a `bool`, or a `Result` whose error [says why](Holds).
     /// The closure may keep state, for example to compare a node with the node's earlier state. Each run gets new closures.
     #[must_use]
-    pub fn always(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> bool + 'static) -> Self {
+    pub fn always<H: Holds>(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> H + 'static) -> Self {
         self.add(InvariantKind::Always, name, holds)
     }
 
     /// Adds a condition that must hold at the end of the run, after the cluster has settled.
     #[must_use]
-    pub fn eventually(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> bool + 'static) -> Self {
+    pub fn eventually<H: Holds>(
+        self,
+        name: &'static str,
+        holds: impl FnMut(View<'_, N>) -> H + 'static,
+    ) -> Self {
         self.add(InvariantKind::Eventually, name, holds)
     }
 
     /// Adds a condition that should hold at some time in some runs. A run never fails because of it. Reports over many seeds say in how
     /// many runs the condition held. If it held in none, they warn that the tests never reach the state that it describes.
     #[must_use]
-    pub fn sometimes(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> bool + 'static) -> Self {
+    pub fn sometimes<H: Holds>(
+        self,
+        name: &'static str,
+        holds: impl FnMut(View<'_, N>) -> H + 'static,
+    ) -> Self {
         self.add(InvariantKind::Sometimes, name, holds)
     }
 
-    fn add(
+    fn add<H: Holds>(
         mut self,
         kind: InvariantKind,
         name: &'static str,
-        holds: impl FnMut(View<'_, N>) -> bool + 'static,
+        mut holds: impl FnMut(View<'_, N>) -> H + 'static,
     ) -> Self {
-        self.0.push(Invariant { name, kind, holds: Box::new(holds), has_held: false });
+        let holds: Box<Condition<N>> = Box::new(move |view| holds(view).into_result());
+        self.0.push(Invariant { name, kind, holds, has_held: false });
         self
     }
 
@@ -131,8 +180,13 @@ impl<N> Invariants<N> {
         self.0.is_empty()
     }
 
-    /// Checks the cluster after an event. Returns the name of the first invariant that is broken.
-    pub fn check(&mut self, state: &dyn ClusterState<N>) -> Option<&'static str> {
+    /// Returns whether any condition can make a run fail.
+    pub(crate) fn can_fail(&self) -> bool {
+        self.0.iter().any(|invariant| invariant.kind != InvariantKind::Sometimes)
+    }
+
+    /// Checks the cluster after an event. Returns the first invariant that is broken.
+    pub(crate) fn check(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
         let mut violation = None;
         for invariant in &mut self.0 {
             let is_due = match invariant.kind {
@@ -141,20 +195,24 @@ impl<N> Invariants<N> {
                 InvariantKind::Eventually => false,
             };
             if is_due {
-                invariant.has_held = (invariant.holds)(View(state));
-                if invariant.kind == InvariantKind::Always && !invariant.has_held {
-                    violation = Some(invariant.name);
+                let result = (invariant.holds)(View(state));
+                invariant.has_held = result.is_ok();
+                if let (InvariantKind::Always, Err(reason)) = (invariant.kind, result) {
+                    violation =
+                        Some(Violation::new(invariant.name, "after the event", state.time(), &reason));
                 }
             }
         }
         violation
     }
 
-    /// Checks the cluster at the end of a run. Returns the name of the first [`eventually`](Invariants::eventually) condition that does not
-    /// hold.
-    pub fn check_end(&mut self, state: &dyn ClusterState<N>) -> Option<&'static str> {
+    /// Checks the cluster at the end of a run. Returns the first [`eventually`](Invariants::eventually) condition that does not hold.
+    pub(crate) fn check_end(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
         let mut eventual = self.0.iter_mut().filter(|invariant| invariant.kind == InvariantKind::Eventually);
-        eventual.find_map(|invariant| (!(invariant.holds)(View(state))).then_some(invariant.name))
+        eventual.find_map(|invariant| {
+            let reason = (invariant.holds)(View(state)).err()?;
+            Some(Violation::new(invariant.name, "at the end of the run,", state.time(), &reason))
+        })
     }
 
     /// Returns the [`sometimes`](Invariants::sometimes) conditions, and whether each of them has held.

@@ -11,7 +11,8 @@
 //! - *Total*: a handler accepts any input in any state. Broken invariants are assertions, and a failed assertion fails the run.
 //! - *Closed*: a handler uses only its state, its input and its context: no clock, no threads, no global state.
 //! - *Ordered*: no container with a random iteration order.
-//! - *Atomic*: effects are applied after the handler has returned. By then, the handler's changes to the node's durable state are on disk.
+//! - *Atomic*: effects are applied after the handler has returned. By then, the handler's changes to the node's durable state are on disk,
+//!   unless the node says when it [syncs](Context::sync).
 //! - *Crash-only*: a crash drops the node, and [`Node::start`] creates a new incarnation. Messages in flight survive, but timers are lost.
 //!   Open calls are never answered, so their clients time out. Services may still execute open requests, but the node gets no answer.
 //! - *Amnesia*: a node that starts with an empty [`Node::Durable`] may have run before and lost its disk. So the ids, slots and versions
@@ -29,6 +30,7 @@ use crate::base::id::NodeId;
 use crate::node::service::Answer;
 
 mod context;
+mod durability;
 mod effect;
 mod error;
 mod host;
@@ -46,16 +48,21 @@ pub mod wire;
 pub use context::Context;
 #[doc(hidden)]
 pub use context::Neighbours;
+pub use durability::Durability;
+pub(crate) use durability::SyncRequest;
 pub use effect::Effect;
 #[doc(hidden)]
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
+#[doc(hidden)]
 pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
 pub use input::Call;
 #[doc(hidden)]
 pub use input::{Input, InputOf};
+#[doc(hidden)]
 pub use invariants::ClusterState;
-pub use invariants::{Invariants, View};
+pub(crate) use invariants::Violation;
+pub use invariants::{Holds, Invariants, View};
 
 /// Data that a node exchanges with its host. It can be cloned, hashed, printed, serialized and parsed.
 #[doc(hidden)]
@@ -92,6 +99,9 @@ pub trait Node: Sized + 'static {
     /// State that survives a crash; `()` if there is none.
     type Durable: Data + Default;
 
+    /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.
+    const DURABILITY: Durability = Durability::AtOnce;
+
     /// Starts a node, for the first time or after a crash, with the state that is on its disk.
     fn start(config: &Self::Config, durable: Self::Durable, ctx: &mut Context<'_, Self>) -> Self;
 
@@ -117,8 +127,15 @@ pub trait Node: Sized + 'static {
     ) {
     }
 
-    /// Returns the state that is on disk.
-    fn durable(&self) -> &Self::Durable;
+    /// Returns the state that the node has written to disk. Implement either this method or [`to_durable`](Node::to_durable).
+    fn durable(&self) -> &Self::Durable {
+        panic!("{} must implement `durable` or `to_durable`", std::any::type_name::<Self>())
+    }
+
+    /// Returns a copy of the state that the node has written to disk. Implement this if a library owns the state, for example in a `RefCell`.
+    fn to_durable(&self) -> Self::Durable {
+        self.durable().clone()
+    }
 
     /// Returns a copy of the node, if the type offers one: `Some(self.clone())`. It must not share state with this node.
     ///

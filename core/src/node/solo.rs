@@ -2,7 +2,8 @@
 //! other node.
 //!
 //! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any host: each timer is pending at most once. If the node sets
-//! a pending timer again, the timer fires only at the new time. A crash cancels all timers.
+//! a pending timer again, the timer fires only at the new time. A crash cancels all timers. Syncs take no time, and a crash
+//! loses all unsynced writes.
 
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
@@ -26,6 +27,8 @@ pub struct Solo<N: Node> {
     start_effects: Vec<EffectOf<N>>,
     /// Open requests to services: the number that the node gave to each request, and the service.
     open_requests: Vec<(u64, Service)>,
+    /// The state of the last sync.
+    synced: N::Durable,
 }
 
 /// The state that a node can read through its [`Context`](crate::node::Context).
@@ -71,10 +74,9 @@ impl<N: Node> Solo<N> {
             next_call: 0,
             start_effects: Vec::new(),
             open_requests: Vec::new(),
+            synced: N::Durable::default(),
         };
-        let effects = outbox.effects();
-        solo.track_effects(&effects);
-        solo.start_effects = effects;
+        solo.start_effects = solo.take_effects(outbox);
         solo
     }
 
@@ -144,12 +146,13 @@ impl<N: Node> Solo<N> {
 
     /// Crashes and restarts the node, which keeps its durable state. Returns the effects that the node requests when it starts.
     pub fn crash_and_restart(&mut self) -> &[EffectOf<N>] {
-        let disk = self.node.durable().clone();
+        let disk = if N::DURABILITY.needs_sync() { self.synced.clone() } else { self.node.to_durable() };
         self.restart(disk)
     }
 
     /// Crashes and restarts the node with an empty disk. Returns the effects that the node requests when it starts.
     pub fn wipe_and_restart(&mut self) -> &[EffectOf<N>] {
+        self.synced = N::Durable::default();
         self.restart(N::Durable::default())
     }
 
@@ -160,9 +163,7 @@ impl<N: Node> Solo<N> {
         let mut outbox = Outbox::new();
         let env = self.host.env(Source::Start, 0);
         self.node = node::start(&self.config, disk, env, &mut outbox);
-        let effects = outbox.effects();
-        self.track_effects(&effects);
-        self.start_effects = effects;
+        self.start_effects = self.take_effects(outbox);
         &self.start_effects
     }
 
@@ -176,6 +177,13 @@ impl<N: Node> Solo<N> {
         let mut outbox = Outbox::new();
         let env = self.host.env(source, earlier);
         node::dispatch(&mut self.node, &self.config, input, env, &mut outbox);
+        self.take_effects(outbox)
+    }
+
+    fn take_effects(&mut self, outbox: Outbox<N>) -> Vec<EffectOf<N>> {
+        if let Some(sync) = outbox.syncs.last() {
+            self.synced = sync.state.clone();
+        }
         let effects = outbox.effects();
         self.track_effects(&effects);
         effects

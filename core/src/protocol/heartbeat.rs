@@ -113,7 +113,7 @@ impl Node for Heartbeat {
             is_member: is_member(node),
             arrivals: ArrivalWindow::new(now),
         };
-        let peers = (0..ctx.nodes().count()).map(peer).collect();
+        let peers = (0..ctx.nodes().id_count()).map(peer).collect();
         let counter = disk.reserved - COUNTERS_PER_WRITE + 1;
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });

@@ -93,8 +93,8 @@ impl Node for Swim {
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
         let disk = Disk { incarnation: disk.incarnation + 1, ..disk };
         let everybody = config.seeds.is_none();
-        let mut table = MemberTable::new(ctx.nodes().count(), everybody);
-        let absent = (0..ctx.nodes().count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node));
+        let mut table = MemberTable::new(ctx.nodes().id_count(), everybody);
+        let absent = (0..ctx.nodes().id_count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node));
         absent.for_each(|node| table.set(node, MemberEntry { status: Status::Left, incarnation: u32::MAX }));
         let mut node = Swim {
             table,

@@ -20,27 +20,35 @@
 //!
 //! Everything that a test does is recorded: [`Cluster::scenario`] returns a scenario file that repeats the run, event by event. A test that
 //! panics prints this file, so that the commands `view`, `replay`, `why` and `shrink` can continue from there.
+//!
+//! When a cluster is judged or dropped, its run is repeated, and the test fails if the nodes behave differently. [`Builder::once`] turns this off.
 
 use std::cell::Cell;
 use std::fmt;
-use std::marker::PhantomData;
 
-use crate::base::id::{ClientId, NodeId, NodeSet};
+use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
-use crate::node::{Invariants, Node, RequestOf, ResponseOf};
+use crate::node::{Invariants, Node, RequestOf, ResponseOf, View};
 use crate::run::{of, read};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
-use crate::sim::fault::{FaultKind, Group, Partition};
-use crate::sim::network::LinkOverride;
 use crate::sim::{Digest, Sim};
 use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, Workload};
 
 mod builder;
+mod faults;
+mod journal;
 mod messages;
 mod replay;
 
+#[doc(inline)]
+pub use crate::base::{id::NodeSet, ratio::Chance, topology::Topology};
+#[doc(inline)]
+pub use crate::sim::fault::{Busy, Churn, DiskFault, FaultKind, Nemesis, NemesisKind, Skew};
+#[doc(inline)]
+pub use crate::sim::network::{Latency, LinkOverride};
 pub use builder::Builder;
+use journal::{Command, Journal};
 pub use messages::InFlight;
 
 /// Returns a duration of `millis` milliseconds.
@@ -56,14 +64,18 @@ pub const fn secs(secs: u64) -> Span {
 /// The smallest step of virtual time.
 const NANOSECOND: Span = Span::from_nanos(1);
 
-type Simulation<N> = Sim<'static, N, <<N as Node>::Workload as Workload>::Witness>;
+/// A deadline that is never reached.
+const FOREVER: Time = Time::from_nanos(u64::MAX - 1);
+
+type Simulation<'a, N> = Sim<'a, N, <<N as Node>::Workload as Workload>::Witness>;
 
 /// A running cluster. See the [module](self).
 ///
 /// Each request and fault takes effect at an instant without other events, at least 1 ns from now, so that a scenario file can repeat them in the
 /// same order.
 pub struct Cluster<N: Node<Workload: Workload>> {
-    sim: Simulation<N>,
+    sim: Simulation<'static, N>,
+    journal: Journal<RequestOf<N>>,
     scenario: Scenario,
     now: Time,
     /// Indices of the faults that the test began and did not end.
@@ -101,16 +113,16 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         );
         let document = Document::parse("the cluster", &text);
         let scenario = document.and_then(|document| Scenario::read(&document));
-        Builder { scenario: scenario.unwrap_or_else(|error| panic!("{error}")), node: PhantomData }
+        Builder::new(or_panic(scenario))
     }
 
     /// Returns a cluster with the settings, the load and the faults of a scenario file.
     ///
     /// # Panics
     /// If the text is not a valid scenario for the node. The message contains the error with its position.
+    #[track_caller]
     pub fn from_scenario(text: &str) -> Builder<N> {
-        let scenario = read(of::<N>(), "the scenario", text).unwrap_or_else(|error| panic!("{error}"));
-        Builder { scenario, node: PhantomData }
+        Builder::new(or_panic(read(of::<N>(), "the scenario", text)))
     }
 
     /// Returns the current virtual time.
@@ -124,15 +136,20 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// If the node is down, or not a node of the cluster.
     #[track_caller]
     pub fn node(&self, node: u32) -> &N {
-        let running = (node < self.scenario.nodes).then(|| self.sim.node(NodeId(node)));
-        let running = running
-            .unwrap_or_else(|| panic!("there is no n{node}; the cluster has {} nodes", self.scenario.nodes));
-        running.unwrap_or_else(|| panic!("n{node} is down at {}", self.now))
+        let count = self.scenario.nodes;
+        assert!(node < count, "there is no n{node}; the cluster has {count} nodes");
+        let Some(running) = self.sim.node(NodeId(node)) else { panic!("n{node} is down at {}", self.now) };
+        running
+    }
+
+    /// Returns the nodes with their ids, as invariants see them. The time of the view is that of the last event.
+    pub fn view(&self) -> View<'_, N> {
+        View(&self.sim)
     }
 
     /// Iterates over the nodes that are up.
     pub fn nodes(&self) -> impl Iterator<Item = &N> {
-        self.scenario.members().iter().collect::<Vec<_>>().into_iter().filter_map(|node| self.sim.node(node))
+        self.view().nodes().map(|(_, node)| node)
     }
 
     /// Returns whether a node is up. A paused node is up, too.
@@ -155,7 +172,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Processes the next event, whenever it is due. Returns `false` if none is left.
     #[track_caller]
     pub fn step(&mut self) -> bool {
-        let has_event = self.sim.process_next(Time::from_nanos(u64::MAX - 1));
+        let has_event = self.sim.process_next(FOREVER);
         if has_event {
             self.after_event();
         }
@@ -172,9 +189,21 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         limit: Span,
         condition: impl Fn(&Cluster<N>) -> bool,
     ) -> Result<Time, ConditionNotMet> {
-        let end = self.now + limit;
-        self.run_while(end, |cluster| !condition(cluster));
-        if condition(self) { Ok(self.now) } else { Err(ConditionNotMet { limit, at: self.now }) }
+        self.wait_for(limit, |cluster| condition(cluster).then_some(cluster.now))
+    }
+
+    /// Runs until `find` returns a value, such as the id of a leader, and returns this value. `find` is called after each event.
+    ///
+    /// # Errors
+    /// If it returns none within `limit`.
+    #[track_caller]
+    pub fn wait_for<T>(
+        &mut self,
+        limit: Span,
+        find: impl Fn(&Cluster<N>) -> Option<T>,
+    ) -> Result<T, ConditionNotMet> {
+        self.run_while(self.now + limit, |cluster| find(cluster).is_none());
+        find(self).ok_or(ConditionNotMet { limit, at: self.now })
     }
 
     /// Runs the cluster up to and including `end`, or until `keep_going` returns `false`.
@@ -191,12 +220,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 
     #[track_caller]
     fn after_event(&mut self) {
+        self.journal.steps += 1;
         self.now = self.now.max(self.sim.now());
         if !self.invariants.is_empty()
-            && let Some(name) = self.invariants.check(&self.sim)
+            && let Some(violation) = self.invariants.check(&self.sim)
         {
             self.run_failed.set(true);
-            panic!("the invariant \"{name}\" does not hold after the event at {}", self.now);
+            panic!("{}", violation.text);
         }
         if let Some(index) = self.triggers.iter().position(|trigger| (trigger.condition)(self)) {
             let Trigger { action, .. } = self.triggers.remove(index);
@@ -222,9 +252,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.assert_member(node);
         let effect = if N::Workload::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
         let client = ClientId(node % self.scenario.clients());
-        let operation =
-            |at| Operation { at, client, node: NodeId(node), request, effect, phase: Phase::Storm };
-        Sent(self.inject(|sim, time| sim.add_operation(operation(time))))
+        let at = self.next_idle_instant();
+        let operation = Operation { at, client, node: NodeId(node), request, effect, phase: Phase::Storm };
+        let index = self.schedule(Command::Request(operation));
+        self.run_while(at, |_| true);
+        Sent(index)
     }
 
     /// Returns the outcome of a request, or `None` if the client still waits.
@@ -233,119 +265,6 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             Outcome::Open => None,
             Outcome::Ok(response) => Some(Ok(response.clone())),
             Outcome::Fail(reason) | Outcome::Info(reason) => Some(Err(reason.clone())),
-        }
-    }
-
-    /// Takes a node down. Its disk stays.
-    #[track_caller]
-    pub fn crash(&mut self, node: u32) {
-        self.begin(FaultKind::Crash(singleton(node)));
-    }
-
-    /// Takes a node down and erases its disk.
-    #[track_caller]
-    pub fn wipe(&mut self, node: u32) {
-        self.begin(FaultKind::Wipe(singleton(node)));
-    }
-
-    /// Starts a node again that this test has taken down or paused.
-    ///
-    /// # Panics
-    /// If another fault keeps the node down.
-    #[track_caller]
-    pub fn restart(&mut self, node: u32) {
-        self.assert_member(node);
-        self.end_faults(|fault| {
-            matches!(
-                fault,
-                FaultKind::Crash(nodes)
-                | FaultKind::Wipe(nodes)
-                | FaultKind::Kill(nodes)
-                | FaultKind::Pause(nodes)
-                | FaultKind::Suspend(nodes) if *nodes == singleton(node)
-            )
-        });
-        assert!(
-            self.is_up(node),
-            "n{node} stays down: a fault of several nodes, or of the scenario, is not over"
-        );
-    }
-
-    /// Pauses a node. Its messages wait until it resumes.
-    #[track_caller]
-    pub fn pause(&mut self, node: u32) {
-        self.begin(FaultKind::Pause(singleton(node)));
-    }
-
-    /// Resumes a node that this test has paused, suspended or slowed down.
-    #[track_caller]
-    pub fn resume(&mut self, node: u32) {
-        self.assert_member(node);
-        self.end_faults(|fault| match fault {
-            FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => *nodes == singleton(node),
-            FaultKind::Busy(busy) => busy.nodes == singleton(node),
-            _ => false,
-        });
-    }
-
-    #[track_caller]
-    fn assert_member(&self, node: u32) {
-        assert!(self.scenario.members().contains(NodeId(node)), "there is no n{node} in the cluster");
-    }
-
-    /// Cuts all links between different groups of nodes. A node in no group keeps its links.
-    #[track_caller]
-    pub fn partition<'a>(&mut self, groups: impl IntoIterator<Item = &'a [u32]>) {
-        let group = |nodes: &[u32]| Group::Nodes(NodeSet::of(nodes.iter().copied().map(NodeId)));
-        self.begin(FaultKind::Partition(Partition::Groups(groups.into_iter().map(group).collect())));
-    }
-
-    /// Cuts the links from some nodes to others, in one direction.
-    #[track_caller]
-    pub fn cut(&mut self, from: &[u32], to: &[u32]) {
-        let set = |nodes: &[u32]| NodeSet::of(nodes.iter().copied().map(NodeId));
-        self.begin(FaultKind::Cut { from: set(from), to: set(to) });
-    }
-
-    /// Changes the latency, loss or duplication of some links.
-    #[track_caller]
-    pub fn change_links(&mut self, change: LinkOverride) {
-        self.begin(FaultKind::Link(change));
-    }
-
-    /// Ends all partitions, cuts and changes of links that the test began.
-    #[track_caller]
-    pub fn heal(&mut self) {
-        self.end_faults(|fault| {
-            matches!(fault, FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_))
-        });
-    }
-
-    /// Begins any fault of the scenario format.
-    ///
-    /// # Panics
-    /// If the fault does not fit the cluster.
-    #[track_caller]
-    pub fn begin(&mut self, fault: FaultKind) {
-        let at = Time::ZERO;
-        let problem = crate::sim::fault::Fault { at, lasts: None, fault: fault.clone() }
-            .problem(&self.scenario.members());
-        if let Some((_, text)) = problem {
-            panic!("{}: {text}", fault.name());
-        }
-        let index = self.inject(|sim, time| sim.add_fault(time, fault));
-        self.active_faults.push(index);
-    }
-
-    /// Ends all faults of the test for which `should_end` returns `true`.
-    #[track_caller]
-    fn end_faults(&mut self, should_end: impl Fn(&FaultKind) -> bool) {
-        let (to_end, remaining) =
-            self.active_faults.iter().partition(|fault| should_end(&self.sim.faults()[**fault].fault));
-        let to_end: Vec<usize> = to_end;
-        self.active_faults = remaining;
-        if !to_end.is_empty() {
-            self.inject(|sim, time| to_end.iter().for_each(|fault| sim.end_fault_at(*fault, time)));
         }
     }
 
@@ -368,20 +287,26 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.triggers.push(Trigger { condition: Box::new(condition), action: Box::new(action) });
     }
 
-    /// Advances to the next instant without events, calls `add` to schedule a request or fault there, and processes it.
+    /// Runs the cluster until no event is due 1 ns later, and returns that instant.
     #[track_caller]
-    fn inject<T>(&mut self, add: impl FnOnce(&mut Simulation<N>, Time) -> T) -> T {
-        let time = loop {
+    fn next_idle_instant(&mut self) -> Time {
+        loop {
             let time = self.now + NANOSECOND;
             if !self.sim.process_next(time) {
-                break time;
+                return time;
             }
             self.after_event();
             self.run_while(time, |_| true);
-        };
-        let result = add(&mut self.sim, time);
-        self.run_while(time, |_| true);
-        result
+        }
+    }
+}
+
+/// Unwraps a result. Unlike a panic in a closure, this one names the line of the test.
+#[track_caller]
+pub(super) fn or_panic<T>(result: Result<T, impl fmt::Display>) -> T {
+    match result {
+        Ok(value) => value,
+        Err(error) => panic!("{error}"),
     }
 }
 
@@ -390,7 +315,7 @@ fn singleton(node: u32) -> NodeSet {
 }
 
 /// Returns the name of a type, without its path and its parameters.
-fn type_name<N>() -> &'static str {
+pub(super) fn type_name<N>() -> &'static str {
     let name = std::any::type_name::<N>();
     let name = name.split('<').next().unwrap_or(name);
     name.rsplit("::").next().unwrap_or(name)

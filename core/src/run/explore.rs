@@ -180,6 +180,10 @@ pub fn explore_while(
             break;
         }
     }
+    for failure in results.0.values_mut().flat_map(|level| &mut level.failures) {
+        let deviations = failure.first.clone();
+        failure.scenario = Some(Scenario { deviations, ..scenario.clone() }.concise());
+    }
     results
 }
 

@@ -11,8 +11,8 @@ use crate::sim::Observer;
 use crate::watch::lost_values::LostValueTraces;
 
 pub mod cluster;
+mod determinism;
 mod explicit;
-#[doc(hidden)]
 pub mod explore;
 mod figures;
 mod panics;

@@ -30,12 +30,15 @@
 //! ```
 
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use proptest::prelude::RngExt as _;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
 use crate::node::Node;
+use crate::run::cluster::{or_panic, type_name};
+use crate::run::determinism::{check_scenario, replay_hint};
 use crate::run::shrink::{Reason, Shrinker, shrink};
 use crate::run::{Protocol, Summary, explicit, of, read};
 use crate::scenario::Scenario;
@@ -43,19 +46,32 @@ use crate::workload::Workload;
 
 /// A proptest strategy that draws storms from a scenario. See [`storms`].
 pub struct Storms {
+    checks_determinism: bool,
+    is_first: AtomicBool,
     scenario: Scenario,
     protocol: &'static dyn Protocol,
+    node_type: &'static str,
 }
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults of the nemesis and random
-/// partitions differ in each case.
+/// partitions differ in each case. The first storm, and one that fails, run twice, and the test panics if the two runs differ.
 ///
 /// # Panics
 /// If the text is not a valid scenario for the node. The message contains the error with its position, as from `rumormill check`.
+#[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let protocol = of::<N>();
-    let scenario = read(protocol, "the scenario", scenario).unwrap_or_else(|error| panic!("{error}"));
-    Storms { scenario, protocol }
+    let scenario = or_panic(read(protocol, "the scenario", scenario));
+    let (node_type, is_first) = (type_name::<N>(), AtomicBool::new(true));
+    Storms { scenario, protocol, node_type, checks_determinism: true, is_first }
+}
+
+impl Storms {
+    /// Turns off the extra runs that check whether the nodes are deterministic.
+    #[must_use]
+    pub fn once(self) -> Storms {
+        Storms { checks_determinism: false, ..self }
+    }
 }
 
 impl fmt::Debug for Storms {
@@ -69,6 +85,7 @@ impl fmt::Debug for Storms {
 pub struct Storm {
     scenario: Scenario,
     protocol: &'static dyn Protocol,
+    node_type: &'static str,
 }
 
 impl Storm {
@@ -85,11 +102,7 @@ impl Storm {
 
 impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "a scenario. To replay it, save it as a file and run it with your program (cargo run -- run FILE):\n{}",
-            self.scenario.concise()
-        )
+        write!(f, "a scenario. {}\n{}", replay_hint(self.node_type, "storm.json"), self.scenario.concise())
     }
 }
 
@@ -100,15 +113,21 @@ impl Strategy for Storms {
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let scenario = Scenario { seed: runner.rng().random(), ..self.scenario.clone() };
         let original = explicit(self.protocol, &scenario);
-        Ok(StormTree { original, protocol: self.protocol, search: StormSearch::NotStarted })
+        let Storms { protocol, node_type, checks_determinism, .. } = *self;
+        if checks_determinism && self.is_first.swap(false, Ordering::Relaxed) {
+            or_panic(check_scenario(protocol, &original));
+        }
+        Ok(StormTree { original, protocol, node_type, checks_determinism, search: StormSearch::NotStarted })
     }
 }
 
 /// A storm, and the search for a smaller one after it has failed.
 #[doc(hidden)]
 pub struct StormTree {
+    checks_determinism: bool,
     original: Scenario,
     protocol: &'static dyn Protocol,
+    node_type: &'static str,
     search: StormSearch,
 }
 
@@ -130,6 +149,9 @@ impl fmt::Debug for StormTree {
 impl StormTree {
     /// Begins the search. If the judge fails the storm, shrinks it completely at once, because the judge decides without running the property of the test.
     fn start_search(&self) -> StormSearch {
+        if self.checks_determinism {
+            or_panic(check_scenario(self.protocol, &self.original));
+        }
         let mut shrinker = Shrinker::new(self.original.clone());
         match Reason::of(self.protocol, &self.original) {
             None => StormSearch::ByProperty(Box::new(shrinker)),
@@ -152,7 +174,7 @@ impl ValueTree for StormTree {
                 shrinker.candidate().unwrap_or_else(|| shrinker.smallest()).clone()
             }
         };
-        Storm { scenario, protocol: self.protocol }
+        Storm { scenario, protocol: self.protocol, node_type: self.node_type }
     }
 
     /// Called when the property fails for the current storm.

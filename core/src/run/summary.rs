@@ -11,11 +11,12 @@ use super::figures::common_metrics;
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
+use crate::base::text::counted;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::expect::{Bound, valid_bounds};
 use crate::sim::fault::Fault;
-use crate::sim::{Counters, Digest};
+use crate::sim::{Counters, Digest, DiskCounters};
 use crate::watch::descriptions::kind_of;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
@@ -60,6 +61,8 @@ pub struct Summary {
     pub greetings: u64,
     /// Counters of the simulator.
     pub counters: Counters,
+    /// Counters of the disks, for nodes that sync.
+    pub disk: DiskCounters,
     /// Messages that nodes sent after the last time at which a node learned something new, if the workload spreads values.
     pub idle: Option<Idle>,
     /// All faults of the run, with their random choices made.
@@ -79,6 +82,21 @@ pub struct Summary {
 }
 
 impl Summary {
+    /// Lets a run without client requests pass: the judge has nothing to check, so the invariants decide.
+    pub(super) fn pass_by_invariants(&mut self) {
+        self.verdict = Verdict::Pass;
+        self.problems.clear();
+        self.rows.push(("invariants", "they alone decide, because clients asked nothing".to_owned()));
+    }
+
+    pub(super) fn set_disk_counters(&mut self, disk: DiskCounters) {
+        self.disk = disk;
+        if disk != DiskCounters::default() {
+            let (syncs, crashes) = (counted(disk.syncs, "sync"), disk.lossy_crashes);
+            self.rows.push(("disks", format!("{syncs}; crashes that lost unsynced writes: {crashes}")));
+        }
+    }
+
     /// Returns a short reason why the run fails, or `None` if it does not. Runs that fail in the same way have the same reason, so the
     /// shrinker can compare them. The reason names the judge and the kind of the worst problem, or the first violated bound. A run that
     /// passes although the scenario expects a failure does not count as failed, and its bounds are ignored, because they describe the
@@ -104,6 +122,11 @@ impl Summary {
             (Verdict::Fail, None) => Some(format!("{judge}: fail")),
             (Verdict::Fail, Some(problem)) => Some(format!("{judge}: {}", problem.kind)),
         }
+    }
+
+    /// Returns whether the run stopped at the event that made it fail, such as a broken invariant or a panic.
+    pub fn stopped_at_failure(&self) -> bool {
+        self.verdict == Verdict::Fail && self.ended < self.settled
     }
 
     /// Returns whether the run passes although the scenario expects another verdict.
@@ -199,6 +222,7 @@ pub fn summarize<W: Workload>(
         stats,
         greetings: u64::from(run_context.members.present()) * W::GREETINGS,
         counters,
+        disk: DiskCounters::default(),
         idle,
         faults: Vec::new(),
         cut_by: Vec::new(),

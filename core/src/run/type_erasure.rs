@@ -10,7 +10,7 @@ use crate::base::id::Members;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::base::typed::Typed;
-use crate::node::{EventOf, Node};
+use crate::node::{EventOf, Node, Violation};
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
@@ -19,7 +19,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory};
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
 use crate::watch::traffic::Traffic;
-use crate::workload::{EventCollector, Problem, RunContext, Verdict, Workload};
+use crate::workload::{EventCollector, Phase, Problem, RunContext, Verdict, Workload};
 
 /// Returns the protocol for a node type.
 pub fn of<N: Node<Workload: Workload>>() -> &'static dyn Protocol {
@@ -165,8 +165,15 @@ impl RunPlan {
         let log = sim.fault_history();
         let run_context = context(sim, &members, &log);
         let (history, collector, counters) = (sim.history(), sim.witness(), sim.counters());
-        let summary =
+        let mut summary =
             summarize::<N::Workload>(load, history, collector, &run_context, counters, detail.figures());
+        if summary.verdict == Verdict::Unknown
+            && history.iter().all(|entry| entry.phase == Phase::Final)
+            && N::invariants().can_fail()
+        {
+            summary.pass_by_invariants();
+        }
+        summary.set_disk_counters(sim.disk_counters());
         let ended_normally = problem.is_none();
         // For Maelstrom, a node that panics is a process that has exited.
         let aborts = problem.iter().any(|problem| problem.kind.starts_with(PANIC));
@@ -318,12 +325,8 @@ pub struct FinishedRun<'a, N: Node, W> {
     pub reached: Vec<(&'static str, bool)>,
 }
 
-/// Describes a broken invariant. `broken` did not hold after an event, and `unmet` does not hold at the end.
-fn broken_invariant(broken: Option<&str>, unmet: Option<&str>, now: Time) -> Option<Problem> {
-    let (name, when) =
-        broken.map(|name| (name, "after the event")).or(unmet.map(|name| (name, "at the end of the run,")))?;
-    let text = format!("the invariant \"{name}\" does not hold {when} at {now}");
-    Some(Problem::new(format!("invariant: {name}"), text))
+fn broken_invariant(violation: Option<Violation>) -> Option<Problem> {
+    violation.map(|Violation { name, text }| Problem::new(format!("invariant: {name}"), text))
 }
 
 /// Runs a cluster to its end, and checks the invariants of its nodes.
@@ -365,7 +368,7 @@ pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
     let run_end = RunEnd { outcome, handling: sim.handling(), now: sim.now(), max_events };
-    let problem = broken_invariant(broken, unmet, sim.now()).or(aborted).or_else(|| run_end.into_problem());
+    let problem = broken_invariant(broken.or(unmet)).or(aborted).or_else(|| run_end.into_problem());
     if problem.is_none() {
         sim.report_in_flight();
     }

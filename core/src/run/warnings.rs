@@ -13,7 +13,7 @@ use crate::base::id::Members;
 use crate::base::text::counted;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
-use crate::sim::fault::{Busy, Fault, FaultKind, Nemesis, NemesisKind};
+use crate::sim::fault::{Busy, DiskFault, Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::Latency;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
@@ -41,8 +41,10 @@ impl Summary {
         let members = scenario.members();
         self.measure_idle(members.present());
         let between_nodes = self.counters.sent.saturating_sub(self.counters.services);
-        let diagnose =
-            |(fault, dropped): (&Fault, &u64)| ineffective_fault(fault, *dropped, between_nodes, &members);
+        let diagnose = |(fault, dropped): (&Fault, &u64)| match fault.fault {
+            FaultKind::Disk(_) if self.disk.syncs == 0 => Some(Ineffective::NoSyncs),
+            _ => ineffective_fault(fault, *dropped, between_nodes, &members),
+        };
         let explicit_count = scenario.faults.len();
         let causes: Vec<Option<Ineffective>> = self.faults.iter().zip(&self.cut_by).map(diagnose).collect();
         for (index, cause) in causes.iter().take(explicit_count).enumerate() {
@@ -134,6 +136,8 @@ fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)],
         let faults_of_kind: Vec<_> = faults.iter().filter(|(fault, _)| is_of_kind(fault, *kind)).collect();
         let name = format!("{kind:?}").to_lowercase();
         match faults_of_kind.iter().map(|(_, cause)| *cause).collect::<Option<Vec<Ineffective>>>()?.first() {
+            // A swarm leaves out kinds on purpose.
+            None if nemesis.kinds.contains(&NemesisKind::Swarm) => None,
             None => Some(format!(
                 "the nemesis injected no `{name}` faults: {interval_note}. Choose a shorter interval, a longer run or another seed"
             )),
@@ -170,7 +174,8 @@ fn is_of_kind(fault: &Fault, kind: NemesisKind) -> bool {
         FaultKind::Link(change) if change.latency.is_some() => kind == NemesisKind::Slow,
         FaultKind::Link(_) => kind == NemesisKind::Flaky,
         FaultKind::Skew(_) => kind == NemesisKind::Skew,
-        FaultKind::Join(_) | FaultKind::Busy(_) => false,
+        FaultKind::Disk(_) => kind == NemesisKind::Disk,
+        FaultKind::Join(_) | FaultKind::Busy(_) | FaultKind::Hold { .. } => false,
     }
 }
 
@@ -185,6 +190,8 @@ enum Ineffective {
     SingleNode,
     /// None of its nodes is in the cluster.
     NodesAbsent,
+    /// It is a fault of disks, and no node has synced.
+    NoSyncs,
 }
 
 impl Ineffective {
@@ -194,6 +201,7 @@ impl Ineffective {
             Ineffective::NothingBetweenNodes => "the nodes send each other no messages",
             Ineffective::SingleNode => "there is only one node",
             Ineffective::NodesAbsent => "its nodes are absent",
+            Ineffective::NoSyncs => "no node calls `ctx.sync`",
         }
     }
 
@@ -206,6 +214,7 @@ impl Ineffective {
             }
             Ineffective::SingleNode => "Add nodes",
             Ineffective::NodesAbsent => "Try another seed",
+            Ineffective::NoSyncs => "See docs/disks.md",
         }
     }
 }
@@ -231,9 +240,10 @@ fn ineffective_fault(
         | FaultKind::Kill(nodes)
         | FaultKind::Join(nodes)
         | FaultKind::Busy(Busy { nodes, .. })
+        | FaultKind::Disk(DiskFault { nodes, .. })
         | FaultKind::Suspend(nodes) => {
             (!nodes.iter().any(|node| members.contains(node))).then_some(Ineffective::NodesAbsent)
         }
-        FaultKind::Link(_) | FaultKind::Skew(_) => None,
+        FaultKind::Link(_) | FaultKind::Skew(_) | FaultKind::Hold { .. } => None,
     }
 }

@@ -112,6 +112,7 @@ impl Scenario {
                 regions: self.regions.as_ref().map(|regions| Arc::new(regions.links(self.nodes))),
                 ..self.network.clone()
             },
+            disk: self.disk,
             profile: self.profile,
             faults: self.drawn_faults(storm_end.since(load_start)),
             deviations: self.deviations.clone(),

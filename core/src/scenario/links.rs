@@ -37,7 +37,7 @@ impl Links {
     pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
         self.0.iter().enumerate().find_map(|(index, pair)| {
             let problem = |(side, node): (usize, &NodeId)| {
-                let last = members.count() - 1;
+                let last = members.id_count() - 1;
                 (node.0 > last).then(|| {
                     (format!("{index}.{side}"), format!("there is no {node}; the nodes are n0 to n{last}"))
                 })

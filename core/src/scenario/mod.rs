@@ -17,8 +17,9 @@ use crate::base::id::{Members, NodeId, NodeSet, by_name};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 pub use crate::former_names::scenario::*;
+use crate::sim::DiskConfig;
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultKind, Nemesis};
+use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::{LinkOverride, NetworkConfig, Profile};
 
 #[doc(hidden)]
@@ -85,6 +86,9 @@ pub struct Scenario {
     /// Latency, loss and duplication of messages.
     #[serde(default)]
     pub network: NetworkConfig,
+    /// The disks of nodes that say when they sync.
+    #[serde(default, skip_serializing_if = "DiskConfig::is_default")]
+    pub disk: DiskConfig,
     /// The delivery model: messages arrive when they are due, or one at a time as in Maelstrom.
     #[serde(default)]
     pub profile: Profile,
@@ -286,6 +290,20 @@ impl Scenario {
         }
     }
 
+    /// Returns an error if the scenario simulates disks, which external programs do not use.
+    #[doc(hidden)]
+    pub fn reject_disks(&self, document: &Document) -> Result<(), ScenarioError> {
+        let is_drawn = self.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Disk));
+        let path = match self.faults.iter().position(|fault| matches!(fault.fault, FaultKind::Disk(_))) {
+            Some(index) => format!("faults.{index}"),
+            None if is_drawn => "nemesis.kinds".to_owned(),
+            None if !self.disk.is_default() => "disk".to_owned(),
+            None => return Ok(()),
+        };
+        let text = "disks are simulated only for Rust nodes that call `ctx.sync`; with --bin, remove `disk`";
+        Err(document.find_place(ScenarioError::at(path, text)))
+    }
+
     /// Returns how long clients wait for a response if the file does not say it.
     fn default_timeout(&self) -> Span {
         match self.profile {
@@ -350,11 +368,14 @@ impl Scenario {
         if self.timeout == Span::ZERO {
             return error("timeout", "no response can arrive within 0s; write a longer duration".into());
         }
-        for (name, latency) in
-            [("latency", self.network.latency), ("client_latency", self.network.client_latency)]
-        {
+        let latencies = [
+            ("network.latency", self.network.latency),
+            ("network.client_latency", self.network.client_latency),
+            ("disk.sync", self.disk.sync),
+        ];
+        for (path, latency) in latencies {
             if let Some(text) = latency.problem() {
-                return error(&format!("network.{name}"), text);
+                return error(path, text);
             }
         }
         for (index, change) in self.network.links.iter().enumerate() {

@@ -79,7 +79,7 @@ fn round_trip(kilometres: f64) -> Span {
 impl Regions {
     /// Returns the path of the first invalid key, relative to `regions`, and a description.
     pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
-        let mut region_of: Vec<Option<&str>> = vec![None; members.count() as usize];
+        let mut region_of: Vec<Option<&str>> = vec![None; members.id_count() as usize];
         for (name, nodes) in &self.nodes {
             let path = format!("nodes.{name}");
             if name.parse::<NodeSet>().is_ok() || name == "rest" {
@@ -94,7 +94,7 @@ impl Regions {
             for node in nodes.iter() {
                 match region_of.get_mut(node.index()) {
                     None => {
-                        let last = members.count() - 1;
+                        let last = members.id_count() - 1;
                         return Some((path, format!("there is no {node}; the nodes are n0 to n{last}")));
                     }
                     Some(Some(other)) => {

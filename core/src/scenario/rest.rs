@@ -14,7 +14,7 @@ use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     let exists = |path: &String| document.root().find(path).is_some();
     let faults = (0..).map(|index| format!("faults.{index}")).take_while(exists);
-    let faults = faults.flat_map(|fault| ["cut", "link"].map(|kind| format!("{fault}.fault.{kind}")));
+    let faults = faults.flat_map(|fault| ["cut", "hold", "link"].map(|kind| format!("{fault}.fault.{kind}")));
     let links = (0..).map(|index| format!("network.links.{index}")).take_while(exists);
     let sides = faults.chain(links).flat_map(|path| {
         [("from", "to"), ("to", "from")]

@@ -96,7 +96,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Returns the node to which a worker sends its requests.
     fn node_of(&self, worker: u32, members: &Members) -> NodeId {
         match self.nodes.len() {
-            0 => NodeId(worker % members.count()),
+            0 => NodeId(worker % members.id_count()),
             count => self.nodes[worker as usize % count],
         }
     }

@@ -51,7 +51,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_input_fault(node, InputSource::Request);
         }
         let host = &mut self.hosts[node.index()];
-        if host.is_paused_and_up() {
+        if host.queues_inputs() {
             if !self.backlogs.try_admit(node) {
                 self.counters.requests_dropped += 1;
                 return self.record_rare(
@@ -59,7 +59,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     &self.clients.ordinal(operation),
                 );
             }
-            host.cold_state_mut().inbox.push(QueuedInput::Request { operation });
+            host.cold_state_mut().inbox.push_back(QueuedInput::Request { operation });
             self.counters.held += 1;
             return;
         }

@@ -330,7 +330,7 @@ impl Deviation {
             InjectionTarget::Input { .. } => "when",
         };
         if let Some(node) = self.nodes().find(|node| !members.contains(*node)) {
-            let max_id = members.count() - 1;
+            let max_id = members.id_count() - 1;
             return error(
                 key(node),
                 format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones"),

@@ -114,6 +114,9 @@ impl TraceEvent<'_> {
             TraceEvent::PauseEnds(node) => (21, node.0, 0),
             TraceEvent::AnswerDropped(node, service, _) => (22, node.0, *service as u32),
             TraceEvent::RequestUnread(_, client, node) => (23, client.0, node.0),
+            TraceEvent::Sync { node, blocks } => (24, node.0, u32::from(*blocks)),
+            TraceEvent::Synced { node, blocks } => (25, node.0, u32::from(*blocks)),
+            TraceEvent::WritesLost(node) => (26, node.0, 0),
         };
         let mut state = time_hash.clone();
         state.write_u64(kind);

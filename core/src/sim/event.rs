@@ -64,6 +64,22 @@ pub enum TraceEvent<'a> {
     Timer(NodeId, &'a dyn fmt::Debug),
     /// A node emits an event.
     Event(NodeId, &'a dyn Payload),
+    /// A node requests a sync of its disk.
+    Sync {
+        /// The node.
+        node: NodeId,
+        /// Whether the node waits for this sync.
+        blocks: bool,
+    },
+    /// The oldest unfinished sync of a node finishes.
+    Synced {
+        /// The node.
+        node: NodeId,
+        /// Whether the node has waited for this sync.
+        blocks: bool,
+    },
+    /// The crash of a node at this instant has lost writes that were not synced.
+    WritesLost(NodeId),
 }
 
 /// Sender, receiver and send time of a message.

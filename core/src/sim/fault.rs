@@ -17,8 +17,10 @@ mod names;
 mod nemesis;
 mod partition;
 mod schedule;
+mod swarm;
 mod validation;
 
+pub use super::disk::DiskFault;
 pub use history::FaultHistory;
 pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
@@ -77,10 +79,21 @@ pub enum FaultKind {
     /// Stops the processes of nodes, as Maelstrom's `pause` does. When they resume, they receive the first 10 messages and requests that
     /// were sent to them in the meantime.
     Suspend(NodeSet),
+    /// Makes disks slow, or lets them fail. It affects only nodes that say when they sync.
+    Disk(DiskFault),
+    /// Holds back the messages from some nodes to others. When the fault ends, they arrive at once and in order.
+    Hold {
+        /// The senders. "rest" means all nodes that `to` does not name.
+        #[schemars(schema_with = "or_rest")]
+        from: NodeSet,
+        /// The receivers. "rest" means all nodes that `from` does not name.
+        #[schemars(schema_with = "or_rest")]
+        to: NodeSet,
+    },
 }
 
 /// A clock fault: clocks are ahead or behind by an offset, run too fast or too slowly, or both.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Skew {
     /// The nodes whose clocks are wrong.
@@ -94,7 +107,7 @@ pub struct Skew {
 }
 
 /// Slow nodes, for example on an overloaded machine. Their inputs wait, and each is handled by itself.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Busy {
     /// The slow nodes.
@@ -115,7 +128,7 @@ impl Fault {
         (self.at, end)
     }
 
-    /// Returns the fault with its nodes renumbered. All random choices must be made.
+    /// Returns the fault with its nodes renumbered. Its random choices must already be resolved.
     #[cfg(all(unix, feature = "cli"))]
     pub fn map_nodes(self, map: impl Fn(NodeId) -> NodeId) -> Fault {
         let map_set = |nodes: NodeSet| NodeSet::of(nodes.iter().map(&map));
@@ -149,6 +162,8 @@ impl Fault {
             FaultKind::Suspend(nodes) => FaultKind::Suspend(map_set(nodes)),
             FaultKind::Join(nodes) => FaultKind::Join(map_set(nodes)),
             FaultKind::Busy(busy) => FaultKind::Busy(Busy { nodes: map_set(busy.nodes), ..busy }),
+            FaultKind::Disk(disks) => FaultKind::Disk(DiskFault { nodes: map_set(disks.nodes), ..disks }),
+            FaultKind::Hold { from, to } => FaultKind::Hold { from: map_set(from), to: map_set(to) },
         };
         Fault { fault, ..self }
     }
@@ -166,7 +181,7 @@ impl Fault {
         self.hosts().filter(|_| stops && self.lasts == Some(Span::EVER))
     }
 
-    /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links and clocks.
+    /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links, clocks and disks.
     pub fn hosts(&self) -> Option<&NodeSet> {
         match &self.fault {
             FaultKind::Crash(nodes)
@@ -176,7 +191,12 @@ impl Fault {
             | FaultKind::Join(nodes)
             | FaultKind::Suspend(nodes) => Some(nodes),
             FaultKind::Busy(busy) => Some(&busy.nodes),
-            FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => None,
+            FaultKind::Partition(_)
+            | FaultKind::Cut { .. }
+            | FaultKind::Link(_)
+            | FaultKind::Skew(_)
+            | FaultKind::Disk(_)
+            | FaultKind::Hold { .. } => None,
         }
     }
 

@@ -3,6 +3,7 @@
 //! At one instant, all faults begin and end first. Then the nodes that no other fault affects start or resume.
 
 use super::digest::hash_of_fault;
+use super::disk::DataLoss;
 use super::fault::{
     Fault, FaultKind, FaultTransition, TransitionKind, end_pulses, insert_transition, next_pulse,
     schedule_transitions,
@@ -24,6 +25,10 @@ pub(super) struct FaultSchedule {
     pub(super) storm_end: Time,
     /// For each fault, the number of messages that were dropped because it cut their links.
     pub(super) cut_by: Vec<u64>,
+    /// Messages that wait for the end of a `hold`, as (fault, slot), in the order of their arrival.
+    pub(super) held: Vec<(usize, u32)>,
+    /// The faults that deviations have added. Their crashes lose all unsynced writes, so that `explore` tries the worst case.
+    pub(super) from_deviations: Vec<usize>,
     pub(super) wipes: Vec<(NodeId, Time)>,
     pub(super) crashes: Vec<(NodeId, Time)>,
     /// The subset of `crashes` that were kills.
@@ -31,6 +36,18 @@ pub(super) struct FaultSchedule {
 }
 
 impl FaultSchedule {
+    /// Keeps a message whose link is cut, if the fault is a `hold`. Returns whether it is.
+    pub(super) fn try_hold(&mut self, fault: usize, slot: u32) -> bool {
+        let is_hold = matches!(self.all[fault].fault, FaultKind::Hold { .. });
+        self.held.extend(is_hold.then_some((fault, slot)));
+        is_hold
+    }
+
+    /// Removes and returns the slots of the messages that these faults have held.
+    fn take_held(&mut self, faults: &[usize]) -> Vec<u32> {
+        self.held.extract_if(.., |(fault, _)| faults.contains(fault)).map(|(_, slot)| slot).collect()
+    }
+
     pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
         let transitions = schedule_transitions(&all, storm_end);
         FaultSchedule { cut_by: vec![0; all.len()], all, transitions, storm_end, ..FaultSchedule::default() }
@@ -57,8 +74,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 insert_transition(&mut self.faults.transitions, next);
             }
         }
-        for fault in ended_faults {
+        for &fault in &ended_faults {
             self.for_each_host(fault, &|sim, id, _| sim.start_or_resume(id));
+            if const { N::DURABILITY.needs_sync() } {
+                for id in self.disks.take_failed_nodes(fault) {
+                    self.hosts[id.index()].down_faults -= 1;
+                    self.start_or_resume(id);
+                }
+            }
+        }
+        for slot in self.faults.take_held(&ended_faults) {
+            self.release_held(slot);
         }
     }
 
@@ -70,13 +96,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let FaultKind::Link(change) = &fault.fault {
             self.network.begin_override(index, Override::new(change, &self.members));
         } else if let FaultKind::Skew(skew) = &fault.fault {
-            self.clocks.begin_skew(index, skew, self.members.count(), self.now);
+            self.clocks.begin_skew(index, skew, self.members.id_count(), self.now);
+        } else if let FaultKind::Disk(disks) = &fault.fault {
+            self.disks.begin_fault(index, disks);
         } else if let Some(cut) = fault.cut(&self.members) {
             self.network.begin_cut(index, cut);
         }
         self.for_each_host(index, &|sim, id, kind| match kind {
-            FaultKind::Crash(_) => sim.take_down(id, None),
-            FaultKind::Wipe(_) => sim.take_down(id, Some(EraseDisk)),
+            FaultKind::Crash(_) if sim.faults.from_deviations.contains(&index) => {
+                sim.take_down(id, DataLoss::AllUnsynced)
+            }
+            FaultKind::Crash(_) => sim.take_down(id, DataLoss::SomeUnsynced),
+            FaultKind::Wipe(_) => sim.take_down(id, DataLoss::WholeDisk),
             FaultKind::Pause(_) | FaultKind::Busy(_) => sim.pause_host(id),
             FaultKind::Join(_) => sim.hosts[id.index()].down_faults += 1,
             FaultKind::Kill(_) => sim.kill(id),
@@ -84,7 +115,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 sim.backlogs.suspend(id);
                 sim.pause_host(id);
             }
-            FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => {}
+            _ => unreachable!("other faults have no hosts"),
         });
     }
 
@@ -98,6 +129,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         self.network.end(index);
         self.clocks.end(index);
+        self.disks.end_fault(index);
         self.for_each_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
                 sim.hosts[id.index()].down_faults -= 1;
@@ -107,7 +139,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 sim.backlogs.resume(id);
                 sim.end_pause(id);
             }
-            FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) | FaultKind::Skew(_) => {}
+            _ => unreachable!("other faults have no hosts"),
         });
     }
 
@@ -118,7 +150,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    fn take_down(&mut self, id: NodeId, erase: Option<EraseDisk>) {
+    pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
+        let surviving =
+            if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let host = &mut self.hosts[id.index()];
         host.down_faults += 1;
         // A node whose restart waits for the end of a pause is still down. At the start of the run, faults begin before the nodes start.
@@ -127,7 +161,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let time = host.timestamp_after_inputs(self.now);
         let inbox = host.crash();
         self.counters.crashes += u64::from(goes_down);
-        if erase.is_some() {
+        if loss == DataLoss::WholeDisk {
             self.hosts[id.index()].wipe();
             self.counters.wipes += 1;
             self.faults.wipes.push((id, time));
@@ -135,6 +169,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         } else if goes_down {
             self.faults.crashes.push((id, time));
             self.record_rare(TraceEvent::Crash(id), &());
+        }
+        if let Some((state, loses_writes)) = surviving {
+            self.hosts[id.index()].state = NodeState::Down(state);
+            if loses_writes {
+                self.disks.counters.lossy_crashes += 1;
+                self.record_rare(TraceEvent::WritesLost(id), &());
+            }
         }
         for input in inbox {
             match input {
@@ -158,7 +199,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Kills the process of a node, and keeps the first messages and requests that are sent to it until it starts again.
     fn kill(&mut self, id: NodeId) {
         let old_len = self.faults.crashes.len();
-        self.take_down(id, None);
+        self.take_down(id, DataLoss::Nothing);
         self.faults.kills.extend(&self.faults.crashes[old_len..]);
         self.backlogs.open_queue(id);
     }
@@ -179,13 +220,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if host.pause_faults != 1 {
             return;
         }
+        if const { N::DURABILITY.needs_sync() } && host.waits_for_sync() {
+            return self.unblock(id);
+        }
         let is_down = matches!(host.state, NodeState::Down(_));
         let inbox = &mut host.cold_state_mut().inbox;
         let start = inbox.iter().position(|input| matches!(input, QueuedInput::Start));
         let timer = || inbox.iter().position(|input| matches!(input, QueuedInput::Timer { .. }));
         let next = if is_down { start } else { timer().or((!inbox.is_empty()).then_some(0)) };
-        let Some(next) = next else { return };
-        let input = inbox.remove(next);
+        let Some(input) = next.and_then(|next| inbox.remove(next)) else { return };
         host.pause_faults = 0;
         self.handle_queued(id, input);
         self.hosts[id.index()].pause_faults += 1;
@@ -221,7 +264,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     pub(super) fn start_or_defer(&mut self, id: NodeId) {
         if self.hosts[id.index()].pause_faults > 0 {
-            self.hosts[id.index()].cold_state_mut().inbox.push(QueuedInput::Start);
+            self.hosts[id.index()].cold_state_mut().inbox.push_back(QueuedInput::Start);
         } else {
             self.start(id);
         }
@@ -231,11 +274,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let inbox = std::mem::take(&mut self.hosts[id.index()].cold_state_mut().inbox);
         self.record_rare(TraceEvent::Resume(id), &());
         self.collector.rise(self.now, id);
+        if const { N::DURABILITY.needs_sync() } {
+            self.unblock(id);
+        }
         inbox.into_iter().for_each(|input| self.handle_queued(id, input));
     }
 
     /// Passes an input that has waited to its node.
-    fn handle_queued(&mut self, id: NodeId, input: QueuedInput<N>) {
+    pub(super) fn handle_queued(&mut self, id: NodeId, input: QueuedInput<N>) {
         match input {
             QueuedInput::Start => self.start(id),
             QueuedInput::Message { src, sent, message } => {
@@ -247,7 +293,3 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 }
-
-/// Marks a crash that also erases the disk.
-#[derive(Clone, Copy, Debug)]
-struct EraseDisk;

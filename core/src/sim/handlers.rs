@@ -1,5 +1,6 @@
 //! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the handler requested.
 
+use super::disk::Disk;
 use super::host::NodeState;
 use super::{Sim, TraceEvent};
 use crate::base::id::NodeId;
@@ -81,6 +82,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             unreachable!("only a node that is down is started")
         };
         let disk = std::mem::take(disk);
+        if const { N::DURABILITY.needs_sync() } {
+            host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
+        }
         let rng = RngScope { run: &self.node_keys, incarnation, source: Source::Start, earlier };
         let env = HandlerEnv {
             me: id,
@@ -98,9 +102,28 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects(id, outbox);
     }
 
-    /// Applies the effects of a handler. Meanwhile the outbox is not part of the simulator, so its messages need not be moved.
+    /// Continues a handler whose blocking sync has finished.
+    pub(super) fn apply_blocked_effects(&mut self, id: NodeId, effects: Box<Outbox<N>>) {
+        let may_repeat = self.hosts[id.index()].record_input_time(self.now);
+        self.network.begin_sends(self.now, may_repeat);
+        self.apply_effects(id, effects);
+    }
+
+    /// Applies the effects of a handler up to its first blocking sync.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
+        if const { N::DURABILITY.needs_sync() } {
+            let syncs = self.block_effects(id, &mut outbox);
+            self.drain_outbox(id, outbox);
+            syncs.into_iter().for_each(|sync| self.begin_sync(id, sync));
+        } else {
+            self.drain_outbox(id, outbox);
+        }
+    }
+
+    /// Applies all effects in the outbox. It is passed by value, so that its messages can be borrowed while the simulator changes.
+    #[inline(always)]
+    fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {
             match effect {

@@ -3,8 +3,10 @@
 //! A host knows no event queue and no network. Each setting of a timer has its own number, the generation. By this number, the host finds
 //! out whether a timer that fires is stale, because the node has set it again or cancelled it.
 
+use std::collections::VecDeque;
 use std::hash::Hash;
 
+use super::disk::Disk;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
@@ -72,7 +74,9 @@ pub(crate) struct Host<N: Node> {
 #[derive(Debug)]
 pub(crate) struct HostColdState<N: Node> {
     pub(crate) timers: HostTimers<N::Timer>,
-    pub(crate) inbox: Vec<QueuedInput<N>>,
+    pub(crate) inbox: VecDeque<QueuedInput<N>>,
+    /// `None` if the node is down, or never syncs.
+    pub(crate) disk: Option<Box<Disk<N>>>,
 }
 
 /// The state of a node: running, or only its disk.
@@ -101,9 +105,13 @@ impl<N: Node> Host<N> {
             NodeState::Up(node) => NodeState::Up(node.snapshot()?),
             NodeState::Down(disk) => NodeState::Down(disk.clone()),
         };
-        let cold_state = self
-            .cold_state()
-            .map(|cold| Box::new(HostColdState { timers: cold.timers.clone(), inbox: cold.inbox.clone() }));
+        let disk = match self.disk() {
+            Some(disk) if const { N::DURABILITY.needs_sync() } => Some(disk.snapshot()?),
+            _ => None,
+        };
+        let cold_state = self.cold_state().map(|cold| {
+            Box::new(HostColdState { timers: cold.timers.clone(), inbox: cold.inbox.clone(), disk })
+        });
         let Host { incarnation, last_input, down_faults, pause_faults, resumes, .. } = *self;
         Some(Host { state, incarnation, last_input, down_faults, pause_faults, resumes, cold_state })
     }
@@ -131,25 +139,34 @@ impl<N: Node> Host<N> {
 
     pub(crate) fn cold_state_mut(&mut self) -> &mut HostColdState<N> {
         self.cold_state.get_or_insert_with(|| {
-            Box::new(HostColdState { timers: HostTimers::default(), inbox: Vec::new() })
+            Box::new(HostColdState { timers: HostTimers::default(), inbox: VecDeque::new(), disk: None })
         })
     }
 
     /// Returns whether the node can receive inputs immediately.
     #[inline]
     pub(crate) fn is_ready(&self) -> bool {
-        self.pause_faults == 0 && matches!(self.state, NodeState::Up(_))
+        self.pause_faults == 0 && !self.waits_for_sync() && matches!(self.state, NodeState::Up(_))
     }
 
-    /// Returns whether the host is paused but not down. Such a host keeps its inputs until it resumes.
-    pub(crate) fn is_paused_and_up(&self) -> bool {
-        self.pause_faults > 0 && self.down_faults == 0
+    fn disk(&self) -> Option<&Disk<N>> {
+        self.cold_state()?.disk.as_deref()
+    }
+
+    #[inline(always)]
+    pub(crate) fn waits_for_sync(&self) -> bool {
+        if const { N::DURABILITY.needs_sync() } { self.disk().is_some_and(Disk::blocks_node) } else { false }
+    }
+
+    /// Returns whether inputs go to the inbox: the node is paused or waits for a sync, but is not down.
+    pub(crate) fn queues_inputs(&self) -> bool {
+        (self.pause_faults > 0 || self.waits_for_sync()) && self.down_faults == 0
     }
 
     /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
-    pub(crate) fn crash(&mut self) -> Vec<QueuedInput<N>> {
+    pub(crate) fn crash(&mut self) -> VecDeque<QueuedInput<N>> {
         if let NodeState::Up(node) = &self.state {
-            self.state = NodeState::Down(node.durable().clone());
+            self.state = NodeState::Down(node.to_durable());
             self.incarnation += 1;
         }
         self.cold_state.take().map(|cold| cold.inbox).unwrap_or_default()

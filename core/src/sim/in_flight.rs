@@ -31,7 +31,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         };
         self.backlogs.queues().for_each(|(node, queue)| add_queued(node, queue));
-        inboxes.for_each(|(node, cold)| add_queued(node, &cold.inbox));
+        for (node, cold) in inboxes {
+            let (front, back) = cold.inbox.as_slices();
+            add_queued(node, front);
+            add_queued(node, back);
+        }
         messages
     }
 

@@ -199,7 +199,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.check_last_input();
         let host = &self.hosts[node.index()];
         let Some(injector) = &mut self.fault_injector else { return };
-        if matches!(host.state, NodeState::Down(_)) || host.is_paused_and_up() {
+        if matches!(host.state, NodeState::Down(_)) || host.queues_inputs() {
             return;
         }
         match injector.inject_or_record(self.now, InjectionTarget::Input { node, input }, Some(self.now)) {
@@ -241,6 +241,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.faults.cut_by.push(0);
             self.faults.all.len() - 1
         };
+        self.faults.from_deviations.push(fault);
         fault::insert_transition(
             &mut self.faults.transitions,
             FaultTransition { at: end, side: fault::TransitionKind::End, fault },
@@ -276,7 +277,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of the state that a node keeps through a crash.
     fn disk_hash(&self, node: NodeId) -> u64 {
         match &self.hosts[node.index()].state {
-            NodeState::Up(node) => hash_of(node.durable()),
+            NodeState::Up(node) => hash_of(&node.to_durable()),
             NodeState::Down(disk) => hash_of(disk),
         }
     }

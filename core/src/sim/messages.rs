@@ -187,8 +187,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if let DeliveryItem::Message(slot) = item {
                 let src = self.in_flight.get(slot).0.src;
                 if let Some(fault) = self.network.cut(src, node) {
-                    let (envelope, message) = self.in_flight.remove(slot);
-                    self.drop_message(envelope, Cause::Cut(fault), &message);
+                    self.hold_or_drop(slot, fault);
                     continue;
                 }
             }
@@ -238,11 +237,25 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.deliverers.is_some() {
             return self.leave_stdout_pipe(slot, dst);
         }
-        let (envelope, message) = self.in_flight.remove(slot);
-        match self.network.cut(envelope.src, envelope.dst) {
-            Some(fault) => self.drop_message(envelope, Cause::Cut(fault), &message),
-            None => self.handle_arrival(envelope, message),
+        if let Some(fault) = self.network.cut(self.in_flight.get(slot).0.src, dst) {
+            return self.hold_or_drop(slot, fault);
         }
+        let (envelope, message) = self.in_flight.remove(slot);
+        self.handle_arrival(envelope, message);
+    }
+
+    /// Handles a message that is due on a link which a fault has cut.
+    #[inline(never)]
+    fn hold_or_drop(&mut self, slot: u32, fault: usize) {
+        if !self.faults.try_hold(fault, slot) {
+            let (envelope, message) = self.in_flight.remove(slot);
+            self.drop_message(envelope, Cause::Cut(fault), &message);
+        }
+    }
+
+    /// Delivers a message at the end of a `hold`, unless another fault stops it.
+    pub(super) fn release_held(&mut self, slot: u32) {
+        self.deliver_slow_path(slot, self.in_flight.get(slot).0.dst);
     }
 
     pub(super) fn handle_arrival(&mut self, envelope: Envelope, message: N::Message) {
@@ -251,11 +264,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_input_fault(dst, InputSource::Peer(src));
         }
         let host = &mut self.hosts[dst.index()];
-        if host.is_paused_and_up() {
+        if host.queues_inputs() {
             if !self.backlogs.try_admit(dst) {
                 return self.drop_message(envelope, Cause::Unread, &message);
             }
-            host.cold_state_mut().inbox.push(QueuedInput::Message { src, sent, message });
+            host.cold_state_mut().inbox.push_back(QueuedInput::Message { src, sent, message });
             self.counters.held += 1;
             return;
         }

@@ -31,6 +31,7 @@ mod counters;
 pub mod deliverer;
 pub mod deviations;
 mod digest;
+mod disk;
 mod event;
 pub mod fault;
 mod faults;
@@ -61,6 +62,7 @@ mod when_busy;
 
 pub use counters::Counters;
 pub use digest::Digest;
+pub use disk::{DiskConfig, DiskCounters};
 pub use event::{Cause, Envelope, TraceEvent};
 pub use injection::InjectionPoint;
 pub use observer::{MultiObserver, Observer};
@@ -77,6 +79,7 @@ use client::{ClientResponse, Clients};
 use clock::Clocks;
 use deliverer::Deliverers;
 use digest::RunningDigest;
+use disk::Disks;
 use faults::FaultSchedule;
 use host::{Host, QueuedInput};
 use injection::FaultInjector;
@@ -110,6 +113,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     node_keys: DomainKeys,
     inputs: OccurrenceCounter,
     clocks: Clocks,
+    disks: Disks,
     alarms: Slab<Alarm<N::Timer>>,
     timer_generation: u64,
     /// `None` while a handler runs and while its effects are applied.
@@ -167,7 +171,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// # Panics
     /// If an operation or a fault refers to a node outside the cluster, or if a fault still has parts to be drawn from the seed.
     pub fn new(setup: Setup<N>, collector: W) -> Sim<'a, N, W> {
-        let count = setup.members.count();
+        let count = setup.members.id_count();
         let is_closed_loop = setup.profile == Profile::Maelstrom && setup.when_busy != WhenBusy::StandIn;
         assert!(
             setup.operations.iter().all(|operation| operation.node.0 < count),
@@ -186,6 +190,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             inputs: OccurrenceCounter::default(),
             network,
             clocks: Clocks::default(),
+            disks: Disks::new(setup.seed, setup.reseed, setup.disk),
             deliverers: Deliverers::for_profile(setup.profile, count),
             pipes: Pipes::new(setup.profile, &setup.members, setup.seed, setup.reseed),
             queue: Queue::new(),
@@ -288,7 +293,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             }
         }
         self.apply_fault_transitions(Time::ZERO);
-        for id in (0..self.members.count()).map(NodeId) {
+        for id in (0..self.members.id_count()).map(NodeId) {
             if self.members.contains(id) && self.hosts[id.index()].down_faults == 0 {
                 self.start_or_defer(id);
             }
@@ -351,6 +356,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             ScheduledEvent::FinishDelivery(node) => self.finish_delivery(node),
             ScheduledEvent::ReachLink(uplink) => self.reach_link(uplink),
             ScheduledEvent::WaveEnd => self.end_wave(),
+            ScheduledEvent::FinishSync(node) => {
+                if const { N::DURABILITY.needs_sync() } {
+                    self.finish_sync(node);
+                }
+            }
             ScheduledEvent::Alarm(slot) => {
                 let Alarm { host, timer, generation } = self.alarms.remove(slot);
                 self.fire_timer(host, timer, generation);

@@ -66,7 +66,7 @@ impl Profile {
 }
 
 /// Changed properties of some links.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LinkOverride {
     /// Two groups of nodes. The change applies to the links between them, in both directions. Write either this or `from` and `to`.

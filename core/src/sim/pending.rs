@@ -44,7 +44,8 @@ impl PackedEvent {
             6 => ScheduledEvent::ServiceResponse(self.data),
             7 => ScheduledEvent::FinishDelivery(NodeId(self.data)),
             8 => ScheduledEvent::ReachLink(self.data),
-            _ => ScheduledEvent::WaveEnd,
+            9 => ScheduledEvent::WaveEnd,
+            _ => ScheduledEvent::FinishSync(NodeId(self.data)),
         }
     }
 }
@@ -62,6 +63,7 @@ impl From<ScheduledEvent> for PackedEvent {
             ScheduledEvent::FinishDelivery(node) => (7, node.0),
             ScheduledEvent::ReachLink(uplink) => (8, uplink),
             ScheduledEvent::WaveEnd => (9, 0),
+            ScheduledEvent::FinishSync(node) => (10, node.0),
         };
         PackedEvent { tag: MAX_MESSAGE_SLOTS + kind, data }
     }
@@ -85,6 +87,8 @@ pub(super) enum ScheduledEvent {
     ReachLink(u32),
     /// The end of a wave: all events of this instant that were queued before it have been processed. See [`livelock`](super::livelock).
     WaveEnd,
+    /// The next sync of this node finishes.
+    FinishSync(NodeId),
 }
 
 #[derive(Clone, Debug)]

@@ -44,7 +44,7 @@ impl Pipes {
     pub(super) fn new(profile: Profile, members: &Members, seed: u64, reseed: Option<Reseed>) -> Pipes {
         let nodes = match profile {
             Profile::Ideal => 0,
-            Profile::Maelstrom => members.count() as usize,
+            Profile::Maelstrom => members.id_count() as usize,
         };
         let keys = DomainKeys::new(seed, reseed, "pipes");
         Pipes { keys, nodes: vec![Pipe::default(); nodes], deadlines: Vec::new() }

@@ -43,6 +43,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Err(
                 event @ (ScheduledEvent::FinishDelivery(_)
                 | ScheduledEvent::ReachLink(_)
+                | ScheduledEvent::FinishSync(_)
                 | ScheduledEvent::ServiceRequest(_)
                 | ScheduledEvent::ServiceResponse(_)),
             ) => {

@@ -3,7 +3,7 @@
 use super::client::Clients;
 use super::digest::{fold_digest, hash_of_counters, hash_of_schedule};
 use super::host::NodeState;
-use super::{Counters, Digest, Sim};
+use super::{Counters, Digest, DiskCounters, Sim};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::wire::NotSerializable;
@@ -44,6 +44,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub fn counters(&self) -> Counters {
         let Clients { late, stand_ins, .. } = self.clients;
         Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters }
+    }
+
+    /// Returns the counters of the disks so far.
+    pub fn disk_counters(&self) -> DiskCounters {
+        self.disks.counters
     }
 
     /// Returns the requests of clients with their outcomes so far, in the order in which they were sent.

@@ -113,7 +113,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn check_message(&mut self, message: &N::Message) {
-        if self.serialization_check.message(message, self.counters.sent, self.members.count())
+        if self.serialization_check.message(message, self.counters.sent, self.members.id_count())
             == IsSerializable::No
         {
             self.bounds.max_events = 0;

@@ -141,8 +141,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if host.incarnation != incarnation {
             return self.drop_service_response(slot);
         }
-        if host.is_paused_and_up() {
-            host.cold_state_mut().inbox.push(QueuedInput::ServiceResponse(slot));
+        if host.queues_inputs() {
+            host.cold_state_mut().inbox.push_back(QueuedInput::ServiceResponse(slot));
             self.counters.held += 1;
             return;
         }

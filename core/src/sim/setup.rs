@@ -9,10 +9,10 @@ use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::topology::{Adjacency, Topology};
 use crate::node::{Node, RequestOf, ResponseOf};
-use crate::sim::WhenBusy;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::sim::network::{NetworkConfig, Profile};
+use crate::sim::{DiskConfig, WhenBusy};
 use crate::workload::{Memories, Operation};
 
 /// Complete input of a run: the same setup gives the same trace.
@@ -32,6 +32,8 @@ pub struct Setup<N: Node> {
     pub neighbours: Option<Arc<Adjacency>>,
     /// Latency, loss and duplication of messages.
     pub network: NetworkConfig,
+    /// How long syncs take.
+    pub disk: DiskConfig,
     /// Model of message delivery.
     pub profile: Profile,
     /// Faults, with nothing left to be drawn ([`Fault::drawn`]).
@@ -85,6 +87,7 @@ impl<N: Node> Setup<N> {
             topology: Topology::Total,
             neighbours: None,
             network: NetworkConfig::default(),
+            disk: DiskConfig::default(),
             profile: Profile::Ideal,
             faults: Vec::new(),
             deviations: Vec::new(),
@@ -109,7 +112,7 @@ impl<N: Node> Setup<N> {
     pub fn among(self, nodes: &[NodeId]) -> Setup<N> {
         assert_eq!(
             nodes.len() as u32,
-            self.members.count(),
+            self.members.id_count(),
             "the number of node names must equal the number of nodes in the run"
         );
         let rename = |node: NodeId| nodes[node.index()];

@@ -35,6 +35,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             inputs: copy(&self.inputs),
             network: copy(&self.network),
             clocks: copy(&self.clocks),
+            disks: copy(&self.disks),
             deliverers: copy(&self.deliverers),
             pipes: copy(&self.pipes),
             queue: copy(&self.queue),
@@ -79,6 +80,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.node_keys.reseed(reseed, "node");
         self.network.reseed(reseed);
         self.pipes.reseed(reseed);
+        self.disks.reseed(reseed);
         self.service_queue.reseed(reseed);
     }
 }

@@ -27,9 +27,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_input_fault(id, InputSource::Timer);
         }
         let host = &mut self.hosts[id.index()];
-        if host.is_paused_and_up() {
+        if host.queues_inputs() {
             if host.cold_state_mut().timers.is_pending(timer, generation) {
-                host.cold_state_mut().inbox.push(QueuedInput::Timer { timer, generation });
+                host.cold_state_mut().inbox.push_back(QueuedInput::Timer { timer, generation });
                 self.counters.held += 1;
             }
         } else if host.cold_state_mut().timers.fire(timer, generation) {

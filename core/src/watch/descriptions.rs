@@ -109,7 +109,7 @@ pub fn fault(index: usize, fault: &Fault) -> String {
         }
         FaultKind::Partition(Partition::Ring { ring }) => format!("ring {ring}"),
         FaultKind::Partition(Partition::Drawn(_)) => "drawn".to_owned(),
-        FaultKind::Cut { from, to } => format!("{from} to {to}"),
+        FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => format!("{from} to {to}"),
         FaultKind::Link(change) => {
             let json = serde_json::to_string(change).expect("a change of links can be written as JSON");
             let text = compact_json(&json).replace('"', "");
@@ -121,6 +121,12 @@ pub fn fault(index: usize, fault: &Fault) -> String {
         | FaultKind::Kill(nodes)
         | FaultKind::Join(nodes)
         | FaultKind::Suspend(nodes) => nodes.to_string(),
+        FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
+        FaultKind::Disk(disks) => format!(
+            "{}, a sync takes about {}",
+            disks.nodes,
+            disks.sync.map(|time| time.typical()).unwrap_or_default()
+        ),
         FaultKind::Busy(Busy { nodes, every }) => format!("{nodes}, an input every {every}"),
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
             let rate = serde_json::to_string(rate).expect("a rate can be written as JSON");

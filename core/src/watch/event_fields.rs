@@ -64,6 +64,9 @@ impl<'a> EventFields<'a> {
             TraceEvent::AnswerDropped(node, service, body) => {
                 between(DROP_ANSWER, Service(service), Node(node)).body(body).dropped(Cause::Down)
             }
+            TraceEvent::Sync { node, .. } => local("sync", node),
+            TraceEvent::Synced { node, .. } => local("synced", node),
+            TraceEvent::WritesLost(node) => local("writes_lost", node),
             TraceEvent::Timer(node, _) => local("timer", node),
             TraceEvent::Event(node, body) => local("event", node).body(body),
         }

@@ -67,12 +67,13 @@ struct ValueAtNode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DiskAfterCrash {
     Kept,
+    UnsyncedLost,
     Lost,
 }
 
 impl<'a> LostValueTraces<'a> {
     pub fn new(values: &'a [Value], members: &'a Members, end: Time) -> LostValueTraces<'a> {
-        let nodes = vec![ValueAtNode::default(); members.count() as usize];
+        let nodes = vec![ValueAtNode::default(); members.id_count() as usize];
         let history = |value| ValueHistory {
             value,
             members,
@@ -125,7 +126,7 @@ impl ValueHistory<'_> {
         let state = &mut self.nodes[node.index()];
         if state.holds {
             state.last_crash = Some((time, disk));
-            state.holds = disk == DiskAfterCrash::Kept;
+            state.holds = disk != DiskAfterCrash::Lost;
         }
     }
 
@@ -204,6 +205,10 @@ impl ValueAtNode {
                 let time = seconds(time);
                 format!("{verb}, crashed at {time}, and has not shown it since: was it written to disk?")
             }
+            (Some((time, DiskAfterCrash::UnsyncedLost)), ..) => {
+                let time = seconds(time);
+                format!("{verb}, lost unsynced writes in a crash at {time}, and has not shown it since")
+            }
             (Some((time, DiskAfterCrash::Lost)), ..) => {
                 format!("{verb}, lost its disk at {}, and has not shown it since", seconds(time))
             }
@@ -272,6 +277,7 @@ impl Observer for ValueHistory<'_> {
                 self.may_be_hidden = true;
             }
             TraceEvent::Crash(node) => self.record_crash(*node, time, DiskAfterCrash::Kept),
+            TraceEvent::WritesLost(node) => self.record_crash(*node, time, DiskAfterCrash::UnsyncedLost),
             TraceEvent::Wipe(node) => self.record_crash(*node, time, DiskAfterCrash::Lost),
             _ => {}
         }

@@ -159,6 +159,12 @@ pub enum Lifecycle {
     Resumes,
     /// A service response is dropped because the node is down.
     MissesAnswer,
+    /// The node begins a blocking sync.
+    WaitsForSync,
+    /// The blocking sync of the node has finished.
+    HasSynced,
+    /// The crash of the node has lost unsynced writes.
+    LosesWrites,
 }
 
 /// A client operation.

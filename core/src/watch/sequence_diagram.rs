@@ -41,6 +41,8 @@ pub struct SequenceDiagram<'a> {
     /// Nodes that were up at the beginning of the run.
     initially_up: Vec<NodeId>,
     lines: Vec<DiagramLine>,
+    /// Number of lines before the gap, if the middle of the diagram must be omitted.
+    head_lines: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -64,6 +66,8 @@ enum Relevance {
     Request,
     /// A dropped message without a followed value.
     Drop,
+    /// The beginning or the end of a sync.
+    Sync,
     /// A delivered message without a followed value.
     Message,
     /// A TCP control packet, such as an acknowledgement. Never shown.
@@ -124,7 +128,20 @@ impl<'a> SequenceDiagram<'a> {
     pub fn new(values: &'a [Value]) -> SequenceDiagram<'a> {
         let (operations, initially_up) = (BTreeMap::new(), Vec::new());
         let (holders, unanswered, down) = (BTreeSet::new(), BTreeMap::new(), BTreeSet::new());
-        SequenceDiagram { values, operations, holders, unanswered, down, initially_up, lines: Vec::new() }
+        let (lines, head_lines) = (Vec::new(), MAX_DIAGRAM_LINES / 2);
+        SequenceDiagram { values, operations, holders, unanswered, down, initially_up, lines, head_lines }
+    }
+
+    /// Keeps the last distinct messages in a long diagram. Call it for a run that stopped at its failure, because these messages led to it.
+    pub fn keep_last_messages(&mut self) {
+        let mut kept: Vec<&LineKind> = Vec::new();
+        for DiagramLine { rank, kind, .. } in self.lines.iter_mut().rev() {
+            if *rank == Relevance::Message && kept.len() < MAX_DIAGRAM_LINES / 2 && !kept.contains(&&*kind) {
+                *rank = Relevance::Key;
+                kept.push(kind);
+            }
+        }
+        self.head_lines = MAX_DIAGRAM_LINES / 8;
     }
 
     /// Renders the diagram, omitting the least relevant kinds of events until it fits the line limit.
@@ -132,6 +149,7 @@ impl<'a> SequenceDiagram<'a> {
         let max_unfiltered = if self.values.is_empty() { MAX_DIAGRAM_LINES } else { MAX_UNFILTERED_LINES };
         let choices = [
             (Relevance::Message, max_unfiltered),
+            (Relevance::Sync, MAX_DIAGRAM_LINES),
             (Relevance::Drop, MAX_DIAGRAM_LINES),
             (Relevance::Request, MAX_DIAGRAM_LINES),
             (Relevance::Reply, MAX_DIAGRAM_LINES),
@@ -142,7 +160,7 @@ impl<'a> SequenceDiagram<'a> {
         let cutoff = choices.into_iter().find(fits).map_or(Relevance::Key, |(cutoff, _)| cutoff);
         let mut rows = fold_repeats(&self.lines, cutoff);
         if rows.len() > MAX_DIAGRAM_LINES {
-            let (first, last) = (MAX_DIAGRAM_LINES / 2, rows.len() - MAX_DIAGRAM_LINES / 2 + 1);
+            let (first, last) = (self.head_lines, rows.len() - (MAX_DIAGRAM_LINES - self.head_lines) + 1);
             let gap = last - first;
             rows.splice(first..last, [DiagramRow::Gap(gap)]);
         }
@@ -160,6 +178,7 @@ impl<'a> SequenceDiagram<'a> {
         let counts = [
             (count(Relevance::Message), "messages delivered"),
             (count(Relevance::Bookkeeping), "acknowledgements of TCP"),
+            (count(Relevance::Sync), "beginnings and ends of syncs"),
             (count(Relevance::Drop), "messages dropped"),
             (count(Relevance::Request), "requests and answers"),
             (count(Relevance::Reply), "replies"),
@@ -392,6 +411,15 @@ impl Observer for SequenceDiagram<'_> {
             TraceEvent::Event(node, event) if !is_about_values(*event) => {
                 let rank = if self.values_in(*event).is_some() { Relevance::Key } else { Relevance::Request };
                 self.add(at, rank, LineKind::Client(*node, format!("{node}: {}", brief(*event, MAX_CHARS))));
+            }
+            TraceEvent::Sync { node, .. } => {
+                self.add(at, Relevance::Sync, LineKind::Client(*node, format!("{node} begins a sync")))
+            }
+            TraceEvent::Synced { node, .. } => {
+                self.add(at, Relevance::Sync, LineKind::Client(*node, format!("{node} has synced")))
+            }
+            TraceEvent::WritesLost(node) => {
+                self.set_state(at, *node, LaneState::Down, "loses unsynced writes")
             }
             TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
         }

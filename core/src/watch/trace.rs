@@ -289,6 +289,11 @@ impl<W: Write> Observer for Tracer<W> {
                 }
                 self.push_cached_body(CacheKind::Message, *message);
             }
+            TraceEvent::Sync { node, blocks } | TraceEvent::Synced { node, blocks } => {
+                self.begin_node_line(now, super::event_fields::EventFields::of(event).kind, *node);
+                self.push_json_field("blocks", blocks);
+            }
+            TraceEvent::WritesLost(node) => self.begin_node_line(now, "writes_lost", *node),
             TraceEvent::Timer(node, timer) => {
                 self.begin_node_line(now, "timer", *node);
                 self.push_json_field("timer", &format!("{timer:?}"));

@@ -97,6 +97,7 @@ fn detail(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String {
         TraceEvent::Drop(envelope, cause, message) => {
             format!("{}: {body} (sent {})", describe_drop_of(message, cause), format_time(envelope.sent))
         }
+        TraceEvent::Sync { blocks: false, .. } => "in the background".to_owned(),
         TraceEvent::Timer(_, timer) => printable(&format!("{timer:?}")),
         _ => match fields.dropped {
             Some(cause) if fields.body.is_some() => format!("{}: {body}", describe_drop(cause)),

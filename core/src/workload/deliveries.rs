@@ -127,7 +127,7 @@ impl EventCollector<Event> for PropagationLog {
     }
 
     fn divide(&mut self, regions: &[(String, NodeSet)]) {
-        self.regions = Some(Box::new(RegionLog::new(self.members.count(), regions)));
+        self.regions = Some(Box::new(RegionLog::new(self.members.id_count(), regions)));
     }
 
     fn rise(&mut self, time: Time, node: NodeId) {
@@ -190,7 +190,7 @@ impl PropagationLog {
                 first_arrival: time,
                 second_arrival: None,
                 holders: 0,
-                more_holders: vec![0; (self.members.count().div_ceil(64) as usize).saturating_sub(1)],
+                more_holders: vec![0; (self.members.id_count().div_ceil(64) as usize).saturating_sub(1)],
                 arrivals: Arrivals::from(time),
                 reached_at: [None; SHARES.len()],
                 shares_reached: 0,

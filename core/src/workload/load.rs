@@ -108,7 +108,7 @@ impl Load {
             }
             let client = self.workers.client(turn, clients, &mut client_stream);
             let (request, effect) = draw_request(&mut stream);
-            let node = NodeId(client.0 % members.count());
+            let node = NodeId(client.0 % members.id_count());
             operations.push(Operation { at, client, node, request, effect, phase: Phase::Storm });
             turn += 1;
         }

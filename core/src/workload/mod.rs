@@ -27,22 +27,17 @@ pub use crate::base::figure::{Figure, Metric, Times};
 pub use history::{Entry, EntryOf, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason};
 
 pub mod broadcast;
-#[doc(hidden)]
 pub mod counter;
 mod default_value;
 #[doc(hidden)]
 pub mod deliveries;
-#[doc(hidden)]
 pub mod echo;
 mod event_lists;
 mod fault_class;
 pub mod fault_period;
-#[doc(hidden)]
 pub mod g_set;
 mod history;
-#[doc(hidden)]
 pub mod kafka;
-#[doc(hidden)]
 pub mod lin_kv;
 #[doc(hidden)]
 pub mod load;
@@ -55,9 +50,7 @@ pub mod set_full;
 mod set_judge;
 #[doc(hidden)]
 pub mod time_to_all;
-#[doc(hidden)]
 pub mod txn;
-#[doc(hidden)]
 pub mod unique_ids;
 
 #[doc(hidden)]

@@ -109,6 +109,9 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
     let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
     let mut diagram = SequenceDiagram::new(&values);
     protocol.run(&scenario, None, Some(&mut diagram));
+    if summary.stopped_at_failure() {
+        diagram.keep_last_messages();
+    }
     let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
         let path = path.display().to_string();
         let replay = run_command(protocol, &scenario, &shell_word(&path));

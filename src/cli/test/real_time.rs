@@ -60,6 +60,10 @@ pub(super) fn test(
     if has_skew {
         return Err(Failure::usage("the clocks of real processes cannot be skewed; remove the fault `skew`"));
     }
+    if scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. })) {
+        return Err(Failure::usage("messages can be held only in virtual time; add --virtual"));
+    }
+    scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
     // A program has no settings in the scenario, so any key below `protocol` is an error.
     document.get::<()>(&format!("protocol.{}", named.name)).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
@@ -109,7 +113,7 @@ impl RealTimeTest<'_> {
             .loaded
             .scenario
             .measures_bytes()
-            .then(|| Traffic::new(setup.members.count(), setup.network.regions.clone(), None));
+            .then(|| Traffic::new(setup.members.id_count(), setup.network.regions.clone(), None));
         let mut observers = tracing::observers(tracer, &mut recorder);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let result = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())

@@ -117,7 +117,8 @@ function aboutNode(run, node) {
   const { messages, operations, lives, events } = run, received = run.receivedBy(node);
   const arrived = received.filter((message) => messages.fate[message] === ARRIVED).length;
   const indices = (list) => Array.from(list.node.keys()).filter((index) => list.node[index] === node);
-  const changes = ["starts", "crashes", "crashes and loses its disk", "is paused", "resumes", "misses the answer of a service"];
+  const changes = ["starts", "crashes", "crashes and loses its disk", "is paused", "resumes", "misses the answer of a service",
+    "begins a sync", "has synced", "loses unsynced writes"];
   const timeLink = (at) => link(seconds(run, at), { at });
   return [
     element("h2", {}, `Node n${node}`),
@@ -131,7 +132,8 @@ function aboutNode(run, node) {
 
 // Says what is wrong with a node at the time of the state.
 function statusText(run, node, state) {
-  const troubles = state.troubles(node), status = troubles[DOWN] ? "is down" : troubles[PAUSED] ? "is paused" : "runs";
+  const troubles = state.troubles(node);
+  const status = troubles[DOWN] ? "is down" : troubles[PAUSED] ? "is paused" : troubles[SYNCING] ? "waits for its disk" : "runs";
   const lacks = run.shows === "values" ? `, and lacks ${counted(state.missing(node), "old value")}` : "";
   const doubts = run.shows === "members" ? `; ${troubles[REMOVED]} others have removed it, and ${troubles[SUSPECTED]} suspect it` : "";
   return `It ${status} at ${seconds(run, state.at)}${lacks}${doubts}.`;

@@ -1,6 +1,6 @@
 // What each node knows, and what is wrong with it, at any time.
 
-const [STALE, DOWN, PAUSED, SUSPECTED, REMOVED] = [0, 1, 2, 3, 4];
+const [STALE, DOWN, PAUSED, SUSPECTED, REMOVED, SYNCING] = [0, 1, 2, 3, 4, 5];
 
 // Returns all times at which a node gains or loses a value, in order.
 function changesOf({ news, lives, nodes, labels, end }) {
@@ -67,7 +67,7 @@ class State {
 
   // Returns what is wrong with a node: for each kind of period, how many other nodes think so.
   troubles(node) {
-    const { periods, periodsOf } = this.run, troubles = [0, 0, 0, 0, 0];
+    const { periods, periodsOf } = this.run, troubles = [0, 0, 0, 0, 0, 0];
     for (const index of periodsOf(node)) {
       if (periods.at[index] > this.at) break;
       if (this.at < periods.until[index]) troubles[periods.kind[index]] = periods.count[index];

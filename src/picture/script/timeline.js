@@ -123,12 +123,12 @@ function paintRows(canvas, run, view) {
 
 // Draws when something was wrong with a node. While others doubt it, a thin bar below shows whether it was really down.
 function paintPeriods({ canvas, run, view, axis, y, pitch, perRow }) {
-  const { at, until, node, kind, count } = run.periods, looks = [["lost", 0.4], ["down", 0.7], ["down", 0.4], ["lost", 0.5], ["cut", 0.9]];
+  const { at, until, node, kind, count } = run.periods, looks = [["lost", 0.4], ["down", 0.7], ["down", 0.4], ["lost", 0.5], ["cut", 0.9], ["down", 0.4]];
   for (let index = 0; index < at.length; index++) {
     if (until[index] < view.from || at[index] > view.until) continue;
     const [colour, strength] = looks[kind[index]], isThin = run.shows === "members" && kind[index] <= PAUSED;
     const left = axis.x(Math.max(at[index], view.from));
-    const alpha = strength * (kind[index] < SUSPECTED ? 1 : 0.3 + 0.7 * count[index] / run.present.length) / perRow ** 0.8;
+    const alpha = strength * (kind[index] < SUSPECTED || kind[index] === SYNCING ? 1 : 0.3 + 0.7 * count[index] / run.present.length) / perRow ** 0.8;
     const size = Math.max(pitch - 1, 1) * (isThin ? 0.3 : 1), length = Math.max(axis.x(Math.min(until[index], view.until)) - left, 1);
     canvas.box(left, y(node[index]) + pitch / 2 - 0.5 - size, length, size, colours[colour], alpha);
   }

@@ -36,6 +36,7 @@ impl Protocol for ExternalProtocol {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
+        scenario.reject_disks(document)?;
         let to_error =
             |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).standing("--virtual");
         self.pool.mode(&scenario.members()).map_err(to_error)?;

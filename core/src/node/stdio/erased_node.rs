@@ -171,7 +171,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
     fn on_message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError> {
         let message = decode::<N::Message>(tag, body)?;
         // A message that contains an unknown node id is malformed.
-        if let Some(node) = max_node_id(&message).filter(|node| node.0 >= self.members.count()) {
+        if let Some(node) = max_node_id(&message).filter(|node| node.0 >= self.members.id_count()) {
             return Err(DecodeError::Malformed(format!("there is no node number {}", node.0)));
         }
         self.dispatch_input(Input::Message(from, message), Source::Peer(from), now);

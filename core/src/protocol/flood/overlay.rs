@@ -30,7 +30,7 @@ pub(super) fn overlay_peers(overlay: Overlay, me: NodeId, members: &Members) -> 
     let mut peers = match overlay {
         Overlay::Given => Vec::new(),
         Overlay::Star => hub(members).into_iter().collect(),
-        Overlay::Tree(branches) => topology::tree(me, members.count(), branches.get()),
+        Overlay::Tree(branches) => topology::tree(me, members.id_count(), branches.get()),
     };
     peers.retain(|node| *node != me && members.contains(*node));
     peers

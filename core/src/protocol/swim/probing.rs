@@ -28,7 +28,7 @@ pub(super) struct ProbeRound {
 
 impl ProbeRound {
     pub(super) fn new(ctx: &mut Context<'_, Swim>) -> ProbeRound {
-        let nodes = ctx.nodes().count();
+        let nodes = ctx.nodes().id_count();
         let index = ctx.rng().below(nodes.into()) as u32;
         // The walk visits every node if its step and the number of nodes are coprime.
         let step = loop {

@@ -4,7 +4,8 @@ use std::cell::Cell;
 use std::fmt;
 use std::marker::PhantomData;
 
-use super::Cluster;
+use super::journal::Journal;
+use super::{Cluster, Simulation, or_panic};
 use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
@@ -20,8 +21,9 @@ use crate::workload::{Phase, Workload};
 /// Settings of a [`Cluster`] before it starts. They have the names and defaults of scenario files.
 #[must_use = "the cluster starts with `start`"]
 pub struct Builder<N> {
-    pub(super) scenario: Scenario,
-    pub(super) node: PhantomData<fn() -> N>,
+    scenario: Scenario,
+    checks_determinism: bool,
+    node: PhantomData<fn() -> N>,
 }
 
 impl<N> fmt::Debug for Builder<N> {
@@ -31,6 +33,22 @@ impl<N> fmt::Debug for Builder<N> {
 }
 
 impl<N: Node<Workload: Workload>> Builder<N> {
+    pub(super) fn new(scenario: Scenario) -> Self {
+        Builder { scenario, checks_determinism: true, node: PhantomData }
+    }
+
+    /// Turns off the second run that checks whether the nodes are deterministic.
+    pub fn once(mut self) -> Self {
+        self.checks_determinism = false;
+        self
+    }
+
+    /// Sets how long a [sync](crate::node::Context::sync) takes: a duration, or a distribution. The default is 1 ms.
+    pub fn sync_time(mut self, time: impl Into<Latency>) -> Self {
+        self.scenario.disk.sync = time.into();
+        self
+    }
+
     /// Sets the seed of all random choices.
     pub fn seed(mut self, seed: u64) -> Self {
         self.scenario.seed = seed;
@@ -130,17 +148,14 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
         let text = self.scenario.concise();
-        let validated = read(of::<N>(), "the cluster", &text).unwrap_or_else(|error| panic!("{error}"));
+        let validated = or_panic(read(of::<N>(), "the cluster", &text));
         let scenario = explicit(of::<N>(), &validated);
-        let mut setup: Setup<N> = scenario.setup::<N>();
-        setup.operations.retain(|operation| operation.phase == Phase::Storm);
-        setup.when_busy = WhenBusy::StandIn;
-        let collector = N::Workload::witness(&setup.members);
-        let mut sim = Sim::new(setup, collector).on_the_wire();
+        let mut sim = build_sim::<N>(&scenario);
         sim.start_nodes();
         Cluster {
             sim,
             scenario,
+            journal: Journal::new(self.checks_determinism),
             now: Time::ZERO,
             active_faults: Vec::new(),
             triggers: Vec::new(),
@@ -150,10 +165,19 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 }
 
+/// Creates the simulator for a cluster that is controlled by hand. It makes no final reads.
+pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) -> Simulation<'a, N> {
+    let mut setup: Setup<N> = scenario.setup::<N>();
+    setup.operations.retain(|operation| operation.phase == Phase::Storm);
+    setup.when_busy = WhenBusy::StandIn;
+    let collector = N::Workload::witness(&setup.members);
+    Sim::new(setup, collector).on_the_wire()
+}
+
 #[track_caller]
 fn chance(probability: f64) -> Chance {
-    Chance::new(probability)
-        .unwrap_or_else(|| panic!("{probability} is not a probability; write a number from 0 to 1"))
+    let error = || format!("{probability} is not a probability; write a number from 0 to 1");
+    or_panic(Chance::new(probability).ok_or_else(error))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Single messages and timers of a cluster.
 
+use super::journal::Command;
 use super::{Cluster, NANOSECOND, singleton};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -24,7 +25,7 @@ pub struct InFlight<'a, M> {
 }
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Returns the messages between nodes that are in flight. The message that arrives first comes first.
+    /// Returns the messages between nodes that are in flight and not [held](Cluster::hold). The message that arrives first comes first.
     pub fn in_flight(&self) -> Vec<InFlight<'_, N::Message>> {
         let message = |(due, Envelope { src, dst, sent }, message)| InFlight {
             from: src.0,
@@ -67,8 +68,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let due = self.next_arrival(from, to);
         self.run_while(Time::from_nanos(due.as_nanos() - 1), |_| true);
         let fault = FaultKind::Cut { from: singleton(from), to: singleton(to) };
-        let index = self.sim.add_fault(due, fault);
-        self.sim.end_fault_at(index, due + NANOSECOND);
+        let index = self.schedule(Command::BeginFault(due, fault));
+        self.schedule(Command::EndFault(due + NANOSECOND, index));
         self.run_while(due + NANOSECOND, |_| true);
     }
 
@@ -76,6 +77,9 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     fn next_arrival(&self, from: u32, to: u32) -> Time {
         let messages = self.in_flight();
         let next = messages.iter().find(|message| (message.from, message.to) == (from, to));
-        next.unwrap_or_else(|| panic!("no message from n{from} to n{to} is in flight at {}", self.now)).due
+        let Some(next) = next else {
+            panic!("no message from n{from} to n{to} is in flight at {}", self.now)
+        };
+        next.due
     }
 }

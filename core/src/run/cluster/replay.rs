@@ -2,9 +2,10 @@
 
 use std::fmt::Write as _;
 
-use super::Cluster;
+use super::{Cluster, type_name};
 use crate::base::time::{Span, Time};
 use crate::node::Node;
+use crate::run::determinism::{check_scenario, replay_hint};
 use crate::run::panics::QuietPanics;
 use crate::run::shrink::{Reason, Shrinker, shrink};
 use crate::run::{Protocol, Summary, explicit, of, run_with_stories};
@@ -39,25 +40,39 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     }
 
     /// Runs [`scenario`](Cluster::scenario) to its end, and judges it.
+    ///
+    /// # Panics
+    /// If the nodes are not deterministic, because the judge would then see another run than the test.
+    #[track_caller]
     pub fn judge(&self) -> Summary {
+        self.assert_deterministic();
         let summary = run_with_stories(of::<N>(), &self.scenario(), None);
         self.run_failed.set(self.run_failed.get() || summary.verdict == Verdict::Fail);
         summary
     }
 }
 
-/// Prints the scenario if the test fails.
+/// Prints the scenario if the test fails. Otherwise checks that the nodes are deterministic.
 #[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
 impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let (scenario, run_failed) = (self.scenario(), self.run_failed.get());
+            let checks_determinism = self.journal.checks_determinism;
             // The replay may panic again. That would abort on this thread, which is already unwinding.
             let report = std::thread::scope(|scope| {
-                let report = || failure_report(of::<N>(), &scenario, run_failed, MAX_SHRINK_CANDIDATES);
+                let report = || {
+                    if checks_determinism && let Err(difference) = check_scenario(of::<N>(), &scenario) {
+                        return format!("There is no scenario to replay: {difference}");
+                    }
+                    let report = failure_report(of::<N>(), &scenario, run_failed, MAX_SHRINK_CANDIDATES);
+                    format!("{report}\n{}", replay_hint(type_name::<N>(), "cluster.json"))
+                };
                 scope.spawn(report).join().unwrap_or_default()
             });
             eprintln!("{report}");
+        } else {
+            self.assert_deterministic();
         }
     }
 }
@@ -91,12 +106,7 @@ fn failure_report(
             scenario.clone()
         }
     };
-    _ = write!(
-        report,
-        "{}\nSave it as cluster.json, and use your program: cargo run -- run cluster.json",
-        smallest.concise()
-    );
-    report
+    report + &smallest.concise()
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::grouped;
+use crate::run::determinism::replay_hint;
 use crate::sim::deviations::Deviation;
 
 /// Whether a better protocol could have passed a failing run.
@@ -45,6 +46,9 @@ pub struct FailureKind {
     pub first: Vec<Deviation>,
     /// Position of the first such run, counted from 1.
     pub place: u64,
+    /// The scenario file of the first such run. Only [`explore`](super::explore) sets it.
+    #[serde(skip)]
+    pub scenario: Option<String>,
 }
 
 /// Results of some of the runs with the same number of deviations.
@@ -77,7 +81,14 @@ impl Part {
     pub(super) fn add(&mut self, failure: Option<Failure>) {
         self.runs += 1;
         if let Some(Failure { class, fingerprint, deviations }) = failure {
-            let failure = FailureKind { class, fingerprint, count: 1, first: deviations, place: self.runs };
+            let failure = FailureKind {
+                class,
+                fingerprint,
+                count: 1,
+                first: deviations,
+                place: self.runs,
+                scenario: None,
+            };
             self.merge_failure(failure);
         }
     }
@@ -210,11 +221,14 @@ impl Found {
     /// Asserts in a test that the protocol [survived](Found::survived).
     ///
     /// # Panics
-    /// Panics if the protocol did not survive. The message lists the failing runs.
+    /// Panics if the protocol did not survive. The message lists the failing runs, with a scenario that replays the first.
     #[track_caller]
     pub fn assert_survived(&self) {
         let empty = self.empty().map_or(String::new(), |empty| format!("{empty}\n"));
-        assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{empty}");
+        let scenario = self.fewest(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
+        let hint = replay_hint("YourNode", "explored.json");
+        let replay = scenario.map_or(String::new(), |file| format!("The first failing run:\n{file}\n{hint}"));
+        assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{empty}{replay}");
     }
 }
 

@@ -158,7 +158,8 @@ pub(super) fn targets_mut(kind: &mut FaultKind) -> Vec<&mut NodeSet> {
         Crash(nodes) | Wipe(nodes) | Pause(nodes) | Kill(nodes) | Suspend(nodes) | Join(nodes) => vec![nodes],
         Busy(busy) => vec![&mut busy.nodes],
         Skew(skew) => vec![&mut skew.nodes],
-        Cut { from, to } => vec![from, to],
+        Disk(disks) => vec![&mut disks.nodes],
+        Cut { from, to } | Hold { from, to } => vec![from, to],
         Partition(_) | Link(_) => Vec::new(),
     }
 }

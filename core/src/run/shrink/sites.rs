@@ -11,6 +11,7 @@ use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
 use crate::scenario::document::{Document, Raw};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
+use crate::sim::DiskConfig;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
 
@@ -19,6 +20,8 @@ use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
 pub(super) enum ShrinkStep {
     /// The network: loss, duplicates, latencies, link overrides and order.
     Network,
+    /// The duration of syncs.
+    Disk,
     /// The number of nodes and the numbers of the clients, which can be too high after nodes and operations were removed.
     Numbers,
     /// All times and durations, rounded together.
@@ -52,7 +55,8 @@ impl ShrinkStep {
         };
         let operation = |i| if i < operations { ShrinkStep::Operation(i) } else { ShrinkStep::TimeLimit };
         Some(match self {
-            ShrinkStep::Network => ShrinkStep::Numbers,
+            ShrinkStep::Network => ShrinkStep::Disk,
+            ShrinkStep::Disk => ShrinkStep::Numbers,
             ShrinkStep::Numbers => ShrinkStep::AllTimes,
             ShrinkStep::AllTimes => ShrinkStep::Shift,
             ShrinkStep::Shift => fault_or(ShrinkStep::FaultDuration, 0, operation(0)),
@@ -80,6 +84,12 @@ impl ShrinkStep {
                     (scenario.profile != Profile::Ideal).then(|| edit(&|copy| copy.profile = Profile::Ideal)),
                 )
                 .collect(),
+            ShrinkStep::Disk if scenario.disk.is_default() => Vec::new(),
+            ShrinkStep::Disk => {
+                let times =
+                    [DiskConfig::default().sync].into_iter().chain(shrink_latency(scenario.disk.sync));
+                times.map(|sync| edit(&|copy| copy.disk.sync = sync)).collect()
+            }
             ShrinkStep::Numbers => shrink_numbers(scenario),
             ShrinkStep::AllTimes => {
                 UNITS_MS.into_iter().filter_map(|millis| round_all_times(scenario, millis)).collect()

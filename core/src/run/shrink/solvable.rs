@@ -49,7 +49,7 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
     };
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
     let is_open = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
-    let mut reached = vec![false; members.count() as usize];
+    let mut reached = vec![false; members.id_count() as usize];
     let mut queue: Vec<NodeId> = members.iter().take(1).collect();
     let mut missing = members.present();
     while let Some(node) = queue.pop() {

@@ -21,6 +21,7 @@ impl FaultLog for FaultHistory<'_> {
         let period = |fault: &Fault| {
             let nodes = match &fault.fault {
                 FaultKind::Skew(skew) => Some(&skew.nodes),
+                FaultKind::Disk(disks) => Some(&disks.nodes),
                 _ => fault.hosts(),
             };
             FaultPeriod {

@@ -17,6 +17,8 @@ impl FaultKind {
             FaultKind::Suspend(_) => "suspend",
             FaultKind::Join(_) => "join",
             FaultKind::Busy(_) => "busy",
+            FaultKind::Disk(_) => "disk",
+            FaultKind::Hold { .. } => "hold",
         }
     }
 
@@ -33,6 +35,9 @@ impl FaultKind {
             FaultKind::Suspend(_) => "pause",
             FaultKind::Join(_) => "late start",
             FaultKind::Busy(_) => "slow node",
+            FaultKind::Disk(disks) if disks.fails => "failing disk",
+            FaultKind::Disk(_) => "slow disk",
+            FaultKind::Hold { .. } => "held messages",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {
                 self.name()
             }

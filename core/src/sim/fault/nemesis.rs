@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::partition::draw_partition;
-use super::{DrawnPartition, Fault, FaultKind, Skew};
+use super::{DiskFault, DrawnPartition, Fault, FaultKind, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
 use crate::base::rng::{Key, Stream};
@@ -90,6 +90,18 @@ pub enum NemesisKind {
     Suspend,
     /// Every node comes and goes by itself. It returns with its disk. The key `churn` has the lengths of time.
     Churn,
+    /// Some disks are slow, with a mean of 200 ms for a sync, or they fail. It affects only nodes that say when they sync.
+    Disk,
+    /// Each seed picks some of the other kinds in the list, and draws how frequent and how long their faults are. If the list has no others, it
+    /// picks from partition, crash, pause, flaky and slow.
+    Swarm,
+}
+
+impl Default for Nemesis {
+    /// Returns a [swarm](NemesisKind::Swarm).
+    fn default() -> Nemesis {
+        Nemesis { kinds: vec![NemesisKind::Swarm], interval: interval(), churn: None }
+    }
 }
 
 impl Nemesis {
@@ -142,6 +154,9 @@ impl Nemesis {
     /// In the profile "maelstrom" the first partition begins at time 0, as in Maelstrom. The first kill and the first suspension begin 1 ns
     /// later, because a process must have started before it can be killed. If both are chosen, they share one schedule.
     pub fn draw(&self, seed: u64, time_limit: Span, members: &Members, profile: Profile) -> Vec<Fault> {
+        if self.kinds.contains(&NemesisKind::Swarm) {
+            return self.draw_swarm(seed, time_limit, members);
+        }
         let mut faults = Vec::new();
         let end = Time::ZERO + time_limit;
         let max_delay = self.interval + self.interval;
@@ -156,7 +171,7 @@ impl Nemesis {
             if *kind == NemesisKind::Churn {
                 let key = Key::new(seed, "nemesis").with(*kind as u64);
                 let churn = self.churn.unwrap_or_default();
-                let nodes = (0..members.count()).map(NodeId);
+                let nodes = (0..members.id_count()).map(NodeId);
                 faults.extend(
                     nodes.flat_map(|node| churn.draw(node, end, &mut key.with(node.0.into()).stream())),
                 );
@@ -167,13 +182,7 @@ impl Nemesis {
             let maelstrom_start = match kind {
                 NemesisKind::Partition => Some(Time::ZERO),
                 NemesisKind::Kill | NemesisKind::Suspend => Some(Time::from_nanos(1)),
-                NemesisKind::Crash
-                | NemesisKind::Wipe
-                | NemesisKind::Pause
-                | NemesisKind::Flaky
-                | NemesisKind::Slow
-                | NemesisKind::Churn
-                | NemesisKind::Skew => None,
+                _ => None,
             };
             let mut at = maelstrom_start.filter(|_| profile == Profile::Maelstrom).unwrap_or(random_start);
             while at < end {
@@ -218,15 +227,15 @@ fn draw_shared_schedule(
 }
 
 /// Draws the nodes whose processes are killed or stopped, like the node specs in Jepsen's `nemesis/combined.clj`.
-fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
-    let count = u64::from(members.count());
+pub(super) fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
+    let count = u64::from(members.id_count());
     let majority = count / 2 + 1;
     let random_size = 1 + stream.below(count);
     let mut sizes = vec![random_size, 1, (count - 1) / 3, majority - 1, majority, count];
     // In small clusters, a third or a minority may be 0 nodes.
     sizes.retain(|size| *size > 0);
     let size = sizes[stream.below(sizes.len() as u64) as usize];
-    let mut nodes: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+    let mut nodes: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut nodes);
     nodes.truncate(size as usize);
     nodes.sort_unstable();
@@ -234,22 +243,21 @@ fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
 }
 
 /// Draws the details of a random fault.
-fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
+pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
     let pick_nodes = |stream: &mut Stream, max: u64| {
-        let mut nodes: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+        let mut nodes: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
         stream.shuffle(&mut nodes);
         nodes.truncate(1 + stream.below(max.max(1)) as usize);
         nodes.sort_unstable();
         NodeSet::of(nodes)
     };
-    let third = u64::from(members.count()) / 3;
-    let all_links =
-        LinkOverride { between: None, from: None, to: None, latency: None, loss: None, duplicate: None };
+    let third = u64::from(members.id_count()) / 3;
+    let all_links = LinkOverride::default();
     match kind {
         NemesisKind::Partition => {
             use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
             // With two nodes, a third is 0 nodes, and a ring cuts nothing.
-            let kinds: &[DrawnPartition] = match members.count() {
+            let kinds: &[DrawnPartition] = match members.id_count() {
                 ..=2 => &[Halves, IsolateOne, Bridge],
                 _ => &[Halves, Ring, IsolateOne, MinorityThird, Bridge],
             };
@@ -276,7 +284,12 @@ fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> Fault
         }
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),
-        NemesisKind::Churn => unreachable!("churn is drawn for each node"),
+        NemesisKind::Disk => {
+            let (nodes, fails) = (pick_nodes(stream, third), stream.below(4) == 0);
+            let sync = (!fails).then_some(Latency::Exponential { mean: Span::from_millis(200) });
+            FaultKind::Disk(DiskFault { nodes, sync, fails })
+        }
+        NemesisKind::Churn | NemesisKind::Swarm => unreachable!("these kinds have their own schedules"),
     }
 }
 

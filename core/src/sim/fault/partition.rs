@@ -139,7 +139,7 @@ impl<'de> Deserialize<'de> for Partition {
 
 /// Draws a partition. Absent nodes are included, so removing a node from the cluster does not move other nodes to another group.
 pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &mut Stream) -> Partition {
-    let mut shuffled: Vec<NodeId> = (0..members.count()).map(NodeId).collect();
+    let mut shuffled: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut shuffled);
     let group = |nodes: &[NodeId]| {
         let mut nodes = nodes.to_vec();
@@ -178,7 +178,7 @@ impl Fault {
     /// # Panics
     /// If the fault has random choices that are not made yet.
     pub fn cut(&self, members: &Members) -> Option<Cut> {
-        let count = members.count();
+        let count = members.id_count();
         match &self.fault {
             FaultKind::Partition(Partition::Drawn(_)) => {
                 unreachable!("the random choices of a fault are made before the run")
@@ -209,7 +209,7 @@ impl Fault {
                 // A majority of p nodes is a node and floor(p/2) others: half of them on each side, rounded up.
                 Some(Cut::Ring { place: positions, len, reach: (len / 2).div_ceil(2) })
             }
-            FaultKind::Cut { from, to } => {
+            FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {
                 Some(Cut::OneWay(NodeBits::of(from.iter(), count), NodeBits::of(to.iter(), count)))
             }
             FaultKind::Link(_)
@@ -220,6 +220,7 @@ impl Fault {
             | FaultKind::Kill(_)
             | FaultKind::Join(_)
             | FaultKind::Busy(_)
+            | FaultKind::Disk(_)
             | FaultKind::Suspend(_) => None,
         }
     }

@@ -1,6 +1,6 @@
 //! Checks that a fault has an effect, and names only nodes of its cluster.
 
-use super::{Busy, Fault, FaultKind, Group, Partition, Skew};
+use super::{Busy, DiskFault, Fault, FaultKind, Group, Partition, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::Rate;
 use crate::base::time::{Offset, Span};
@@ -19,6 +19,9 @@ impl Fault {
         reject_if(is_join && self.lasts.is_some(), "for", "a node joins at one instant; remove `for`")?;
         let no_effect = "a fault that lasts 0s has no effect; write a longer duration, or leave out `for`";
         reject_if(self.lasts == Some(Span::ZERO), "for", no_effect)?;
+        let disk_fails = matches!(self.fault, FaultKind::Disk(DiskFault { fails: true, .. }));
+        let never_returns = "a disk cannot fail for ever; for a node that never returns, write a `crash`";
+        reject_if(disk_fails && self.lasts == Some(Span::EVER), "for", never_returns)?;
         let in_fault = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
         validate_kind(&self.fault, members).map_err(in_fault)
     }
@@ -27,7 +30,7 @@ impl Fault {
 fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
     let check_nodes = |path: &str, nodes: &NodeSet| {
         let Some(node) = nodes.greatest() else { return reject_if(true, path, "no node is named") };
-        let last = members.count() - 1;
+        let last = members.id_count() - 1;
         reject_if(node.0 > last, path, &format!("there is no {node}; the nodes are n0 to n{last}"))
     };
     match kind {
@@ -48,7 +51,9 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
             reject_if(rest_count > 1, "", "only one group can be \"rest\"")?;
             reject_if(groups.len() < 2, "", "a partition needs two groups or more")
         }
-        FaultKind::Cut { from, to } => check_nodes(".from", from).and(check_nodes(".to", to)),
+        FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {
+            check_nodes(".from", from).and(check_nodes(".to", to))
+        }
         FaultKind::Link(change) => {
             if let Some([a, b]) = &change.between {
                 let has_direction = change.from.is_some() || change.to.is_some();
@@ -72,6 +77,13 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         FaultKind::Busy(Busy { nodes, every }) => {
             check_nodes(".nodes", nodes)?;
             reject_if(every.is_zero(), ".every", "0s has no effect; write a longer duration")
+        }
+        FaultKind::Disk(DiskFault { nodes, sync, fails }) => {
+            check_nodes(".nodes", nodes)?;
+            if let Some(text) = sync.and_then(|latency| latency.problem()) {
+                return Err((".sync".into(), text));
+            }
+            reject_if(sync.is_none() && !fails, "", "the fault changes nothing; add `sync` or `fails`")
         }
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
             check_nodes(".nodes", nodes)?;

@@ -62,9 +62,10 @@ pub struct Override {
 
 impl Override {
     pub fn new(change: &LinkOverride, members: &Members) -> Override {
-        let bits =
-            |nodes: &Option<NodeSet>| nodes.as_ref().map(|nodes| NodeBits::of(nodes.iter(), members.count()));
-        let group = |nodes: &NodeSet| NodeBits::of(nodes.iter(), members.count());
+        let bits = |nodes: &Option<NodeSet>| {
+            nodes.as_ref().map(|nodes| NodeBits::of(nodes.iter(), members.id_count()))
+        };
+        let group = |nodes: &NodeSet| NodeBits::of(nodes.iter(), members.id_count());
         Override {
             between: change.between.as_ref().map(|[a, b]| [group(a), group(b)]),
             from: bits(&change.from),

@@ -174,6 +174,11 @@ impl PerfettoEncoder {
             TraceEvent::Late(_, client, node) => {
                 self.slice(CLIENTS, client.0.into(), &format!("late answer of {node}"), [now, now], json!({}))
             }
+            TraceEvent::Sync { node, blocks } => {
+                self.instant(now, *node, "sync", json!({ "blocks": blocks }))
+            }
+            TraceEvent::Synced { node, .. } => self.instant(now, *node, "synced", json!({})),
+            TraceEvent::WritesLost(node) => self.instant(now, *node, "loses unsynced writes", json!({})),
             TraceEvent::Timer(node, timer) => {
                 self.instant(now, *node, &format!("timer {timer:?}"), json!({}))
             }

@@ -102,7 +102,13 @@ impl ValueHistory<'_> {
                 self.record_crash(node, time, DiskAfterCrash::Lost)
             }
             Lifecycle::Crashes | Lifecycle::IsWiped => self.record_crash(node, time, DiskAfterCrash::Kept),
-            Lifecycle::Starts | Lifecycle::Pauses | Lifecycle::Resumes | Lifecycle::MissesAnswer => {}
+            Lifecycle::Starts
+            | Lifecycle::Pauses
+            | Lifecycle::Resumes
+            | Lifecycle::MissesAnswer
+            | Lifecycle::WaitsForSync
+            | Lifecycle::HasSynced
+            | Lifecycle::LosesWrites => {}
         }
     }
 }

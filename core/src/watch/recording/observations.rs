@@ -75,7 +75,11 @@ fn pauses(run: &Recording) -> Vec<(NodeId, Time, Time)> {
                     pauses[index].2 = *time;
                 }
             }
-            Lifecycle::Starts | Lifecycle::MissesAnswer => {}
+            Lifecycle::Starts
+            | Lifecycle::MissesAnswer
+            | Lifecycle::WaitsForSync
+            | Lifecycle::HasSynced
+            | Lifecycle::LosesWrites => {}
         }
     }
     pauses.iter_mut().filter(|(.., until)| *until == Time::MAX).for_each(|(.., until)| *until = run.ended);

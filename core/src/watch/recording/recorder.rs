@@ -364,7 +364,10 @@ impl Observer for Recorder {
             TraceEvent::Late(index, ..) => {
                 self.set_note(*index, &format!("the answer arrived after the timeout, at {}", seconds(at)))
             }
-            TraceEvent::Asks(..) => {}
+            TraceEvent::Sync { node, blocks: true } => push_change(*node, Lifecycle::WaitsForSync),
+            TraceEvent::Synced { node, blocks: true } => push_change(*node, Lifecycle::HasSynced),
+            TraceEvent::WritesLost(node) => push_change(*node, Lifecycle::LosesWrites),
+            TraceEvent::Asks(..) | TraceEvent::Sync { .. } | TraceEvent::Synced { .. } => {}
             TraceEvent::Response(index, _, _, Ok(answer)) => {
                 self.record_outcome(at, *index, Outcome::Ok, Some(&answer.body()));
             }

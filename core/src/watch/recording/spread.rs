@@ -166,7 +166,7 @@ impl Holdings<'_> {
             holders: vec![NodeBitSet::default(); values.len()],
             is_old: vec![false; values.len()],
             values,
-            lacking: vec![(0, Time::ZERO); members.count() as usize],
+            lacking: vec![(0, Time::ZERO); members.id_count() as usize],
             missing_copies: 0,
             missing: Vec::new(),
             stale: Vec::new(),

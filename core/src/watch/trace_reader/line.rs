@@ -35,6 +35,7 @@ pub(super) struct TraceLine<'a> {
     dst: Option<Cow<'a, str>>,
     operation: Option<usize>,
     changes: Option<bool>,
+    blocks: Option<bool>,
     incarnation: Option<u32>,
     /// Whether the node is down when its pause ends.
     #[serde(default)]
@@ -80,7 +81,7 @@ impl TraceLine<'_> {
     /// Checks that the cluster has all nodes that the line names, and that its fault or deviation is valid.
     pub(super) fn validate(&self, members: &Members) -> Result<(), String> {
         for name in [&self.node, &self.src, &self.dst].into_iter().flatten() {
-            if parse_node(name).is_some_and(|node| node.0 >= members.count()) {
+            if parse_node(name).is_some_and(|node| node.0 >= members.id_count()) {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
@@ -161,6 +162,9 @@ impl TraceLine<'_> {
             "ask" => TraceEvent::Asks(parse_node(src?)?, Service::named(dst?)?, body()?),
             "answer" => TraceEvent::Told(parse_node(dst?)?, Service::named(src?)?, body()?),
             DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::named(src?)?, body()?),
+            "sync" => TraceEvent::Sync { node: node()?, blocks: self.blocks? },
+            "synced" => TraceEvent::Synced { node: node()?, blocks: self.blocks? },
+            "writes_lost" => TraceEvent::WritesLost(node()?),
             "timer" => {
                 let name = TimerName(self.timer.as_deref()?);
                 observer.see(time, &TraceEvent::Timer(node()?, &name));

@@ -29,7 +29,7 @@ enum Role {
 
 /// Draws the operations of a run. Each group of clients shares a key, which is replaced after [`REQUESTS_PER_KEY`] requests.
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-    let group_size = 2 * members.count();
+    let group_size = 2 * members.id_count();
     let groups = (clients / group_size).max(1);
     // Every operation takes three random draws, so that later draws do not depend on the role of the client.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
@@ -38,7 +38,7 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
     let mut next_key = i64::from(groups);
     let operation = |op: Operation<RequestDraws>| {
         let group = (op.client.0 / group_size).min(groups - 1);
-        let role = match (op.client.0 - group * group_size) / members.count() {
+        let role = match (op.client.0 - group * group_size) / members.id_count() {
             _ if clients < group_size => Role::Any,
             0 => Role::Reader,
             1 => Role::Writer,

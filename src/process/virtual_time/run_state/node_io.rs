@@ -138,7 +138,7 @@ impl ExternalNode {
                         log_message(now, "send", me, packet.text.as_bytes());
                     }
                     // Drop packets to addresses outside the cluster.
-                    if receiver.0 < shared.members.count() {
+                    if receiver.0 < shared.members.id_count() {
                         ctx.send(receiver, packet);
                     }
                 }

@@ -1,0 +1,53 @@
+//! When the durable state of a node reaches its disk, and the syncs that a handler requests.
+
+use super::{Context, Node};
+
+/// When the [durable state](Node::Durable) of a node reaches its disk. `docs/disks.md` describes the model.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Durability {
+    /// As soon as a handler returns.
+    #[default]
+    AtOnce,
+    /// When a [sync](Context::sync) has finished. A crash keeps the state of the last finished sync, or a later state.
+    OnSync,
+    /// Like `OnSync`, but each field of a struct, or each key of a map, is a separate file. A crash may keep the new version of one file
+    /// and the old version of another, and only the first of the elements that were appended to a list.
+    FilesOnSync,
+}
+
+impl Durability {
+    pub(crate) const fn needs_sync(self) -> bool {
+        !matches!(self, Durability::AtOnce)
+    }
+}
+
+/// A sync that a handler has requested. Syncs are stored apart from other effects, so that they cost other nodes nothing.
+#[derive(Debug)]
+pub(crate) struct SyncRequest<N: Node> {
+    pub(super) effects_before: usize,
+    pub(super) receivers_before: usize,
+    pub(crate) state: N::Durable,
+    /// The timer of a background sync. `None` if the sync blocks the node.
+    pub(crate) timer: Option<N::Timer>,
+}
+
+impl<N: Node> Context<'_, N> {
+    const CAN_SYNC: () = assert!(
+        N::DURABILITY.needs_sync(),
+        "a node that syncs needs `const DURABILITY: Durability = Durability::OnSync;`"
+    );
+
+    /// Writes the durable state to disk and blocks, like `fsync`: effects that the handler requests after this call happen when the state is
+    /// on disk. Until then, the node gets no input. Requires [`Node::DURABILITY`].
+    pub fn sync(&mut self, state: &N::Durable) {
+        let () = Self::CAN_SYNC;
+        self.outbox.push_sync(state.clone(), None);
+    }
+
+    /// Writes the durable state to disk in the background. The timer fires when the state is on disk. Requires [`Node::DURABILITY`].
+    pub fn start_sync(&mut self, state: &N::Durable, timer: N::Timer) {
+        let () = Self::CAN_SYNC;
+        self.outbox.push_sync(state.clone(), Some(timer));
+    }
+}

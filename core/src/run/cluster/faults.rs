@@ -1,0 +1,170 @@
+//! The faults that a test can begin and end by hand.
+
+use super::journal::Command;
+use super::{Cluster, singleton};
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::time::Time;
+use crate::node::Node;
+use crate::sim::fault::{Fault, FaultKind, Group, Partition};
+use crate::sim::network::LinkOverride;
+use crate::workload::Workload;
+
+impl<N: Node<Workload: Workload>> Cluster<N> {
+    /// Takes a node down. Its disk stays.
+    #[track_caller]
+    pub fn crash(&mut self, node: u32) {
+        self.begin(FaultKind::Crash(singleton(node)));
+    }
+
+    /// Takes a node down and erases its disk.
+    #[track_caller]
+    pub fn wipe(&mut self, node: u32) {
+        self.begin(FaultKind::Wipe(singleton(node)));
+    }
+
+    /// Starts a node again that this test has taken down or paused.
+    ///
+    /// # Panics
+    /// If another fault keeps the node down.
+    #[track_caller]
+    pub fn restart(&mut self, node: u32) {
+        self.assert_member(node);
+        self.end_faults(|fault| {
+            matches!(
+                fault,
+                FaultKind::Crash(nodes)
+                | FaultKind::Wipe(nodes)
+                | FaultKind::Kill(nodes)
+                | FaultKind::Pause(nodes)
+                | FaultKind::Suspend(nodes) if *nodes == singleton(node)
+            )
+        });
+        assert!(
+            self.is_up(node),
+            "n{node} stays down: a fault of several nodes, or of the scenario, is not over"
+        );
+    }
+
+    /// Pauses a node. Its messages wait until it resumes.
+    #[track_caller]
+    pub fn pause(&mut self, node: u32) {
+        self.begin(FaultKind::Pause(singleton(node)));
+    }
+
+    /// Resumes a node that this test has paused, suspended or slowed down.
+    #[track_caller]
+    pub fn resume(&mut self, node: u32) {
+        self.assert_member(node);
+        self.end_faults(|fault| match fault {
+            FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => *nodes == singleton(node),
+            FaultKind::Busy(busy) => busy.nodes == singleton(node),
+            _ => false,
+        });
+    }
+
+    #[track_caller]
+    pub(super) fn assert_member(&self, node: u32) {
+        assert!(self.scenario.members().contains(NodeId(node)), "there is no n{node} in the cluster");
+    }
+
+    /// Cuts all links between different groups of nodes. A node in no group keeps its links.
+    #[track_caller]
+    pub fn partition<'a>(&mut self, groups: impl IntoIterator<Item = &'a [u32]>) {
+        let group = |nodes: &[u32]| Group::Nodes(NodeSet::of(nodes.iter().copied().map(NodeId)));
+        self.begin(FaultKind::Partition(Partition::Groups(groups.into_iter().map(group).collect())));
+    }
+
+    /// Cuts the links from some nodes to others, in one direction.
+    #[track_caller]
+    pub fn cut(&mut self, from: &[u32], to: &[u32]) {
+        let set = |nodes: &[u32]| NodeSet::of(nodes.iter().copied().map(NodeId));
+        self.begin(FaultKind::Cut { from: set(from), to: set(to) });
+    }
+
+    /// Cuts all links of a node, until [`reconnect`](Cluster::reconnect) or [`heal`](Cluster::heal). Clients still reach it.
+    #[track_caller]
+    pub fn isolate(&mut self, node: u32) {
+        self.begin(isolation(node));
+    }
+
+    /// Ends the [isolation](Cluster::isolate) of a node. Other isolated nodes stay isolated.
+    #[track_caller]
+    pub fn reconnect(&mut self, node: u32) {
+        self.assert_member(node);
+        self.end_faults(|fault| *fault == isolation(node));
+    }
+
+    /// Holds back the messages from one node to another, until [`release`](Cluster::release) or [`heal`](Cluster::heal).
+    #[track_caller]
+    pub fn hold(&mut self, from: u32, to: u32) {
+        self.begin(FaultKind::Hold { from: singleton(from), to: singleton(to) });
+    }
+
+    /// Ends a [`hold`](Cluster::hold). The held messages arrive at once and in order.
+    #[track_caller]
+    pub fn release(&mut self, from: u32, to: u32) {
+        self.assert_member(from);
+        self.assert_member(to);
+        self.end(&FaultKind::Hold { from: singleton(from), to: singleton(to) });
+    }
+
+    /// Changes the latency, loss or duplication of some links.
+    #[track_caller]
+    pub fn change_links(&mut self, change: LinkOverride) {
+        self.begin(FaultKind::Link(change));
+    }
+
+    /// Ends all partitions, cuts, holds and changes of links that the test began.
+    #[track_caller]
+    pub fn heal(&mut self) {
+        self.end_faults(|fault| {
+            matches!(
+                fault,
+                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Hold { .. } | FaultKind::Link(_)
+            )
+        });
+    }
+
+    /// Begins any fault of the scenario format.
+    ///
+    /// # Panics
+    /// If the fault does not fit the cluster.
+    #[track_caller]
+    pub fn begin(&mut self, fault: FaultKind) {
+        let at = Time::ZERO;
+        let problem = Fault { at, lasts: None, fault: fault.clone() }.problem(&self.scenario.members());
+        if let Some((_, text)) = problem {
+            panic!("{}: {text}", fault.name());
+        }
+        let time = self.next_idle_instant();
+        let index = self.schedule(Command::BeginFault(time, fault));
+        self.run_while(time, |_| true);
+        self.active_faults.push(index);
+    }
+
+    /// Ends a fault that the test [began](Cluster::begin).
+    #[track_caller]
+    pub fn end(&mut self, fault: &FaultKind) {
+        self.end_faults(|active| active == fault);
+    }
+
+    /// Ends all faults of the test for which `should_end` returns `true`.
+    #[track_caller]
+    fn end_faults(&mut self, should_end: impl Fn(&FaultKind) -> bool) {
+        let (to_end, remaining) =
+            self.active_faults.iter().partition(|fault| should_end(&self.sim.faults()[**fault].fault));
+        let to_end: Vec<usize> = to_end;
+        self.active_faults = remaining;
+        if !to_end.is_empty() {
+            let time = self.next_idle_instant();
+            for fault in to_end {
+                self.schedule(Command::EndFault(time, fault));
+            }
+            self.run_while(time, |_| true);
+        }
+    }
+}
+
+fn isolation(node: u32) -> FaultKind {
+    FaultKind::Partition(Partition::Groups(vec![Group::Nodes(singleton(node)), Group::Rest]))
+}

@@ -1,0 +1,87 @@
+//! Records what a test does to its cluster, and does it again to check that the nodes are deterministic.
+
+use std::cell::Cell;
+
+use super::builder::build_sim;
+use super::{Cluster, FOREVER, Simulation};
+use crate::base::time::Time;
+use crate::node::{Node, RequestOf};
+use crate::run::determinism::describe_difference;
+use crate::run::{QuietPanics, catch_node_panic};
+use crate::sim::fault::FaultKind;
+use crate::sim::{Digest, Observer};
+use crate::workload::{Operation, Workload};
+
+/// Something that a test adds to the schedule.
+pub(super) enum Command<Q> {
+    Request(Operation<Q>),
+    BeginFault(Time, FaultKind),
+    EndFault(Time, usize),
+}
+
+pub(super) struct Journal<Q> {
+    /// Number of steps that the simulator has made.
+    pub(super) steps: u64,
+    /// Each command with the number of steps before it.
+    commands: Vec<(u64, Command<Q>)>,
+    /// The value of `steps` at the last check.
+    checked_steps: Cell<Option<u64>>,
+    pub(super) checks_determinism: bool,
+}
+
+impl<Q> Journal<Q> {
+    pub(super) fn new(checks_determinism: bool) -> Journal<Q> {
+        Journal { steps: 0, commands: Vec::new(), checked_steps: Cell::new(None), checks_determinism }
+    }
+}
+
+impl<N: Node<Workload: Workload>> Cluster<N> {
+    /// Schedules a command and records it. Returns the index of its operation or fault.
+    pub(super) fn schedule(&mut self, command: Command<RequestOf<N>>) -> usize {
+        let index = Self::apply(&mut self.sim, &command);
+        self.journal.commands.push((self.journal.steps, command));
+        index
+    }
+
+    fn apply(sim: &mut Simulation<'_, N>, command: &Command<RequestOf<N>>) -> usize {
+        match command {
+            Command::Request(operation) => sim.add_operation(operation.clone()),
+            Command::BeginFault(time, fault) => sim.add_fault(*time, fault.clone()),
+            Command::EndFault(time, index) => {
+                sim.end_fault_at(*index, *time);
+                *index
+            }
+        }
+    }
+
+    /// Repeats the run so far, and panics if its digest differs.
+    #[track_caller]
+    pub(super) fn assert_deterministic(&self) {
+        let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
+        let is_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
+        let node_has_panicked = self.sim.handling().is_some();
+        if *checks_determinism && !is_checked && !node_has_panicked && self.repeat(None) != self.digest() {
+            panic!("{}", describe_difference(&|observer| _ = self.repeat(Some(observer))));
+        }
+    }
+
+    fn repeat(&self, observer: Option<&mut dyn Observer>) -> Digest {
+        let mut sim = build_sim::<N>(&self.scenario);
+        if let Some(observer) = observer {
+            sim = sim.watched_by(observer);
+        }
+        let mut commands = self.journal.commands.iter().peekable();
+        // A run that has diverged may panic. Its digest then differs.
+        let _quiet = QuietPanics::begin();
+        _ = catch_node_panic(|| {
+            sim.start_nodes();
+            for step in 0..self.journal.steps {
+                while let Some((_, command)) = commands.next_if(|(steps_before, _)| *steps_before == step) {
+                    Self::apply(&mut sim, command);
+                }
+                sim.process_next(FOREVER);
+            }
+        });
+        sim.digest()
+    }
+}

@@ -1,0 +1,49 @@
+//! Tells a test that its nodes are not deterministic, and how to replay a run if they are.
+
+use super::Protocol;
+use super::panics::QuietPanics;
+use crate::scenario::Scenario;
+use crate::sim::Observer;
+use crate::watch::transcript::{Transcript, Window};
+
+/// Number of repetitions that are searched for a differing event.
+const MAX_REPETITIONS: usize = 5;
+
+/// Runs a scenario twice. The error describes how the runs differ.
+pub(super) fn check_scenario(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), String> {
+    let _quiet = QuietPanics::begin();
+    let [first, second] = [(); 2].map(|()| protocol.run(scenario, None, None).digest);
+    if first == second {
+        return Ok(());
+    }
+    Err(describe_difference(&|observer| _ = protocol.run(scenario, None, Some(observer))))
+}
+
+/// Returns the message for a run whose digest has changed. Repeats the run to find an event that differs.
+pub(super) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
+    let transcribe = || {
+        let mut text = Vec::new();
+        run(&mut Transcript::new(&mut text, Window::ALL));
+        String::from_utf8_lossy(&text).into_owned() + "the end of the run"
+    };
+    let first = transcribe();
+    let difference = (0..MAX_REPETITIONS).find_map(|_| {
+        let second = transcribe();
+        let (number, (old, new)) = (1..).zip(first.lines().zip(second.lines())).find(|(_, (a, b))| a != b)?;
+        Some(format!("Event {number} was:\n  {old}\nNow it is:\n  {new}"))
+    });
+    let difference = difference.as_deref().unwrap_or("A second run had another digest.");
+    format!(
+        "the run cannot be repeated. {difference}\nA handler depends on more than its state, its input and its context: look for \
+         `thread_rng`, the order of a `HashMap`, the real clock, or a static. `.once()` turns this check off"
+    )
+}
+
+/// Returns instructions for replaying a printed scenario. They work whether or not the crate has a program.
+pub(super) fn replay_hint(node_type: &str, file: &str) -> String {
+    format!(
+        "Save it as {file} beside your test, and replay it there:\n    \
+         Cluster::<{node_type}>::from_scenario(include_str!(\"{file}\")).start().judge()\n\
+         A crate whose `main` calls `cli::main` can also use: cargo run -- run {file}"
+    )
+}

@@ -1,0 +1,127 @@
+//! The disks of nodes that [sync](crate::node::Context::sync): their settings, their faults, and how long a sync takes.
+//!
+//! `syncs` runs the syncs of a node, and `crash` draws what a crash leaves. Nodes that never sync use neither.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::network::{FaultIndex, Latency};
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::{DomainKeys, Key, Reseed};
+use crate::base::time::{Span, Time};
+
+mod crash;
+mod syncs;
+
+pub(super) use syncs::Disk;
+
+/// The disks of nodes that say when they sync.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct DiskConfig {
+    /// How long a sync takes.
+    pub sync: Latency,
+}
+
+impl Default for DiskConfig {
+    fn default() -> DiskConfig {
+        DiskConfig { sync: Latency::Constant(Span::from_millis(1)) }
+    }
+}
+
+impl DiskConfig {
+    pub(crate) fn is_default(&self) -> bool {
+        *self == DiskConfig::default()
+    }
+}
+
+/// Disks that are slow or fail.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DiskFault {
+    /// The nodes with these disks.
+    pub nodes: NodeSet,
+    /// How long a sync takes that begins during the fault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sync: Option<Latency>,
+    /// Whether syncs fail, as on a full disk. A node whose sync fails crashes, and restarts at the end of the fault.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fails: bool,
+}
+
+/// What the disks of a run have done.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DiskCounters {
+    /// Number of syncs that began.
+    pub syncs: u64,
+    /// Number of crashes that lost unsynced writes.
+    pub lossy_crashes: u64,
+}
+
+/// What a node loses when it goes down, besides its memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DataLoss {
+    /// Only the process ends, so the operating system keeps its writes.
+    Nothing,
+    SomeUnsynced,
+    AllUnsynced,
+    WholeDisk,
+}
+
+/// The state that all disks of a cluster share.
+#[derive(Clone, Debug)]
+pub(super) struct Disks {
+    keys: DomainKeys,
+    config: DiskConfig,
+    /// In the order in which they began. The latest one that names a node applies.
+    active_faults: Vec<(FaultIndex, DiskFault)>,
+    /// Nodes that are down because a fault made their sync fail.
+    failed_nodes: Vec<(FaultIndex, NodeId)>,
+    pub(super) counters: DiskCounters,
+}
+
+impl Disks {
+    pub(super) fn new(seed: u64, reseed: Option<Reseed>, config: DiskConfig) -> Disks {
+        let (keys, counters) = (DomainKeys::new(seed, reseed, "disk"), DiskCounters::default());
+        Disks { keys, config, active_faults: Vec::new(), failed_nodes: Vec::new(), counters }
+    }
+
+    pub(super) fn reseed(&mut self, reseed: Reseed) {
+        self.keys.reseed(reseed, "disk");
+    }
+
+    pub(super) fn begin_fault(&mut self, index: FaultIndex, fault: &DiskFault) {
+        self.active_faults.push((index, fault.clone()));
+    }
+
+    pub(super) fn end_fault(&mut self, index: FaultIndex) {
+        self.active_faults.retain(|(fault, _)| *fault != index);
+    }
+
+    /// Removes and returns the nodes that this fault has taken down.
+    pub(super) fn take_failed_nodes(&mut self, index: FaultIndex) -> Vec<NodeId> {
+        self.failed_nodes.extract_if(.., |(fault, _)| *fault == index).map(|(_, node)| node).collect()
+    }
+
+    /// Returns the key of a random draw. It depends only on node and time, so removing an unrelated fault does not change the draw.
+    fn key(&self, node: NodeId, time: Time) -> Key {
+        self.keys.at(time).with(u64::from(node.0)).with(time.as_nanos())
+    }
+
+    fn faults_of(&self, node: NodeId) -> impl Iterator<Item = &(FaultIndex, DiskFault)> {
+        self.active_faults.iter().rev().filter(move |(_, fault)| fault.nodes.contains(node))
+    }
+
+    /// Draws the duration of a sync that has `queued` others before it.
+    fn draw_sync_time(&self, node: NodeId, now: Time, queued: usize) -> Span {
+        let latency = self.faults_of(node).find_map(|(_, fault)| fault.sync).unwrap_or(self.config.sync);
+        latency.draw(&mut self.key(node, now).with(queued as u64).stream())
+    }
+
+    /// Returns whether a sync of this node fails now. If so, remembers to restart the node at the end of the fault.
+    fn fails_sync(&mut self, node: NodeId) -> bool {
+        let failure = self.faults_of(node).find(|(_, fault)| fault.fails).map(|(index, _)| (*index, node));
+        self.failed_nodes.extend(failure);
+        failure.is_some()
+    }
+}

@@ -1,0 +1,49 @@
+//! Draws what a crash leaves on a disk. Each function gets the versions that may be there, oldest first; the first one is synced.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value as Json;
+
+use crate::base::rng::Stream;
+use crate::node::Data;
+
+/// Picks the synced version in half of all cases, because that reveals the most bugs, and otherwise a later one.
+pub(super) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a T {
+    let unsynced = versions.len() as u64 - 1;
+    let keeps_unsynced = unsynced > 0 && stream.below(2) == 1;
+    &versions[if keeps_unsynced { 1 + stream.below(unsynced) as usize } else { 0 }]
+}
+
+/// Picks a version for each field separately. If the type cannot hold the mixture, such as two variants of an enum, the synced state stays.
+pub(super) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
+    let to_json = |state| {
+        serde_json::to_value(state)
+            .expect("with `FilesOnSync`, the durable state must be serializable as JSON")
+    };
+    let mixed = mix_fields(&versions.iter().map(to_json).collect::<Vec<_>>(), stream);
+    serde_json::from_str(&mixed.to_string()).unwrap_or_else(|_| versions[0].clone())
+}
+
+fn mix_fields(versions: &[Json], stream: &mut Stream) -> Json {
+    if !versions.iter().all(Json::is_object) {
+        return pick_file(&versions.iter().map(Some).collect::<Vec<_>>(), stream).unwrap_or_default();
+    }
+    let objects = versions.iter().filter_map(Json::as_object);
+    let names: BTreeSet<&String> = objects.flat_map(|object| object.keys()).collect();
+    let pick_field = |name: &String| {
+        let file_versions: Vec<_> = versions.iter().map(|version| version.get(name)).collect();
+        Some((name.clone(), pick_file(&file_versions, stream)?))
+    };
+    Json::Object(names.into_iter().filter_map(pick_field).collect())
+}
+
+/// Picks a version of one file; `None` means that it does not exist. An append to a list may be torn, so that only a prefix is left.
+fn pick_file(versions: &[Option<&Json>], stream: &mut Stream) -> Option<Json> {
+    match (versions[0], *pick_version(versions, stream)) {
+        (Some(Json::Array(old)), Some(Json::Array(new))) if new.len() > old.len() && new.starts_with(old) => {
+            let lost = stream.below((new.len() - old.len()) as u64) as usize;
+            Some(new[..new.len() - lost].into())
+        }
+        (_, picked) => picked.cloned(),
+    }
+}

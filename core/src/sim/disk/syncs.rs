@@ -1,0 +1,119 @@
+//! The syncs of one node. Its disk handles them one after the other. A blocking sync delays the node's later effects and all its inputs.
+
+use std::collections::VecDeque;
+
+use super::DataLoss;
+use super::crash::{mix_files, pick_version};
+use crate::base::hash::hash_of;
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
+use crate::sim::pending::ScheduledEvent;
+use crate::sim::{Sim, TraceEvent};
+use crate::workload::EventCollector;
+
+/// The disk of a node that is up.
+#[derive(Debug)]
+pub(crate) struct Disk<N: Node> {
+    /// The state of the last finished sync.
+    synced: N::Durable,
+    /// Unfinished syncs with the times at which they finish, the next one first.
+    pending: VecDeque<(Time, SyncRequest<N>)>,
+    /// The effects that the node requested after a blocking sync.
+    blocked_effects: Option<Box<Outbox<N>>>,
+}
+
+impl<N: Node> Disk<N> {
+    pub(crate) fn new(synced: N::Durable) -> Box<Disk<N>> {
+        Box::new(Disk { synced, pending: VecDeque::new(), blocked_effects: None })
+    }
+
+    pub(crate) fn blocks_node(&self) -> bool {
+        self.blocked_effects.is_some()
+    }
+
+    /// Returns a copy, or `None` during a sync, because effects cannot be copied.
+    pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
+        (self.pending.is_empty() && !self.blocks_node()).then(|| Disk::new(self.synced.clone()))
+    }
+
+    /// Returns the states that may be on disk, from the synced one to the last one written.
+    fn into_versions(self, node: &N) -> Vec<N::Durable> {
+        // The handler of a blocked node has returned, but a real program would not have made the writes that follow its `fsync`.
+        let current = (!self.blocks_node()).then(|| node.to_durable());
+        let pending = self.pending.into_iter().map(|(_, sync)| sync.state);
+        std::iter::once(self.synced).chain(pending).chain(current).collect()
+    }
+}
+
+impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    fn disk_mut(&mut self, id: NodeId) -> Option<&mut Disk<N>> {
+        self.hosts[id.index()].cold_state_mut().disk.as_deref_mut()
+    }
+
+    /// Moves the effects that follow a blocking sync from the outbox to the disk. Returns the syncs that can begin now.
+    pub(crate) fn block_effects(&mut self, id: NodeId, outbox: &mut Outbox<N>) -> Vec<SyncRequest<N>> {
+        self.disk_mut(id).expect("a running node has a disk").blocked_effects = outbox.split_off_blocked();
+        std::mem::take(&mut outbox.syncs)
+    }
+
+    pub(crate) fn begin_sync(&mut self, id: NodeId, sync: SyncRequest<N>) {
+        self.disks.counters.syncs += 1;
+        self.record_rare(TraceEvent::Sync { node: id, blocks: sync.timer.is_none() }, &());
+        let disk = self.hosts[id.index()].cold_state_mut().disk.as_mut().expect("a running node has a disk");
+        let start = disk.pending.back().map_or(self.now, |(due, _)| *due);
+        let due = start + self.disks.draw_sync_time(id, self.now, disk.pending.len());
+        disk.pending.push_back((due, sync));
+        self.queue.push(due, ScheduledEvent::FinishSync(id).into());
+    }
+
+    /// Finishes the sync that is due now. There is none if the node has crashed since the sync began.
+    pub(crate) fn finish_sync(&mut self, id: NodeId) {
+        let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
+        if disk.pending.front().is_none_or(|(due, _)| *due > self.now) {
+            return;
+        }
+        if self.disks.fails_sync(id) {
+            return self.take_down(id, DataLoss::SomeUnsynced);
+        }
+        let (_, sync) = disk.pending.pop_front().expect("a sync is due");
+        disk.synced = sync.state;
+        self.record_rare(TraceEvent::Synced { node: id, blocks: sync.timer.is_none() }, &());
+        if let Some(timer) = sync.timer {
+            self.set_timer(id, timer, Span::ZERO);
+        } else if self.hosts[id.index()].pause_faults == 0 {
+            self.unblock(id);
+            while self.hosts[id.index()].is_ready()
+                && let Some(input) = self.hosts[id.index()].cold_state_mut().inbox.pop_front()
+            {
+                self.handle_queued(id, input);
+            }
+        }
+    }
+
+    /// Applies the effects that have waited for a sync, if that sync has finished.
+    pub(crate) fn unblock(&mut self, id: NodeId) {
+        let idle_disk = self.disk_mut(id).filter(|disk| disk.pending.is_empty());
+        if let Some(effects) = idle_disk.and_then(|disk| disk.blocked_effects.take()) {
+            self.apply_blocked_effects(id, effects);
+        }
+    }
+
+    /// Returns the state that survives if the node goes down now, and whether writes are lost. `None` if it is down, or loses its whole disk.
+    pub(crate) fn surviving_state(&mut self, id: NodeId, loss: DataLoss) -> Option<(N::Durable, bool)> {
+        let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
+        let versions = disk.into_versions(self.node(id)?);
+        let (written, stream) = (versions.last()?, &mut self.disks.key(id, self.now).stream());
+        let state = match loss {
+            DataLoss::Nothing => written.clone(),
+            DataLoss::SomeUnsynced if N::DURABILITY == Durability::FilesOnSync => {
+                mix_files(&versions, stream)
+            }
+            DataLoss::SomeUnsynced => pick_version(&versions, stream).clone(),
+            DataLoss::AllUnsynced => versions[0].clone(),
+            DataLoss::WholeDisk => return None,
+        };
+        let loses_writes = hash_of(&state) != hash_of(written);
+        Some((state, loses_writes))
+    }
+}

@@ -1,0 +1,240 @@
+//! Nodes that say when they sync: what waits for a sync, and what a crash leaves.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use rumormill::cluster::{Busy, Cluster, DiskFault, FaultKind, NodeSet, ms, secs};
+use rumormill::explore::{Bounds, Class, Kind, explore};
+use rumormill::node::{Call, Context, Durability, Node};
+use rumormill::run::{of, read, run_with_stories};
+use rumormill::solo::Solo;
+use rumormill::workload::Verdict;
+use rumormill::workload::g_set::{GSet, Request, Response};
+use rumormill::{NodeId, Value};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize, JsonSchema)]
+enum Order {
+    SyncFirst,
+    ReplyFirst,
+    Background,
+    TwoSyncs,
+}
+
+type Files = BTreeMap<String, Vec<Value>>;
+
+/// Appends each element to two files. They are in a `RefCell`, as if a library owned them.
+struct Store {
+    files: RefCell<Files>,
+    waiting: Vec<Call>,
+}
+
+impl Store {
+    fn file(&self, name: &str) -> Vec<Value> {
+        self.files.borrow().get(name).cloned().unwrap_or_default()
+    }
+
+    fn append(&self, name: &str, element: &Value) {
+        self.files.borrow_mut().entry(name.to_owned()).or_default().push(element.clone());
+    }
+}
+
+impl Node for Store {
+    type Workload = GSet;
+    type Config = Order;
+    type Message = ();
+    type Timer = ();
+    type Durable = Files;
+    const DURABILITY: Durability = Durability::FilesOnSync;
+
+    fn start(_: &Order, files: Files, _: &mut Context<'_, Self>) -> Self {
+        Store { files: files.into(), waiting: Vec::new() }
+    }
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        let Request::Add { element } = request else {
+            return ctx.reply(call, Response::ReadOk { value: self.file("log").into_iter().collect() });
+        };
+        self.append("log", &element);
+        if matches!(ctx.config(), Order::TwoSyncs) {
+            ctx.sync(&self.to_durable());
+        }
+        self.append("index", &element);
+        match ctx.config() {
+            Order::SyncFirst | Order::TwoSyncs => {
+                ctx.sync(&self.to_durable());
+                ctx.reply(call, Response::AddOk);
+            }
+            Order::ReplyFirst => {
+                ctx.reply(call, Response::AddOk);
+                ctx.sync(&self.to_durable());
+            }
+            Order::Background => {
+                self.waiting.push(call);
+                ctx.start_sync(&self.to_durable(), ());
+            }
+        }
+    }
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        ctx.reply(self.waiting.remove(0), Response::AddOk);
+    }
+    fn to_durable(&self) -> Files {
+        self.files.borrow().clone()
+    }
+}
+
+fn add(element: i64) -> Request {
+    Request::Add { element: element.into() }
+}
+
+fn store(order: Order, seed: u64) -> Cluster<Store> {
+    Cluster::<Store>::new(1).config(&order).seed(seed).sync_time(ms(5)).start()
+}
+
+fn n0() -> NodeSet {
+    NodeSet::of([NodeId(0)])
+}
+
+/// Sends a request, and returns the milliseconds until its response.
+fn millis_for(cluster: &mut Cluster<Store>, request: Request) -> u64 {
+    let start = cluster.now();
+    cluster.call(0, request).unwrap();
+    (cluster.now().since(start).as_nanos() + 1_000) / 1_000_000
+}
+
+/// Returns all lengths of the two files that a restart can find, after one request and `fail`.
+fn lengths_after(order: Order, fail: impl Fn(&mut Cluster<Store>)) -> Vec<[usize; 2]> {
+    let lengths = (0..200).map(|seed| {
+        let mut cluster = store(order, seed);
+        cluster.send(0, add(1));
+        fail(&mut cluster);
+        cluster.restart(0);
+        ["log", "index"].map(|name| cluster.node(0).file(name).len())
+    });
+    lengths.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+fn scenario(order: Order, rest: &str) -> rumormill::scenario::Scenario {
+    let text = format!(
+        r#"{{ "name": "store", "nodes": 1, "protocol": {{ "store": "{order:?}" }}, "disk": {{ "sync": "20ms" }},
+            "workload": {{ "g-set": {{ "rate": 10.0, "time_limit": "4s" }} }} {rest} }}"#
+    );
+    read(of::<Store>(), "store.json", &text).unwrap()
+}
+
+#[test]
+fn a_blocking_sync_delays_later_effects_and_inputs() {
+    use Order::{Background, ReplyFirst, SyncFirst, TwoSyncs};
+    for (order, add_time, read_time) in
+        [(SyncFirst, 5, 5), (ReplyFirst, 0, 5), (Background, 5, 0), (TwoSyncs, 10, 10)]
+    {
+        assert_eq!(millis_for(&mut store(order, 0), add(1)), add_time, "{order:?}");
+        let mut cluster = store(order, 0);
+        cluster.send(0, add(1));
+        assert_eq!(millis_for(&mut cluster, Request::Read), read_time, "{order:?}");
+    }
+}
+
+#[test]
+fn a_crash_keeps_any_mixture_of_unsynced_files_a_kill_all_and_a_wipe_none() {
+    assert_eq!(lengths_after(Order::SyncFirst, |cluster| cluster.crash(0)), [[0, 0], [0, 1], [1, 0], [1, 1]]);
+    assert_eq!(lengths_after(Order::SyncFirst, |cluster| cluster.begin(FaultKind::Kill(n0()))), [[1, 1]]);
+    assert_eq!(lengths_after(Order::SyncFirst, |cluster| cluster.wipe(0)), [[0, 0]]);
+}
+
+#[test]
+fn a_sync_orders_two_files() {
+    assert_eq!(lengths_after(Order::TwoSyncs, |cluster| cluster.crash(0)), [[0, 0], [1, 0]]);
+    let crash_in_second_sync = |cluster: &mut Cluster<Store>| {
+        cluster.run_for(ms(7));
+        cluster.crash(0);
+    };
+    assert_eq!(lengths_after(Order::TwoSyncs, crash_in_second_sync), [[1, 0], [1, 1]]);
+}
+
+#[test]
+fn a_sync_finishes_during_a_pause_but_its_effects_wait() {
+    for pause in [FaultKind::Pause(n0()), FaultKind::Busy(Busy { nodes: n0(), every: secs(1) })] {
+        let mut cluster = store(Order::SyncFirst, 0);
+        let [first, second] = [1, 2].map(|element| cluster.send(0, add(element)));
+        cluster.begin(pause);
+        cluster.run_for(ms(50));
+        assert!(cluster.outcome(&first).is_none());
+        cluster.resume(0);
+        assert!(cluster.outcome(&first).is_some() && cluster.outcome(&second).is_none());
+        cluster.wait_for(ms(5), |cluster| cluster.outcome(&second)).unwrap().unwrap();
+    }
+}
+
+#[test]
+fn disks_are_slow_or_fail_and_the_scenario_repeats_it() {
+    let mut cluster = store(Order::SyncFirst, 0);
+    let slow = FaultKind::Disk(DiskFault { nodes: n0(), sync: Some(ms(200).into()), fails: false });
+    cluster.begin(slow.clone());
+    assert_eq!(millis_for(&mut cluster, add(1)), 200);
+    cluster.end(&slow);
+    let full = FaultKind::Disk(DiskFault { nodes: n0(), sync: None, fails: true });
+    cluster.begin(full.clone());
+    assert!(cluster.call(0, add(2)).is_err() && !cluster.is_up(0));
+    cluster.end(&full);
+    assert_eq!(millis_for(&mut cluster, add(3)), 5);
+
+    let mut replay = Cluster::<Store>::from_scenario(&cluster.scenario().concise()).start();
+    replay.run_for(cluster.now().since(replay.now()));
+    assert_eq!(replay.digest(), cluster.digest());
+}
+
+#[test]
+fn a_sync_from_before_a_crash_does_not_finish_a_later_one() {
+    let mut cluster = store(Order::SyncFirst, 0);
+    cluster.send(0, add(1));
+    cluster.run_for(ms(2));
+    cluster.crash(0);
+    cluster.restart(0);
+    assert_eq!(millis_for(&mut cluster, add(2)), 5);
+}
+
+#[test]
+fn explore_finds_an_early_reply_with_one_crash_and_the_story_says_why() {
+    let explored = |order| explore(of::<Store>(), &scenario(order, ""), &Bounds::of(1, [Kind::Crash]));
+    explored(Order::SyncFirst).assert_survived();
+    let found = explored(Order::ReplyFirst);
+    let (crashes, failure) = found.fewest(Class::Broken).unwrap();
+    assert_eq!(crashes, 1);
+    let replay = read(of::<Store>(), "explored.json", failure.scenario.as_ref().unwrap()).unwrap();
+    let stories = run_with_stories(of::<Store>(), &replay, None).stories;
+    assert!(stories[0].contains("lost unsynced writes in a crash"), "{stories:?}");
+}
+
+#[test]
+fn storms_fail_only_the_wrong_order() {
+    let failures = |order| {
+        let mut scenario =
+            scenario(order, r#", "nemesis": { "kinds": ["swarm", "crash", "disk", "pause", "kill"] }"#);
+        let fails = |seed: &u64| {
+            scenario.seed = *seed;
+            run_with_stories(of::<Store>(), &scenario, None).verdict == Verdict::Fail
+        };
+        (0..200).filter(fails).count()
+    };
+    assert_eq!(failures(Order::SyncFirst) + failures(Order::TwoSyncs), 0);
+    assert!(failures(Order::ReplyFirst) > 20);
+}
+
+#[test]
+fn syncs_of_a_solo_node_take_no_time() {
+    let mut node = Solo::<Store>::new(Order::Background, NodeId(0), 1, 0);
+    node.request(add(1));
+    assert_eq!(node.elapse(ms(0)).len(), 1);
+    node.node().append("log", &2.into());
+    node.crash_and_restart();
+    assert_eq!(node.node().file("log"), [Value::from(1)]);
+}
+
+#[test]
+fn a_disk_fault_without_syncs_is_a_warning() {
+    let mut cluster = Cluster::<rumormill::protocol::gossip::Gossip>::new(1).start();
+    cluster.begin(FaultKind::Disk(DiskFault { nodes: n0(), sync: None, fails: true }));
+    assert_eq!(cluster.judge().warnings, ["faults[0] (disk) had no effect: no node calls `ctx.sync`"]);
+}
