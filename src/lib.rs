@@ -1,4 +1,5 @@
-//! A deterministic simulator for gossip protocols: it runs a whole cluster in one process, and the same seed gives the same run.
+//! A deterministic simulator for clusters of state machines, such as Raft, Paxos or gossip. It runs a whole cluster in one process,
+//! and the same seed gives the same run.
 //!
 //! You write a [`Node`](node::Node): a state machine whose handlers do no I/O. The simulator runs a cluster of these nodes on a virtual
 //! clock. It drops messages, partitions the network and crashes nodes. A judge checks every response that clients received. A failing run
@@ -69,11 +70,12 @@
 //! |---|---|
 //! | control a cluster in a test, step by step | [`cluster`] |
 //! | write a node | [`node`] has the trait and its rules, [`protocol`] has example nodes |
-//! | test a gossip library that you use | [`library`] |
+//! | test a library that you use | [`library`] |
+//! | find replies that leave before their `fsync` | [`Durability`](node::Durability) |
 //! | see the requests of clients and the judges of their results | [`workload`] |
 //! | run scenarios in your tests | [`run`], [`scenario`] |
 //! | test random storms, and shrink one that fails | `strategy` (feature `proptest`) |
-//! | check that a node tolerates every combination of two faults | `explore`, described in `docs/explore.md` |
+//! | check that a node tolerates every combination of two faults | [`explore`], described in `docs/explore.md` |
 //! | use your node with every command of the program | `cli::main` (feature `cli`, on by default) |
 //! | compute how many nodes a rumour reaches | `epidemic` (feature `epidemic`) |
 //!
@@ -134,3 +136,8 @@ struct YourOwnNode;
 #[cfg(doctest)]
 #[doc = include_str!("../docs/libraries.md")]
 struct Libraries;
+
+/// Compiles and runs the code example of `docs/disks.md`.
+#[cfg(doctest)]
+#[doc = include_str!("../docs/disks.md")]
+struct Disks;

@@ -99,7 +99,7 @@ impl DiffKind {
                 "The order differs. If the program iterates over a map or a set, sort the elements first. Otherwise look for a race between threads."
             }
             DiffKind::Time => {
-                "The difference looks like a time. Read the time from the library, or from the standard clocks of the language: both are virtual."
+                "The difference looks like a time. If the program uses a library of contrib/nodes, read the time from it: other clocks may then be real."
             }
             DiffKind::Random => {
                 "The difference looks like a random number or a process ID. Take random numbers from the library, or seed their generator."

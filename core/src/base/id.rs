@@ -317,7 +317,7 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
 /// Removing a node does not renumber the others, so their random keys, ids and positions in the topology stay the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Members {
-    count: u32,
+    id_count: u32,
     present: u32,
     end_of_present: u32,
     /// Bit set of the removed nodes, indexed by node id. Empty if none was removed.
@@ -333,7 +333,7 @@ impl Iterator for PresentNodes<'_> {
     type Item = NodeId;
 
     fn next(&mut self) -> Option<NodeId> {
-        while self.next.0 < self.members.count {
+        while self.next.0 < self.members.id_count {
             let node = self.next;
             self.next.0 += 1;
             if self.members.contains(node) {
@@ -347,7 +347,7 @@ impl Iterator for PresentNodes<'_> {
 impl Members {
     /// Returns a cluster of `count` nodes, all present.
     pub fn all(count: u32) -> Members {
-        Members { count, present: count, end_of_present: count, absent: Vec::new() }
+        Members { id_count: count, present: count, end_of_present: count, absent: Vec::new() }
     }
 
     /// Removes the nodes of `absent` from the cluster.
@@ -356,21 +356,22 @@ impl Members {
     /// If a removed node has an id of `count` or more.
     pub fn without(mut self, absent: &NodeSet) -> Members {
         for node in absent.iter() {
-            assert!(node.0 < self.count, "{node} is not one of {} nodes", self.count);
-            self.absent.resize(self.count.div_ceil(64) as usize, 0);
+            assert!(node.0 < self.id_count, "{node} is not one of {} nodes", self.id_count);
+            self.absent.resize(self.id_count.div_ceil(64) as usize, 0);
             let (word, bit) = (node.index() / 64, 1 << (node.0 % 64));
             if self.absent[word] & bit == 0 {
                 self.absent[word] |= bit;
                 self.present -= 1;
             }
         }
-        self.end_of_present = (0..self.count).rfind(|id| self.contains(NodeId(*id))).map_or(0, |id| id + 1);
+        self.end_of_present =
+            (0..self.id_count).rfind(|id| self.contains(NodeId(*id))).map_or(0, |id| id + 1);
         self
     }
 
     /// Returns the number of ids, including those of removed nodes.
     pub const fn id_count(&self) -> u32 {
-        self.count
+        self.id_count
     }
 
     /// Returns 1 more than the highest id that is present. That is the number of nodes only if no lower id is absent.
@@ -393,7 +394,7 @@ impl Members {
 
     /// Whether the node is present.
     pub fn contains(&self, node: NodeId) -> bool {
-        node.0 < self.count
+        node.0 < self.id_count
             && self.absent.get(node.index() / 64).is_none_or(|word| word & (1 << (node.0 % 64)) == 0)
     }
 

@@ -60,7 +60,7 @@ pub struct DiskCounters {
 
 /// What a node loses when it goes down, besides its memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DataLoss {
+pub(crate) enum DataLoss {
     /// Only the process ends, so the operating system keeps its writes.
     Nothing,
     SomeUnsynced,

@@ -23,6 +23,8 @@ struct Reader {
     counts: BTreeMap<&'static str, u64>,
     /// When each node changed its list last.
     changes: BTreeMap<String, u64>,
+    /// Nodes that another node has removed since their last start or renewal.
+    removed: BTreeSet<String>,
 }
 
 impl Reader {
@@ -44,6 +46,7 @@ impl Reader {
     }
 
     fn on_node_up(&mut self, now: u64, node: &str) {
+        self.removed.remove(node);
         if self.left.contains(node) {
             return;
         }
@@ -77,7 +80,16 @@ impl Reader {
             self.lists.insert(observer.to_owned(), list);
             return;
         }
+        if kind == "renewed" {
+            if !self.removed.remove(observer) {
+                self.count("needless_renewals");
+            }
+            return;
+        }
         let node = text(body, "peer");
+        if kind == "removed" {
+            self.removed.insert(node.to_owned());
+        }
         let list = self.lists.entry(observer.to_owned()).or_default();
         match kind {
             "joined" => _ = list.insert(node.to_owned()),
@@ -171,13 +183,25 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
         reader.times.entry(figure).or_default().push(None);
     }
     let mut figures = BTreeMap::new();
+    if let (Some(falls), true) = (reader.counts.get("falls"), run.scenario["expect"].is_object()) {
+        let times = reader.times.get("all_know").into_iter().flatten().flatten();
+        let in_time = times.filter(|nanos| **nanos <= 8_000_000_000).count();
+        figures.insert("all_know_within_8s".into(), json!(in_time as f64 / *falls as f64));
+    }
     for figure in ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"] {
         let times = reader.times.remove(figure).unwrap_or_default();
         for (name, thousandths) in [("p50", 500), ("p95", 950), ("p99", 990), ("max", 1_000)] {
             figures.insert(format!("{figure}_{name}"), quantile(&times, thousandths));
         }
     }
-    for figure in ["falls", "unnoticed", "false_alarms", "false_alarms_of_healthy", "wrong_suspicions"] {
+    for figure in [
+        "falls",
+        "unnoticed",
+        "false_alarms",
+        "false_alarms_of_healthy",
+        "wrong_suspicions",
+        "needless_renewals",
+    ] {
         figures.insert(figure.into(), json!(reader.counts.get(figure).copied().unwrap_or(0)));
     }
     let storm_end = run.scenario["workload"]["membership"]["time_limit"].as_str().unwrap();
@@ -190,11 +214,8 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
         _ => Value::Null,
     };
     figures.insert("agreed_after".into(), agreed_after);
-    // Messages that wait for a node that hangs for ever have no line.
-    if !run.scenario["faults"].to_string().contains("ever") {
-        let seconds = run.ended() as f64 / 1e9;
-        figures.insert("msgs_per_node_s".into(), json!(sent as f64 / run.nodes() as f64 / seconds));
-    }
+    let seconds = run.ended() as f64 / 1e9;
+    figures.insert("msgs_per_node_s".into(), json!(sent as f64 / run.nodes() as f64 / seconds));
     figures
 }
 
@@ -234,6 +255,7 @@ fn scenario(seed: u64) -> Value {
     }
     let mut scenario = json!({
         "name": "drawn", "seed": seed, "nodes": nodes, "protocol": protocol, "settle": "30s", "faults": faults,
+        "expect": { "all_know_within_8s": ">=0" },
         "network": { "latency": { "exponential": { "mean": "8ms" } }, "loss": choices.choose(&[0.0, 0.05, 0.3]) },
         "workload": { "membership": { "time_limit": format!("{time_limit}s"), "leaves": choices.below(nodes.min(3)) } }
     });
@@ -247,7 +269,7 @@ fn scenario(seed: u64) -> Value {
 
 #[test]
 fn figures_of_random_runs_match_their_traces() {
-    for seed in 0..few_or_many(8, 300) {
+    for seed in 0..few_or_many(100, 300) {
         let run = Run::new(scenario(seed));
         let differences = run.differences(&figures(&run));
         assert!(differences.is_empty(), "{}\n{}", run.scenario, differences.join("\n"));

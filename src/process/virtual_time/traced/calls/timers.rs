@@ -57,7 +57,7 @@ impl Syscall {
     }
 
     /// Returns a copy of this timerfd_settime(2) call that only disarms the timer. `zeros` is an address of 32 zero bytes.
-    pub(in super::super) fn to_disarm(&self, zeros: u64) -> Syscall {
+    pub(in super::super) fn to_disarm(self, zeros: u64) -> Syscall {
         self.with_argument(2, zeros).with_argument(3, 0)
     }
 
