@@ -34,7 +34,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// Size of the chunks of text that are sent between threads. Each one wakes the writing thread, which takes as long as writing a hundred lines.
 const CHUNK_BYTES: usize = 1 << 18;
 /// Stack size of the thread that does the work, in bytes. This is the usual size of a main thread, since handlers of nodes may recurse.
-const STACK_BYTES: usize = 8 << 20;
+pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
 pub(super) fn ignore_file_size_signal() {

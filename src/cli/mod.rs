@@ -29,6 +29,7 @@ mod guard;
 mod help;
 mod interrupt;
 mod list;
+mod live;
 mod load;
 mod man;
 mod merge;

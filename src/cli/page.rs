@@ -76,7 +76,8 @@ impl<'a> RunPage<'a> {
         }
     }
 
-    fn render<T>(&self, draw: impl FnOnce(&RunView<'_>, &About<'_>) -> T) -> T {
+    /// Calls `draw` with the input for pages and drawings.
+    pub(super) fn render<T>(&self, draw: impl FnOnce(&RunView<'_>, &About<'_>) -> T) -> T {
         let (run, members) = (self.recording, &self.members);
         let spread = Spread { regions: self.regions.clone(), ..Spread::of(run, members) };
         let stretch =

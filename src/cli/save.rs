@@ -51,7 +51,7 @@ fn explicit_json(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String,
 }
 
 /// Converts a name to a part of a file name that is valid on any system: letters, digits, `-`, `_`, and dots except at the start.
-fn file_name(name: &str) -> String {
+pub(super) fn file_name(name: &str) -> String {
     /// Maximum length in characters. Most systems allow file names of 255 bytes, and a character has up to 4.
     const MAX_FILE_NAME_CHARS: usize = 50;
     let sanitize = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };

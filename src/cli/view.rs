@@ -34,6 +34,7 @@ use crate::watch::transcript::Window;
 const EXAMPLES: &str = "\
 Examples:
   rumormill view quickstart
+  rumormill view quickstart --live
   rumormill view quickstart --from 5s --until 9s --svg storm.svg";
 
 #[derive(Clone, Debug, clap::Args)]
@@ -46,6 +47,12 @@ pub(super) struct Args {
     overrides: Overrides,
     #[command(flatten)]
     external: ExternalProgramArgs,
+    /// Serve the page on 127.0.0.1, with sliders and faults that run the scenario again.
+    #[arg(long, conflicts_with_all = ["out", "svg", "format", "from", "until", "value", "within"], help_heading = super::OUTPUT)]
+    live: bool,
+    /// With --live: listen on this port (default: any free one).
+    #[arg(long, value_name = "N", requires = "live", help_heading = super::OUTPUT)]
+    port: Option<u16>,
     /// Write the page to FILE (default: the name of the input with the extension .html, in the current folder).
     #[arg(short, long, value_name = "FILE", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
@@ -91,6 +98,14 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         return Err(Failure::usage(format!("--from {from} is not before --until {until}")));
     }
     let file = &*to_path(&args.what);
+    if args.live {
+        if file.is_file() && is_trace(&first_line(file)?) {
+            return Err(Failure::usage(format!("{}: {TRACE_IS_SHOWN}; --live needs a scenario", args.what)));
+        }
+        let protocols = &*args.external.apply_to(protocols)?;
+        let loaded = load_to_run(protocols, &args.what, &args.overrides)?;
+        return super::live::serve(&loaded, args.port.unwrap_or(0), out);
+    }
     if let Some(format) = args.format {
         return export(protocols, args, format, out);
     }

@@ -1,24 +1,7 @@
 //! The data of a run's page: what its scripts (`script/`) draw.
 //!
 //! `run` is a JSON object, the struct [`PageData`]. `columns` and `bodies` are lists of numbers and texts, packed as `columns.rs` describes.
-//! Times are whole numbers of `unit` nanoseconds. Nodes, messages, values and operations are referred to by their indices.
-//!
-//! | columns | a row for each | order |
-//! |---|---|---|
-//! | `m_` | message | time of arrival or loss |
-//! | `n_` | value that reached a node, or that the node turned out to lack | time |
-//! | `own_` | row of `n_` that no message brought | time |
-//! | `d_` | value in a dropped message that the receiver lacked | message |
-//! | `v_` | value: when it was requested and acknowledged, the time to all nodes as the report counts it, and when it was forgiven | index |
-//! | `l_` | start, crash or pause of a node | time |
-//! | `t_` | timer that fired | time |
-//! | `e_` | other event of a node | time |
-//! | `p_` | period in which something was wrong with a node (`periods.rs`) | beginning |
-//! | `k_` | link between neighbours | first node |
-//! | `o_` | operation of a client | time of the request |
-//!
-//! The columns `_at` and `_step` contain differences to the previous row. The columns `v_` contain 0 for "never", and otherwise one more than
-//! the time. Scripts can ignore columns that they do not know.
+//! `docs/page-data.md` describes every key and column.
 
 use serde::Serialize;
 
@@ -27,6 +10,7 @@ use super::initial_view::InitialView;
 use super::moments::{moments, without_index};
 use super::node_order::{areas, groups, sorted_by_partition};
 use super::periods::periods;
+use super::report_data::ReportData;
 use super::send_times::add_send_times;
 use super::{RunView, page};
 use crate::base::id::NodeSet;
@@ -42,6 +26,9 @@ use crate::watch::recording::{
 /// The JSON part of the data: everything that is not stored in columns, and the list of the columns.
 #[derive(Serialize)]
 struct PageData<'a> {
+    format: u32,
+    /// `None` for a trace that ends before the run was judged.
+    report: Option<ReportData<'a>>,
     shows: Subject,
     /// Length of a time unit, in nanoseconds.
     unit: u64,
@@ -108,6 +95,9 @@ struct Bodies {
     columns: Vec<ColumnHeader>,
 }
 
+/// The version of the data format.
+const FORMAT: u32 = 1;
+
 /// Maximum number of nodes of a drawing with the links between neighbours.
 const MAX_LINKED_NODES: u32 = 400;
 
@@ -143,6 +133,7 @@ pub(super) fn data(
     topology: Option<Topology>,
     value: Option<usize>,
     cursor: Option<Time>,
+    report: Option<ReportData<'_>>,
 ) -> [(&'static str, String); 3] {
     let run = view.run;
     let unit = unit(run);
@@ -175,6 +166,8 @@ pub(super) fn data(
     let moments = moments(view, subject, &periods);
     let ranges = |nodes: &NodeSet| nodes.ranges().map(|(first, last)| [first.0, last.0]).collect();
     let data = PageData {
+        format: FORMAT,
+        report,
         shows: subject,
         unit,
         end: at(run.ended),

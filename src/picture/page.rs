@@ -16,7 +16,7 @@ pub(super) struct Page<'a> {
     /// Data for the script: names, and texts that contain no markup.
     pub(super) data: Vec<(&'static str, String)>,
     /// The scripts, in the order in which they run. They share their top-level names.
-    pub(super) scripts: &'static [&'static str],
+    pub(super) scripts: &'a [&'static str],
     /// Style rules that other pages do not need.
     pub(super) style: &'static str,
 }
@@ -26,6 +26,11 @@ const STYLE: &str = include_str!("page.css");
 impl Page<'_> {
     /// Returns the HTML file. The output is deterministic.
     pub(super) fn html(&self) -> String {
+        self.html_with_policy("")
+    }
+
+    /// Like [`html`](Page::html), with more directives for the content security policy.
+    pub(super) fn html_with_policy(&self, directives: &str) -> String {
         let Page { title, body, data, scripts, style } = self;
         // The content security policy only allows scripts and styles with this nonce. It is derived from the content to keep the output
         // deterministic.
@@ -33,7 +38,7 @@ impl Page<'_> {
         let title = escaped(title);
         let mut html = format!(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-             <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; img-src data:; \
+             <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; img-src data:; {directives}\
              script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<link rel=\"icon\" href=\"data:,\">\n\
              <title>{title}</title>\n<style nonce=\"{nonce}\">\n{}{STYLE}{style}</style>\n</head>\n<body>\n{body}",

@@ -7,6 +7,7 @@ use super::beliefs::beliefs;
 use super::data::{Subject, data};
 use super::overview::overview;
 use super::page::Page;
+use super::report_data::ReportData;
 use super::sentence::sentence;
 use super::sequence::sequence;
 use super::slowest::{slowest, slowest_first};
@@ -45,26 +46,45 @@ pub struct About<'a> {
 
 /// Returns the page as HTML.
 pub fn page(view: &RunView<'_>, about: &About<'_>) -> String {
+    build_page(view, about, StaticDrawings::Included).html()
+}
+
+/// Whether a page has the drawings for readers without JavaScript.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum StaticDrawings {
+    Included,
+    Omitted,
+}
+
+pub(super) fn build_page<'a>(view: &RunView<'_>, about: &About<'a>, drawings: StaticDrawings) -> Page<'a> {
     match subject(view, about.told) {
-        Subject::Values => render_page(Subject::Values, view, about),
-        subject => without_values(view, |view| render_page(subject, view, about)),
+        Subject::Values => render_page(Subject::Values, view, about, drawings),
+        subject => without_values(view, |view| render_page(subject, view, about, drawings)),
     }
 }
 
-fn render_page(subject: Subject, view: &RunView<'_>, about: &About<'_>) -> String {
+fn render_page<'a>(
+    subject: Subject,
+    view: &RunView<'_>,
+    about: &About<'a>,
+    drawings: StaticDrawings,
+) -> Page<'a> {
     let selected = about.value.map(label);
     let value = selected.and_then(|selected| view.run.values.iter().position(|value| *value == selected));
     let thinned = thinned(view, about.at, MAX_PAGE_EVENTS);
     let full_run = &RunView { stretch: Stretch::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
-    add_header(&mut body, about, &sentence(full_run, about.told));
+    let title = sentence(full_run, about.told);
+    add_header(&mut body, about, &title);
     body.push_str("<main>\n");
     if let Some(drawing) = failure_diagram(full_run, about.told, value) {
         let drawing = drawing.inline("the decisive events");
         _ = write!(body, "<section id=\"sequence\">\n<h2>What decided it</h2>\n{drawing}</section>\n");
     }
     _ = write!(body, "{PLAYER}</main>\n{}", omitted_messages_note(view.run, &thinned));
-    add_static_drawings(&mut body, view, full_run);
+    if drawings == StaticDrawings::Included {
+        add_static_drawings(&mut body, view, full_run);
+    }
     body.push_str(about.above);
     body.push_str("<footer>\n");
     if !is_short(about.note) {
@@ -90,13 +110,14 @@ fn render_page(subject: Subject, view: &RunView<'_>, about: &About<'_>) -> Strin
     let is_whole = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
     let slowest = || slowest_first(full_run).first().map(|(index, _)| *index);
     let initial_value = value.or_else(|| if is_whole { slowest() } else { None });
-    let data = data(&RunView { run: &thinned, ..*view }, subject, about.topology, initial_value, about.at);
+    let report = about.told.map(|report| ReportData::new(report, &title));
+    let data =
+        data(&RunView { run: &thinned, ..*view }, subject, about.topology, initial_value, about.at, report);
     Page { title: about.name, body, data: data.to_vec(), scripts: SCRIPTS, style: include_str!("run.css") }
-        .html()
 }
 
 /// The scripts of the page, in the order in which they are loaded.
-const SCRIPTS: &[&str] = &[
+pub(super) const SCRIPTS: &[&str] = &[
     include_str!("script/recording.js"),
     include_str!("script/state.js"),
     include_str!("script/text.js"),
@@ -164,7 +185,7 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     match (thinned.messages.len(), run.messages.len()) {
         (kept, total) if kept == total => String::new(),
         (kept, total) => format!(
-            "<p class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes. \
+            "<p id=\"omitted\" class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes. \
              For another part of the run, use <code>--from</code> and <code>--until</code>.</p>\n",
             grouped(total as u64),
             grouped(kept as u64)

@@ -19,6 +19,8 @@ pub(crate) struct Chrome {
     number: u64,
     /// What it said unasked.
     events: Vec<Json>,
+    /// The address of the page. A live page may request addresses below it.
+    url: String,
     _profile: TempDir,
 }
 
@@ -53,8 +55,16 @@ impl Chrome {
         }
         let mut process = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let (to, from) = (process.stdin.take().unwrap(), BufReader::new(process.stdout.take().unwrap()));
-        let mut chrome =
-            Chrome { process, to, from, session: None, number: 0, events: Vec::new(), _profile: profile };
+        let mut chrome = Chrome {
+            process,
+            to,
+            from,
+            session: None,
+            number: 0,
+            events: Vec::new(),
+            url: "about:blank".into(),
+            _profile: profile,
+        };
         chrome.new_page();
         chrome
     }
@@ -111,14 +121,20 @@ impl Chrome {
 
     /// Opens a file, and waits until its script has painted; in how many milliseconds it had.
     pub(crate) fn open(&mut self, file: &str) -> u64 {
-        self.tell("Page.navigate", json!({ "url": format!("file://{file}") }));
+        self.open_url(&format!("file://{file}"))
+    }
+
+    /// Like [`open`](Chrome::open), for an address.
+    pub(crate) fn open_url(&mut self, url: &str) -> u64 {
+        self.url = url.to_owned();
+        self.tell("Page.navigate", json!({ "url": url }));
         for _ in 0..400 {
             if let Some(painted) = self.ask("document.documentElement?.dataset.painted").as_str() {
                 return painted.parse().unwrap();
             }
             std::thread::sleep(std::time::Duration::from_millis(25));
         }
-        panic!("{file} has not painted: {:?}", self.troubles());
+        panic!("{url} has not painted: {:?}", self.troubles());
     }
 
     /// Errors, remarks on the console, and requests to anywhere but the page itself.
@@ -131,7 +147,9 @@ impl Chrome {
                 }
                 "Network.requestWillBeSent" => {
                     let url = parameters["request"]["url"].as_str()?;
-                    let is_own = ["file:", "data:", "blob:", "about:"].iter().any(|own| url.starts_with(own));
+                    let is_own = ["file:", "data:", "blob:", "about:", &self.url]
+                        .iter()
+                        .any(|own| url.starts_with(own));
                     (!is_own).then(|| format!("it asks for {url}"))
                 }
                 _ => None,

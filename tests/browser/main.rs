@@ -1,6 +1,6 @@
 //! Pages in a real browser: `cargo test --test browser`. It needs Chromium, so `cargo test` alone leaves it out.
 //!
-//! With `-- pictures` it makes the screenshots of docs/seeing.md in place of the tests.
+//! With `-- pictures` it makes the screenshots of docs/seeing.md in place of the tests. Other words select tests by name.
 #![expect(clippy::print_stdout, reason = "it says how long pages take")]
 #![expect(clippy::unwrap_used, clippy::disallowed_methods, reason = "it is a test, and looks for a browser")]
 
@@ -13,6 +13,7 @@ use serde_json::Value as Json;
 use tempfile::TempDir;
 
 mod chrome;
+mod live;
 
 use chrome::Chrome;
 
@@ -20,14 +21,15 @@ use chrome::Chrome;
 struct Desk(TempDir);
 
 impl Desk {
+    fn command(&self, arguments: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
+        // Pages show the command, so it has the name of the installed program.
+        command.arg0("rumormill").current_dir(self.0.path()).args(arguments.split_whitespace());
+        command
+    }
+
     fn rumormill(&self, arguments: &str) -> Vec<u8> {
-        // As whoever has installed it calls it: pages show the command.
-        let output = Command::new(env!("CARGO_BIN_EXE_rumormill"))
-            .arg0("rumormill")
-            .current_dir(self.0.path())
-            .args(arguments.split_whitespace())
-            .output()
-            .unwrap();
+        let output = self.command(arguments).output().unwrap();
         assert!(matches!(output.status.code(), Some(0 | 1)), "{arguments}: {output:?}");
         output.stdout
     }
@@ -42,6 +44,8 @@ fn main() {
     if std::env::args().any(|argument| argument == "pictures") {
         return pictures(&desk, &mut chrome);
     }
+    let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
+    desk.rumormill("view quickstart");
     for (name, test) in [
         ("figures are those of --json", figures as fn(&Desk, &mut Chrome)),
         ("the cluster, the text and the details show the same moment", moment),
@@ -55,10 +59,16 @@ fn main() {
         ("nothing hostile is a program", hostile),
         ("in the dark, on a small screen and on paper", elsewhere),
         ("without a script", without_script),
+        ("live: a slider changes the sentence, beside the run before", live::sliders),
+        ("live: faults by click, and a saved scenario with the same digest", live::faults),
+        ("live: a slow or stopped server", live::waiting),
         ("charts of sweeps and comparisons", charts),
         ("labels neither overlap nor leave their drawing", labels),
         ("how long pages take", times),
     ] {
+        if !filters.is_empty() && !filters.iter().any(|filter| name.contains(filter)) {
+            continue;
+        }
         chrome.new_page();
         test(&desk, &mut chrome);
         assert_eq!(chrome.troubles(), [""; 0], "{name}");
@@ -241,6 +251,13 @@ fn lost(desk: &Desk, chrome: &mut Chrome) {
         "{story}"
     );
     assert!(story.contains("No message with the value was sent to"), "{story}");
+    desk.rumormill("why lossy-without-repair --html why.html");
+    open(desk, chrome, "why.html");
+    assert_eq!(
+        chrome.ask("view.at === run.open.at && view.value !== null"),
+        true,
+        "it opens at the decisive time"
+    );
 }
 
 /// Writes a scenario with gossip under broadcast, and shows it.
@@ -257,6 +274,7 @@ fn sizes(desk: &Desk, chrome: &mut Chrome) {
     let one = r#""workload": { "broadcast": { "rate": 0, "time_limit": "1s" } }, "settle": "9s",
         "network": { "latency": { "exponential": { "mean": "5ms" } } },
         "operations": [{ "at": "1ms", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }]"#;
+    assert!(gossip(desk, chrome, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
     let now = gossip(desk, chrome, "one", 64, one);
     assert!(now.ends_with(" of 64 nodes have value 1"), "{now}");
     assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes within "));
@@ -265,11 +283,11 @@ fn sizes(desk: &Desk, chrome: &mut Chrome) {
         return (x(at[count.indexOf(57)]) - x(at[0])) / 1000; })()";
     assert!(chrome.ask(share).as_f64().unwrap() > 0.3);
 
-    let many = r#""workload": { "broadcast": { "rate": 100, "time_limit": "20s" } }, "settle": "10s",
+    let many = r#""workload": { "broadcast": { "rate": 220, "time_limit": "20s" } }, "settle": "10s",
         "faults": [{ "at": "5s", "for": "4s", "fault": { "partition": [["n0..n11"], ["rest"]] } }]"#;
     let now = gossip(desk, chrome, "many", 25, many);
     assert!(now.contains(" of 25 nodes have value "), "{now}");
-    assert!(chrome.ask("run.labels.length").as_u64().unwrap() > 900);
+    assert!(chrome.ask("run.labels.length").as_u64().unwrap() > 2_000);
 
     let regions = r#""regions": { "nodes": { "eu": ["n0..n129"], "us": ["n130..n219"], "asia": ["n220..n299"] }, "within": "2ms", "between": "60ms" },
         "workload": { "broadcast": { "rate": 2, "time_limit": "10s" } }, "settle": "10s",
@@ -517,6 +535,12 @@ fn times(desk: &Desk, chrome: &mut Chrome) {
 /// The pages of docs/seeing.md.
 fn pictures(desk: &Desk, chrome: &mut Chrome) {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
+    let server = live::open(desk, chrome, "quickstart");
+    live::slide(chrome, "protocol.gossip.anti_entropy", "250ms");
+    chrome.ask("moveTo(9.6e6)");
+    let picture = base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_400, 900)).unwrap();
+    std::fs::write(docs.join("seeing-live.png"), picture).unwrap();
+    drop(server);
     let mut take = |page: &str, name: &str, height: u32| {
         chrome.new_page();
         chrome.open(&desk.file(page));

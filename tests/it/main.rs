@@ -28,6 +28,7 @@ mod growth;
 mod interrupted;
 mod liars;
 mod libraries;
+mod live;
 mod load;
 mod logs;
 mod many_seeds;

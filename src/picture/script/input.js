@@ -53,7 +53,6 @@ function listen() {
   const buttons = { play, previous: KEYS.p, next: KEYS.n, in: KEYS["+"], out: KEYS["-"], all: KEYS[0], stretch: KEYS.e };
   for (const [id, act] of Object.entries(buttons)) byId(id).addEventListener("click", act);
   const onChange = (id, act) => byId(id).addEventListener("change", (event) => act(event.target.value.trim()));
-  byId("kind").append(...run.kinds.map((kind, index) => element("option", { value: index }, kind)));
   onChange("kind", (kind) => look({ kind: kind === "" ? null : +kind }));
   onChange("order", (order) => look({ order }));
   onChange("value", (label) => (run.labels.includes(label) ? follow(run.labels.indexOf(label)) : look({ ...NOTHING })));

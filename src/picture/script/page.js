@@ -3,7 +3,8 @@
 const COLOURS = ["paper", "shade", "ink", "quiet", "line", "told", "repair", "lost", "cut", "down", "info"];
 const NOTHING = { value: null, node: null, message: null, operation: null };
 
-let run = null, state = null, colours = {}, plan = null, rows = null, playing = null;
+// On a live page, `before` is the state of the run before the last change.
+let run = null, state = null, before = null, colours = {}, plan = null, rows = null, playing = null;
 const view = { at: 0, from: 0, until: 1, ...NOTHING, kind: null, order: "fault", isStretched: false, film: null };
 
 // Changes the view, and draws it soon.
@@ -16,7 +17,7 @@ function look(changes) {
   const isOutside = "at" in changes && (view.at < view.from || view.at > view.until);
   view.from = Math.min(Math.max(isOutside ? view.at - length / 2 : view.from, 0), run.end - length);
   view.until = view.from + length;
-  if (["isStretched", "from", "until", "value"].some((key) => old[key] !== view[key])) {
+  if (!view.film || ["isStretched", "from", "until", "value"].some((key) => old[key] !== view[key])) {
     view.film = view.isStretched ? filmOf(run, view.from, view.until, eventsOf(run, view.value)) : null;
   }
   if (isSelection) describe();
@@ -44,52 +45,58 @@ function describe() {
 }
 
 let frame = 0, paintedRows = "";
-const openness = new Map();
+const openness = new WeakMap();
 
 const paintSoon = () => { frame ||= requestAnimationFrame(() => { frame = 0; paint(); }); };
 
 function paint() {
   const { usual } = run.messages, pace = paceAt(filmFor(run, view), view.at, byId("speed").value);
-  const waiting = run.shows === "requests" ? openRequests(run, view.at) : [];
   state.seek(view.at);
   // The text first, because the drawing gets the rest of the room.
-  byId("now").textContent = nowText(waiting.length);
+  byId("now").textContent = nowText();
   byId("clock").textContent = seconds(run, view.at, view.until - view.from < 1e9 / run.unit ? 6 : 3);
   byId("pace").textContent = paceText(run, pace);
   if (byId("status")) byId("status").textContent = statusText(run, view.node, state);
   const room = byId("cluster").clientHeight - byId("now").offsetHeight - byId("legend").offsetHeight;
-  const canvas = new Canvas(byId("map"), Math.max(room, 200));
-  plan = positions(run, canvas);
+  const canvas = new Canvas(byId("map"), Math.max(room - byId("map").offsetTop, 200));
+  plan = positions(run, canvas, view.at);
   const glow = playing ? Math.max(pace / 4, usual / 4) : Math.max(usual, run.end / 5000);
-  paintCluster(canvas, run, state, plan, { ...view, waiting: waiting.map((operation) => run.operations.node[operation]), glow });
+  paintCluster(canvas, run, state, plan, { ...view, waiting: waitingNodes(run, view.at), glow });
+  dispatchEvent(new CustomEvent("painted", { detail: { height: canvas.height, glow } }));
   paintTimeline();
   if (run.shows === "requests") showRequests(run, view.at);
   if (!playing) remember();
 }
 
 // Returns the positions of the nodes. While the run plays, the sides of a partition move apart and together again.
-function positions(run, { width, height }) {
+function positions(run, { width, height }, at) {
   const key = `${width} ${height}`;
   if (run.plan?.key !== key) run.plan = { key, ...layout(run, width, height) };
   return run.faults.filter((fault) => fault.groups?.length <= MOST_SIDES).reduce((plan, fault) => {
-    const goal = fault.from <= view.at && view.at < fault.until ? 1 : 0, now = openness.get(fault) ?? goal;
+    const goal = fault.from <= at && at < fault.until ? 1 : 0, now = openness.get(fault) ?? goal;
     const next = playing ? now + Math.min(Math.max(goal - now, -0.07), 0.07) : goal;
     openness.set(fault, next);
     return next > 0 ? apart(run, plan, fault, next, width) : plan;
   }, run.plan);
 }
 
-function nowText(waiting) {
-  const all = run.present.length, faults = run.faults.filter((fault) => fault.from <= view.at && view.at < fault.until).slice(0, 2);
-  const troubles = run.present.map((node) => state.troubles(node)), count = (isMeant) => troubles.filter(isMeant).length;
-  const away = count((it) => it[DOWN] || it[PAUSED]), stale = count((it) => it[STALE]), mistakes = count((it) => it[REMOVED] && !it[DOWN]);
-  const text = view.value !== null ? `${state.holders[view.value]} of ${all} nodes have value ${shortened(run.labels[view.value], 30)}` : {
-    values: stale === 0 ? "all nodes have all old values" : `${stale} of ${all} nodes lack old values`,
-    members: mistakes === 0 ? "no live member is removed" : `${counted(mistakes, "live member")} removed by mistake`,
-    requests: `${counted(waiting, "request")} without an answer`,
-  }[run.shows];
+const waitingNodes = (run, at) => (run.shows === "requests" ? openRequests(run, at).map((operation) => run.operations.node[operation]) : []);
+const countNodes = (state, matches) => state.run.present.filter((node) => matches(state.troubles(node))).length;
+
+function summaryText(state, value) {
+  const { run } = state, all = run.present.length;
+  if (value !== null) return `${state.holders[value]} of ${all} nodes have value ${shortened(run.labels[value], 30)}`;
+  if (run.shows === "requests") return `${counted(openRequests(run, state.at).length, "request")} without an answer`;
+  const count = countNodes(state, (it) => it[STALE] || it[REMOVED] && !it[DOWN]);
+  if (run.shows === "values") return count === 0 ? "all nodes have all old values" : `${count} of ${all} nodes lack old values`;
+  return count === 0 ? "no live member is removed" : `${counted(count, "live member")} removed by mistake`;
+}
+
+function nowText() {
+  const faults = run.faults.filter((fault) => fault.from <= view.at && view.at < fault.until).slice(0, 2);
+  const away = countNodes(state, (it) => it[DOWN] || it[PAUSED]);
   const others = [away > 0 ? [`${counted(away, "node")} down or paused`] : [], faults.map((fault) => shortened(fault.words, 60))];
-  return [`${seconds(run, view.at)}: ${text}`, ...others.flat()].join(" · ");
+  return [`${seconds(run, view.at)}: ${summaryText(state, view.value)}`, ...others.flat()].join(" · ");
 }
 
 // The drawings over time stay as they are while only the cursor moves.
@@ -156,14 +163,18 @@ function recall() {
   look({ ...NOTHING, value, node: run.present[node] ?? null, kind, order, from, until, at });
 }
 
+function setRun(next) {
+  [run, state, paintedRows, view.film, view.kind] = [next, new State(next), "", null, null];
+  for (const subject of ["values", "members", "requests"]) document.documentElement.classList.toggle(subject, run.shows === subject);
+  document.querySelector("main").classList.toggle("failure", byId("sequence") !== null);
+  byId("kind").replaceChildren(byId("kind").firstChild, ...run.kinds.map((kind, index) => element("option", { value: index }, kind)));
+}
+
 async function start() {
   const page = document.documentElement;
   page.classList.add("live");
-  run = await readRun(byId("run").textContent, byId("columns").textContent, byId("bodies").textContent);
-  state = new State(run);
+  setRun(await readRun(byId("run").textContent, byId("columns").textContent, byId("bodies").textContent));
   readColours();
-  page.classList.add(run.shows);
-  document.querySelector("main").classList.toggle("failure", byId("sequence") !== null);
   document.querySelectorAll("footer details").forEach((fold) => { fold.open = false; });
   byId("why").hidden = run.why.length === 0;
   listen();
@@ -171,12 +182,12 @@ async function start() {
   stretch(stretched);
   look({ from, until, at: from });
   if (location.hash.length > 1) recall();
-  else if (value !== undefined) follow(value);
-  else look({ ...NOTHING, at: at ?? from });
+  else if (value !== undefined && at === undefined) follow(value);
+  else look({ ...NOTHING, value: value ?? null, at: at ?? from });
   addEventListener("resize", repaint);
   addEventListener("hashchange", recall);
   for (const query of ["print", "(prefers-color-scheme: dark)"]) matchMedia(query).addEventListener("change", repaint);
   requestAnimationFrame(() => requestAnimationFrame(() => { page.dataset.painted = Math.round(performance.now()); }));
 }
 // If the browser is too old, the drawings for readers without JavaScript stay.
-start().catch((error) => { document.documentElement.classList.remove("live"); throw error; });
+const started = start().catch((error) => { document.documentElement.classList.remove("live"); throw error; });

@@ -1,4 +1,4 @@
-// Decodes the data of the page into the events of a run. src/picture/data.rs describes the data.
+// Decodes the data of the page into the events of a run. docs/page-data.md describes the data.
 //
 // Times are whole numbers of run.unit nanoseconds. Nodes, messages, values and operations are referred to by their indices.
 

@@ -71,6 +71,8 @@ function paintCurves(canvas, run, view) {
     if (!selected || selected.at.length === 0) return;
     canvas.lines([trace(selected)], colours.paper, { width: 6 });
     canvas.lines([trace(selected)], selected.isLost ? colours.cut : colours.told, { width: 3 });
+    const old = before?.run.unit === run.unit ? before.run.spreads[before.run.labels.indexOf(run.labels[view.value])] : null;
+    if (old?.at.length > 0) canvas.lines([trace(old)], colours.ink, { width: 1.5, dash: [4, 3] });
   });
 }
 

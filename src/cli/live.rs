@@ -1,0 +1,61 @@
+//! `view --live`: serves the page of a scenario on 127.0.0.1, and runs the scenario again for each change on that page.
+//!
+//! A request can move the sliders and replace the faults. It cannot name a program, a file or an address, and the server writes no files.
+
+use std::io::Write;
+use std::sync::Arc;
+
+use self::http::{Request, Response, Server, Status};
+use self::runner::Runner;
+use self::settings::{Changes, Settings};
+use super::interrupt::Interrupt;
+use super::load::Loaded;
+use super::{CliResult, Failure, print};
+use crate::run::QuietPanics;
+
+mod http;
+mod runner;
+mod settings;
+
+/// Serves the page until a signal comes. The system chooses a free port if `port` is 0.
+pub(super) fn serve(loaded: &Loaded<'_>, port: u16, out: &mut dyn Write) -> CliResult {
+    let server = Server::bind(port).map_err(|error| {
+        Failure::io(&format!("cannot listen on 127.0.0.1:{port}; choose another --port"), &error)
+    })?;
+    let interrupt = Interrupt::install()?;
+    let _quiet = QuietPanics::begin();
+    let settings = Arc::new(Settings::new(loaded.named.protocol, &loaded.scenario));
+    let shared = Arc::clone(&settings);
+    let Some(started) = interrupt.run_interruptible(move || Runner::start(shared))? else {
+        return Err(Failure::interrupted(format!("interrupted after {}", interrupt.elapsed_text())));
+    };
+    let (runner, page) = started?;
+    print(out, &format!("Open this address in a browser. Ctrl+C stops the server.\n{}\n", server.url()))?;
+    out.flush().map_err(|error| Failure::stdout(&error))?;
+    interrupt.run_interruptible(move || {
+        server.serve(&|request| respond(request, &page, &settings, &runner));
+    })?;
+    Ok(0)
+}
+
+fn respond(
+    request: &Request,
+    page: &str,
+    settings: &Settings,
+    runner: &Runner,
+) -> Result<Response, Response> {
+    let scenario = || {
+        let changes = serde_json::from_slice::<Changes>(&request.body).map_err(|error| error.to_string());
+        let scenario = changes.and_then(|changes| settings.apply(&changes));
+        scenario.map_err(|text| Response::error(Status::BadRequest, &text))
+    };
+    match (request.method.as_str(), request.path.as_str()) {
+        ("GET", "") => Ok(Response::html(page.to_owned())),
+        ("POST", "run") => runner
+            .run(scenario()?)
+            .map(Response::json)
+            .map_err(|text| Response::error(Status::Conflict, &text)),
+        ("POST", "save") => Ok(Response::json(settings.saved(&scenario()?).to_string())),
+        _ => Err(Response::error(Status::NotFound, "there is no such page")),
+    }
+}

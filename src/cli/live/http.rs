@@ -1,0 +1,209 @@
+//! A small HTTP server for one user on the same machine. It knows nothing about scenarios.
+//!
+//! Each connection has one request, whose body needs a `Content-Length`. The exact `Host` protects against DNS rebinding. A random token
+//! keeps out other users of the machine and other pages in the browser.
+
+use std::hash::BuildHasher as _;
+use std::io::{self, BufRead, BufReader, Read, Write as _};
+use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crate::cli::progress::now;
+
+/// Maximum size of the request line and the headers, in bytes. Browsers also send the cookies of other local servers.
+const MAX_HEAD_BYTES: u64 = 32 << 10;
+/// Maximum size of a request's body, in bytes.
+const MAX_BODY_BYTES: usize = 1 << 20;
+/// Maximum number of open connections. Further ones are closed at once.
+const MAX_CONNECTIONS: usize = 32;
+/// Timeout for reading a whole request, and for each write.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A listening socket on 127.0.0.1.
+pub(super) struct Server {
+    listener: TcpListener,
+    host: String,
+    token: String,
+}
+
+/// A request with the right host and token.
+pub(super) struct Request {
+    pub(super) method: String,
+    /// The path after `/TOKEN/`.
+    pub(super) path: String,
+    pub(super) body: Vec<u8>,
+}
+
+pub(super) struct Response {
+    status: Status,
+    content_type: &'static str,
+    body: String,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Status {
+    Ok = 200,
+    BadRequest = 400,
+    Forbidden = 403,
+    NotFound = 404,
+    Conflict = 409,
+    TooLarge = 413,
+}
+
+type Handler<'a> = dyn Fn(&Request) -> Result<Response, Response> + Sync + 'a;
+
+impl Server {
+    pub(super) fn bind(port: u16) -> io::Result<Server> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+        // Browsers omit the default port.
+        let host = listener.local_addr()?.to_string().trim_end_matches(":80").to_owned();
+        Ok(Server { listener, host, token: random_token() })
+    }
+
+    pub(super) fn url(&self) -> String {
+        format!("http://{}/{}/", self.host, self.token)
+    }
+
+    /// Answers requests until the process ends. Each connection has a thread, since browsers open some that they do not use.
+    pub(super) fn serve(&self, handler: &Handler<'_>) {
+        let connections = Arc::new(());
+        std::thread::scope(|scope| {
+            for stream in self.listener.incoming().flatten() {
+                if Arc::strong_count(&connections) <= MAX_CONNECTIONS {
+                    let permit = Arc::clone(&connections);
+                    // Any error closes the connection, which the page reports.
+                    _ = std::thread::Builder::new().spawn_scoped(scope, move || {
+                        _ = self.answer(&stream, handler);
+                        drop(permit);
+                    });
+                }
+            }
+        });
+    }
+
+    fn answer(&self, mut stream: &TcpStream, handler: &Handler<'_>) -> io::Result<()> {
+        stream.set_write_timeout(Some(TIMEOUT))?;
+        stream.set_nodelay(true)?;
+        let mut reader = BufReader::new(DeadlineReader { stream, deadline: now() + TIMEOUT });
+        // An unused connection gets no response: the browser would take it for that of its next request.
+        if reader.fill_buf()?.is_empty() {
+            return Ok(());
+        }
+        let (Ok(response) | Err(response)) = self.read(&mut reader).and_then(|request| handler(&request));
+        stream.write_all(response.serialize().as_bytes())?;
+        stream.shutdown(Shutdown::Write)?;
+        // Closing a socket with unread input resets the connection, and can discard the response.
+        io::copy(&mut reader, &mut io::sink()).map(drop)
+    }
+
+    /// Reads a request. The body is only read if the host and the token are right.
+    fn read(&self, reader: &mut impl BufRead) -> Result<Request, Response> {
+        let malformed = || Response::error(Status::BadRequest, "the request is malformed or incomplete");
+        let head = Head::read(reader.take(MAX_HEAD_BYTES)).ok_or_else(malformed)?;
+        let Some(path) = self.authorize(&head) else {
+            return Err(Response::error(Status::Forbidden, "open the address that the terminal shows"));
+        };
+        let length = match (&head.values("content-length")[..], &head.values("transfer-encoding")[..]) {
+            ([], []) => 0,
+            ([length], []) => length.parse().map_err(|_| malformed())?,
+            _ => return Err(malformed()),
+        };
+        if length > MAX_BODY_BYTES {
+            return Err(Response::error(Status::TooLarge, "a request has at most 1 MiB"));
+        }
+        let mut body = vec![0; length];
+        reader.read_exact(&mut body).map_err(|_| malformed())?;
+        Ok(Request { method: head.method.clone(), path: path.to_owned(), body })
+    }
+
+    /// Returns the path after the token, if the request is allowed.
+    fn authorize<'a>(&self, head: &'a Head) -> Option<&'a str> {
+        let (token, path) = head.target.strip_prefix('/')?.split_once('/')?;
+        // Pages of other origins cannot send this header, since no response has CORS headers.
+        let has_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
+        let is_local = head.values("host") == [self.host.as_str()];
+        (is_local && self.is_token(token) && (head.method == "GET" || has_header)).then_some(path)
+    }
+
+    /// Compares a text with the token in constant time.
+    fn is_token(&self, text: &str) -> bool {
+        let pairs = text.bytes().zip(self.token.bytes());
+        text.len() == self.token.len()
+            && pairs.fold(0, |bits, (a, b)| std::hint::black_box(bits | (a ^ b))) == 0
+    }
+}
+
+impl Response {
+    pub(super) fn html(body: String) -> Response {
+        Response { status: Status::Ok, content_type: "text/html", body }
+    }
+
+    pub(super) fn json(body: String) -> Response {
+        Response { status: Status::Ok, content_type: "application/json", body }
+    }
+
+    pub(super) fn error(status: Status, text: &str) -> Response {
+        Response { status, content_type: "text/plain", body: text.to_owned() }
+    }
+
+    fn serialize(&self) -> String {
+        let Response { status, content_type, body } = self;
+        format!(
+            "HTTP/1.1 {} \r\nContent-Type: {content_type}; charset=utf-8\r\nContent-Length: {}\r\nConnection: close\r\n\
+             Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\n\
+             Cross-Origin-Resource-Policy: same-origin\r\nX-Frame-Options: DENY\r\n\r\n{body}",
+            *status as u16,
+            body.len()
+        )
+    }
+}
+
+/// The request line and the headers.
+struct Head {
+    method: String,
+    target: String,
+    headers: Vec<(String, String)>,
+}
+
+impl Head {
+    fn read(reader: impl BufRead) -> Option<Head> {
+        let mut lines = reader.lines();
+        let first = lines.next()?.ok()?;
+        let (method, target) = first.strip_suffix(" HTTP/1.1")?.split_once(' ')?;
+        let mut headers = Vec::new();
+        loop {
+            let line = lines.next()?.ok()?;
+            if line.is_empty() {
+                return Some(Head { method: method.to_owned(), target: target.to_owned(), headers });
+            }
+            let (name, value) = line.split_once(':')?;
+            headers.push((name.to_ascii_lowercase(), value.trim().to_owned()));
+        }
+    }
+
+    fn values(&self, name: &str) -> Vec<&str> {
+        self.headers.iter().filter(|(key, _)| key == name).map(|(_, value)| value.as_str()).collect()
+    }
+}
+
+/// A reader with one deadline for all reads, so that a slow client cannot keep its connection.
+struct DeadlineReader<'a> {
+    stream: &'a TcpStream,
+    deadline: Instant,
+}
+
+impl Read for DeadlineReader<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        // After the deadline this fails, because a timeout of zero is invalid.
+        self.stream.set_read_timeout(Some(self.deadline.saturating_duration_since(now())))?;
+        self.stream.read(buffer)
+    }
+}
+
+/// Returns 128 unpredictable bits: keyed hashes, whose key comes from the system's secure random source.
+#[expect(clippy::disallowed_types, reason = "the token must be unpredictable, and affects no run")]
+fn random_token() -> String {
+    let key = std::hash::RandomState::new();
+    format!("{:016x}{:016x}", key.hash_one(0), key.hash_one(1))
+}

@@ -1,0 +1,138 @@
+//! Runs the scenarios of a live page, one at a time. A run is cancelled when a newer one is requested, or when it takes too long.
+//!
+//! All runs use the same thread, because a traced process belongs to the thread that traces it.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{Sender, channel};
+use std::time::Duration;
+
+use super::settings::{Changes, Settings};
+use crate::base::time::Time;
+use crate::cli::Failure;
+use crate::cli::interrupt::STACK_BYTES;
+use crate::cli::page::RunPage;
+use crate::cli::program::resource_failure;
+use crate::cli::progress::now;
+use crate::picture::RunView;
+use crate::picture::live::{self, Controls};
+use crate::picture::run::About;
+use crate::run::report::{Overridden, Report};
+use crate::run::run_with_stories;
+use crate::scenario::Scenario;
+use crate::sim::{Observer, TraceEvent};
+use crate::watch::recording::Recorder;
+use crate::watch::transcript::Window;
+
+/// Minimum timeout of a run.
+const MIN_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout of a run, as a multiple of the time that the first run took.
+const TIMEOUT_FACTOR: u32 = 10;
+/// Number of events between two checks for cancellation.
+const CHECK_INTERVAL: u64 = 64;
+
+/// A function that turns a run into a page or an update.
+type Render = fn(&RunView<'_>, &About<'_>, &Controls<'_>) -> String;
+
+/// A handle of the thread that runs scenarios.
+pub(super) struct Runner {
+    jobs: Sender<Job>,
+    latest_id: Arc<AtomicU64>,
+    timeout: Duration,
+}
+
+struct Job {
+    id: u64,
+    scenario: Scenario,
+    render: Render,
+    timeout: Duration,
+    reply: Sender<Result<String, String>>,
+}
+
+impl Runner {
+    /// Starts the thread, and returns the page of the unchanged scenario. That run has no timeout.
+    pub(super) fn start(settings: Arc<Settings>) -> Result<(Runner, String), Failure> {
+        let scenario = settings.apply(&Changes::default()).map_err(Failure::internal)?;
+        let (jobs, queue) = channel::<Job>();
+        let runner = Runner { jobs, latest_id: Arc::default(), timeout: Duration::MAX };
+        let latest_id = Arc::clone(&runner.latest_id);
+        let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
+            for job in queue {
+                _ = job.reply.send(job.run(&settings, &latest_id));
+            }
+        });
+        thread.map_err(|error| Failure::io("a thread cannot be started", &error))?;
+        let started_at = now();
+        let page = runner.submit(scenario, live::page).map_err(Failure::internal)?;
+        let timeout = MIN_TIMEOUT.max((now() - started_at) * TIMEOUT_FACTOR);
+        Ok((Runner { timeout, ..runner }, page))
+    }
+
+    /// Runs a scenario, and returns the update for the page, or why there is none.
+    pub(super) fn run(&self, scenario: Scenario) -> Result<String, String> {
+        self.submit(scenario, live::update)
+    }
+
+    fn submit(&self, scenario: Scenario, render: Render) -> Result<String, String> {
+        let (reply, result) = channel();
+        let id = self.latest_id.fetch_add(1, Ordering::Relaxed) + 1;
+        _ = self.jobs.send(Job { id, scenario, render, timeout: self.timeout, reply });
+        result.recv().expect("the thread catches panics, so it answers every job")
+    }
+}
+
+impl Job {
+    fn run(&self, settings: &Settings, latest_id: &AtomicU64) -> Result<String, String> {
+        let (scenario, started_at) = (&self.scenario, now());
+        let check = || {
+            if latest_id.load(Ordering::Relaxed) != self.id {
+                return Err("a newer change has replaced this one".to_owned());
+            }
+            if now() - started_at > self.timeout {
+                let seconds = self.timeout.as_secs();
+                return Err(format!(
+                    "this run takes over {seconds} s; save the scenario, and run it in the terminal"
+                ));
+            }
+            Ok(())
+        };
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            check()?;
+            let mut observer =
+                CancellableRecorder { recorder: Recorder::new(Window::ALL), events: 0, check: &check };
+            let summary = run_with_stories(settings.protocol, scenario, Some(&mut observer));
+            // The simulator takes a cancellation for the panic of a node, and returns a summary.
+            check()?;
+            if let Some(failure) = resource_failure() {
+                return Err(failure.text);
+            }
+            let report = Report::new(scenario, &summary, Overridden::Yes, "").told();
+            let recording = observer.recorder.finish();
+            let controls = Controls::new(&settings.sliders, &scenario.faults);
+            Ok(RunPage::new(scenario, &recording, &report)
+                .render(|view, about| (self.render)(view, about, &controls)))
+        }));
+        result.unwrap_or_else(|_| check().and(Err("internal error; the terminal has the details".to_owned())))
+    }
+}
+
+/// A recorder that ends the run by unwinding once `check` fails. So the simulator's event loop needs no check of its own.
+struct CancellableRecorder<'a> {
+    recorder: Recorder,
+    events: u64,
+    check: &'a dyn Fn() -> Result<(), String>,
+}
+
+impl Observer for CancellableRecorder<'_> {
+    fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
+        if self.events.is_multiple_of(CHECK_INTERVAL)
+            && cfg!(panic = "unwind")
+            && let Err(reason) = (self.check)()
+        {
+            resume_unwind(Box::new(reason));
+        }
+        self.events += 1;
+        self.recorder.see(time, event);
+    }
+}

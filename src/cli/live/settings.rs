@@ -1,0 +1,194 @@
+//! What a live page can change in its scenario. Each slider has a list of steps, and no other key or value is accepted.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::{Value as Json, json};
+
+use crate::base::hash::hash_of;
+use crate::base::time::Span;
+use crate::cli::load::run_command;
+use crate::cli::save::file_name;
+use crate::cli::{shell_word, tested_program};
+use crate::picture::live::Slider;
+use crate::run::Protocol;
+use crate::scenario::Scenario;
+use crate::scenario::document::{Document, ScenarioError};
+
+/// Maximum number of faults that a page can add.
+const MAX_ADDED_FAULTS: usize = 100;
+/// The steps of a probability.
+const PROBABILITIES: [f64; 14] =
+    [0.0, 0.001, 0.01, 0.02, 0.03, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5, 0.7, 0.9];
+
+/// A scenario with its sliders.
+pub(super) struct Settings {
+    pub(super) protocol: &'static dyn Protocol,
+    pub(super) sliders: Vec<Slider>,
+    base: Document,
+    max_faults: usize,
+}
+
+/// The body of a request: all differences from the scenario on the command line.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Changes {
+    /// The keys of sliders, each with one of its steps.
+    settings: BTreeMap<String, String>,
+    /// The faults that replace those of the scenario.
+    faults: Option<Vec<Json>>,
+}
+
+impl Settings {
+    pub(super) fn new(protocol: &'static dyn Protocol, scenario: &Scenario) -> Settings {
+        let max_faults = scenario.faults.len() + MAX_ADDED_FAULTS;
+        let mut settings =
+            Settings { protocol, sliders: Vec::new(), base: to_document(scenario), max_faults };
+        settings.add("seed", "seed", number_steps(scenario.seed, 0..=100));
+        // Regions and edges list their nodes.
+        if scenario.regions.is_none() && scenario.edges.is_none() {
+            let max = if scenario.program.is_some() { 25 } else { 500 };
+            settings.add("nodes", "nodes", number_steps(scenario.nodes.into(), round_numbers(1, max)));
+        }
+        if scenario.program.is_none() {
+            settings.add_all(&format!("protocol.{}", scenario.protocol.name), "");
+        }
+        if scenario.regions.is_some() {
+            settings.add_all("regions.within", "round trip in a region");
+            settings.add_all("regions.between", "round trip between regions");
+            settings.add_all("regions.loss", "loss between regions");
+        } else {
+            settings.add_all("network.latency", "latency");
+        }
+        settings.add_all("network.loss", "message loss");
+        if scenario.operations.is_none() {
+            settings.add_all(&format!("workload.{}.rate", scenario.workload.name), "requests per second");
+        }
+        settings
+    }
+
+    /// Returns the changed scenario, or what is wrong with the changes.
+    pub(super) fn apply(&self, changes: &Changes) -> Result<Scenario, String> {
+        let mut assignments = Vec::new();
+        for (key, step) in &changes.settings {
+            let slider = self.sliders.iter().find(|slider| slider.key == *key);
+            let slider = slider.ok_or_else(|| format!("{key} has no slider; change it with --set"))?;
+            if !slider.steps.contains(step) {
+                return Err(format!("{key} must be one of {}", slider.steps.join(", ")));
+            }
+            assignments.push(format!("{key}={step}"));
+        }
+        if let Some(faults) = &changes.faults {
+            if faults.len() > self.max_faults {
+                return Err(format!("a page can add at most {MAX_ADDED_FAULTS} faults"));
+            }
+            assignments.push(format!("faults={}", json!(faults)));
+        }
+        self.read(&assignments).map_err(|error| {
+            let text = error.to_string();
+            // The position in the document means nothing on the page, but the key after it does.
+            let key = text.strip_suffix(&format!(": {}", error.text)).and_then(|head| head.rsplit_once(": "));
+            key.map_or_else(|| error.text.clone(), |(_, key)| format!("{key}: {}", error.text))
+        })
+    }
+
+    /// Returns the name and the text of a scenario's file, and the command that runs it.
+    pub(super) fn saved(&self, scenario: &Scenario) -> Json {
+        let about = format!("Saved from the live page of {}.", scenario.name);
+        let about = tested_program::describe(&about, self.protocol, scenario);
+        let text = to_document(&Scenario { about, ..scenario.clone() }).root().pretty();
+        // Browsers rename a download if its name is taken. With the hash, the command still runs the right scenario.
+        let name = format!("{}-{:06x}.json", file_name(&scenario.name), hash_of(&text) >> 40);
+        let name = name.trim_start_matches('-');
+        json!({ "name": name, "text": text, "command": run_command(self.protocol, scenario, &shell_word(name)) })
+    }
+
+    fn read(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
+        let mut document = self.base.clone();
+        assignments.iter().try_for_each(|assignment| document.set(assignment))?;
+        self.protocol.in_full(&Scenario::read(&document)?, &document)
+    }
+
+    /// Adds a slider for each number, duration and switch at or below `key`.
+    fn add_all(&mut self, key: &str, label: &str) {
+        let Some(item) = self.base.root().find(key) else { return };
+        let accepts = |step: &str| self.read(&[format!("{key}={step}")]).is_ok();
+        let (mut steps, initial) = match serde_json::from_str(&item.json()).unwrap_or_default() {
+            Json::Object(fields) => {
+                for name in fields.keys() {
+                    let is_named = label.is_empty() || fields.len() > 1;
+                    let label =
+                        if is_named { format!("{label} {}", name.replace('_', " ")) } else { label.into() };
+                    self.add_all(&format!("{key}.{name}"), label.trim());
+                }
+                return;
+            }
+            Json::Bool(is_on) => number_steps(is_on, [false, true]),
+            Json::Number(number) => match (number.as_u64(), number.as_f64().unwrap_or_default()) {
+                (Some(count), _) => {
+                    let others = round_numbers(count / 20, count.saturating_mul(4).max(10));
+                    number_steps(count, others.chain(accepts("0").then_some(0)))
+                }
+                (None, value) if value <= 1.0 && !accepts("2") => number_steps(value, PROBABILITIES),
+                (None, value) => {
+                    let tenths = round_numbers(value as u64, (value.max(1.0) * 100.0) as u64);
+                    number_steps(value, tenths.map(|tenths| tenths as f64 / 10.0))
+                }
+            },
+            Json::String(text) => match text.parse() {
+                Ok(span) => duration_steps(span),
+                Err(_) => return,
+            },
+            // A setting that is off has no value that shows its type.
+            Json::Null if accepts("1s") => (duration_steps(Span::from_secs(1)).0, "null".to_owned()),
+            Json::Null if accepts("3") => (number_steps(3, round_numbers(1, 100)).0, "null".to_owned()),
+            Json::Null | Json::Array(_) => return,
+        };
+        if initial == "null" || key.starts_with("protocol.") && accepts("null") {
+            steps.push("null".to_owned());
+        }
+        self.add(key, label, (steps, initial));
+    }
+
+    fn add(&mut self, key: &str, label: &str, (steps, initial): Steps) {
+        self.sliders.push(Slider { key: key.to_owned(), label: label.to_owned(), steps, initial });
+    }
+}
+
+/// Returns a scenario as a document, without its expectations: they describe the unchanged run.
+fn to_document(scenario: &Scenario) -> Document {
+    let json = serde_json::to_string(scenario).expect("a scenario can be written as JSON");
+    let mut document = Document::parse("the scenario", &json).expect("a written scenario is valid JSON");
+    document.leave_out("expect");
+    document.leave_out("$schema");
+    document
+}
+
+/// The steps of a slider in ascending order, and the initial one.
+type Steps = (Vec<String>, String);
+
+fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, others: impl IntoIterator<Item = T>) -> Steps {
+    let mut steps: Vec<T> = others.into_iter().chain([initial]).collect();
+    steps.sort_by(|a, b| a.partial_cmp(b).expect("JSON has no NaN"));
+    steps.dedup();
+    (steps.iter().map(T::to_string).collect(), initial.to_string())
+}
+
+/// Returns durations from a twentieth to twenty times the initial one.
+fn duration_steps(initial: Span) -> Steps {
+    let middle = if initial == Span::ZERO { Span::from_millis(20) } else { initial }.as_nanos();
+    let mut steps: Vec<Span> =
+        round_numbers(middle / 20, middle.saturating_mul(20)).map(Span::from_nanos).collect();
+    if let Err(index) = steps.binary_search(&initial) {
+        steps.insert(index, initial);
+    }
+    // `Display` rounds, and the form in scenario files does not.
+    let exact = |span: &Span| json!(span).as_str().unwrap_or_default().to_owned();
+    (steps.iter().map(exact).collect(), exact(&initial))
+}
+
+/// Returns the numbers from `min` to `max` in the series 1, 2, ... 9, 10, 12, 15, 20, 25, 30, 40, 50, 60, 80, 100, 120, ...
+fn round_numbers(min: u64, max: u64) -> impl Iterator<Item = u64> {
+    let decade = |power| [10, 12, 15, 20, 25, 30, 40, 50, 60, 80].map(|digits| digits * 10_u64.pow(power));
+    (1..10).chain((0..14).flat_map(decade)).filter(move |number| (min..=max).contains(number))
+}
