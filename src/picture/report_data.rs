@@ -1,23 +1,37 @@
 //! The report in the data of a run's page. Scripts take figures from here, so they agree with the terminal.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
 use serde_json::Value as Json;
 
 use super::words::{figure_label, format_duration};
 use crate::run::report::{ReportSummary, ReportedFigure};
 
+/// The figures by which a live page compares two runs, in order. The HTML of a page has all figures.
+const MAIN_FIGURES: [&str; 11] = [
+    "lost",
+    "false_alarms",
+    "time_to_all_p50_ns",
+    "time_to_all_max_ns",
+    "first_detection_p50_ns",
+    "all_know_max_ns",
+    "msgs_per_value",
+    "msgs_per_node_s",
+    "bytes_per_value",
+    "availability",
+    "msgs_per_op",
+];
+
 #[derive(Serialize)]
 pub(super) struct ReportData<'a> {
     sentence: &'a str,
     verdict: String,
     digest: &'a str,
-    figures: BTreeMap<&'a str, FigureData<'a>>,
+    figures: Vec<FigureData<'a>>,
 }
 
 #[derive(Serialize)]
 struct FigureData<'a> {
+    key: &'a str,
     /// The value as in the output of `--json`.
     value: &'a Json,
     /// The value with its unit. Durations are rounded as in the sentence.
@@ -27,12 +41,19 @@ struct FigureData<'a> {
 
 impl<'a> ReportData<'a> {
     pub(super) fn new(report: &'a ReportSummary, sentence: &'a str) -> ReportData<'a> {
-        let figures = report.figures.iter().map(|ReportedFigure { key, value, text, .. }| {
-            let nanos = value.as_f64().filter(|_| key.ends_with("_ns"));
-            let text = nanos.map_or_else(|| text.clone(), format_duration);
-            let label = figure_label(key.trim_end_matches("_ns")).into_owned();
-            (key.as_str(), FigureData { value, text, label })
-        });
+        let main =
+            MAIN_FIGURES.iter().filter_map(|key| report.figures.iter().find(|figure| figure.key == *key));
+        let figures = main.filter(|figure| !figure.value.is_null()).map(
+            |ReportedFigure { key, value, text, .. }| {
+                let text = match value.as_f64() {
+                    Some(nanos) if key.ends_with("_ns") => format_duration(nanos),
+                    Some(number) if value.is_f64() && number > 1.0 => format!("{number:.1}"),
+                    Some(_) | None => text.clone(),
+                };
+                let label = figure_label(key.trim_end_matches("_ns")).into_owned();
+                FigureData { key, value, text, label }
+            },
+        );
         ReportData {
             sentence,
             verdict: report.word().to_string(),

@@ -1,6 +1,6 @@
 //! Pages in a real browser: `cargo test --test browser`. It needs Chromium, so `cargo test` alone leaves it out.
 //!
-//! With `-- pictures` it makes the screenshots of docs/seeing.md in place of the tests. Other words select tests by name.
+//! With `-- pictures` it makes the screenshots of docs/seeing.md in place of the tests. Other words select tests by name; "labels" needs the pages of the others.
 #![expect(clippy::print_stdout, reason = "it says how long pages take")]
 #![expect(clippy::unwrap_used, clippy::disallowed_methods, reason = "it is a test, and looks for a browser")]
 
@@ -251,7 +251,7 @@ fn lost(desk: &Desk, chrome: &mut Chrome) {
         "{story}"
     );
     assert!(story.contains("No message with the value was sent to"), "{story}");
-    desk.rumormill("why lossy-without-repair --html why.html");
+    desk.rumormill("why two-losses --set deviations=[] --set network.loss=0.3 --seed 2 --html why.html");
     open(desk, chrome, "why.html");
     assert_eq!(
         chrome.ask("view.at === run.open.at && view.value !== null"),
@@ -299,6 +299,7 @@ fn sizes(desk: &Desk, chrome: &mut Chrome) {
 
     let now = gossip(desk, chrome, "large", 5_000, &one.replace("1s", "2s"));
     assert!(now.ends_with(" of 5000 nodes have value 1"), "{now}");
+    assert!(chrome.ask(&share.replace("57", "4500")).as_f64().unwrap() > 0.3);
     assert_eq!(
         chrome.ask("new Set(run.present.map((node) => `${plan.x[node]} ${plan.y[node]}`)).size"),
         5_000
@@ -325,6 +326,11 @@ fn workloads(desk: &Desk, chrome: &mut Chrome) {
     desk.rumormill("view members.json -o members.html");
     let now = open(desk, chrome, "members.html#at=16");
     assert!(now.starts_with("16.000 s: 1 live member removed by mistake"), "{now}");
+    assert_eq!(
+        chrome.ask("appearance({ run, state, plan, value: null }, 3).sign"),
+        "−11",
+        "a pause hides no doubts"
+    );
     let now = open(desk, chrome, "members.html#at=45&node=n7");
     assert!(now.starts_with("45.000 s: no live member is removed · 1 node down or paused"), "{now}");
     assert!(text(chrome, "#status").starts_with("It is down at 45.000 s; 11 others have removed it"));
@@ -398,7 +404,11 @@ fn without_script(desk: &Desk, chrome: &mut Chrome) {
     let page = desk.file("quickstart.html");
     chrome.tell("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
     chrome.tell("Page.navigate", serde_json::json!({ "url": format!("file://{page}") }));
-    std::thread::sleep(std::time::Duration::from_millis(500));
+    let is_loaded = |_| {
+        std::thread::sleep(std::time::Duration::from_millis(25));
+        chrome.ask("document.getElementById('run') !== null") == true
+    };
+    assert!((0..400).any(is_loaded));
     let shown = chrome.ask("document.body.innerText");
     let shown = shown.as_str().unwrap();
     assert!(shown.contains("PASS") && shown.contains("time to all") && !shown.contains("play"), "{shown}");
@@ -537,7 +547,8 @@ fn pictures(desk: &Desk, chrome: &mut Chrome) {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
     let server = live::open(desk, chrome, "quickstart");
     live::slide(chrome, "protocol.gossip.anti_entropy", "250ms");
-    chrome.ask("moveTo(9.6e6)");
+    // The duration of the run would make each picture different.
+    chrome.ask("moveTo(9.6e6); showProgress('')");
     let picture = base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_400, 900)).unwrap();
     std::fs::write(docs.join("seeing-live.png"), picture).unwrap();
     drop(server);
@@ -545,7 +556,7 @@ fn pictures(desk: &Desk, chrome: &mut Chrome) {
         chrome.new_page();
         chrome.open(&desk.file(page));
         let picture =
-            base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_100, height)).unwrap();
+            base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_280, height)).unwrap();
         let path: PathBuf = docs.join(name);
         println!("{}: {} bytes", path.display(), picture.len());
         std::fs::write(path, picture).unwrap();

@@ -192,11 +192,11 @@ fn a_long_run_ends_with_a_newer_change_or_a_timeout() {
 fn a_program_runs_live_and_survives_a_cancelled_run() {
     let program = root().join("examples/broadcast.py");
     let server = Server::start(&format!(
-        "quickstart --set nodes=3 --set faults=[] --bin {} --virtual",
+        "quickstart --set nodes=2 --set faults=[] --set workload.broadcast.time_limit=3s --set settle=1s --bin {} --virtual",
         program.display()
     ));
     let changes = json!({ "settings": { "seed": "2" } });
-    let long = server.post("run", &json!({ "settings": { "nodes": "6", "workload.broadcast.rate": "100" } }));
+    let long = server.post("run", &json!({ "settings": { "nodes": "4", "workload.broadcast.rate": "100" } }));
     std::thread::sleep(std::time::Duration::from_millis(300));
     assert_eq!(server.digest(&changes), server.saved_digest(&changes));
     assert!(matches!(response(long).0, 200 | 409));

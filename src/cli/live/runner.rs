@@ -107,7 +107,9 @@ impl Job {
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
             }
-            let report = Report::new(scenario, &summary, Overridden::Yes, "").told();
+            let mut report = Report::new(scenario, &summary, Overridden::Yes, "").told();
+            // A live page does not even have the default expectation of a pass.
+            report.unmet.clear();
             let recording = observer.recorder.finish();
             let controls = Controls::new(&settings.sliders, &scenario.faults);
             Ok(RunPage::new(scenario, &recording, &report)

@@ -62,7 +62,7 @@ impl Settings {
         }
         settings.add_all("network.loss", "message loss");
         if scenario.operations.is_none() {
-            settings.add_all(&format!("workload.{}.rate", scenario.workload.name), "requests per second");
+            settings.add_all(&format!("workload.{}.rate", scenario.workload.name), "requests/s");
         }
         settings
     }

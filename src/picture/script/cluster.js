@@ -17,10 +17,10 @@ function paintCluster(canvas, run, state, plan, { value, node = null, message = 
     const edge = plan.radius + (isSmall ? 2 : 6), xs = nodes.map((node) => plan.x[node]), ys = nodes.map((node) => plan.y[node]);
     const [left, right, top, bottom] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
     canvas.box(left - edge, top - edge, right - left + 2 * edge, bottom - top + 2 * edge, colours.shade);
-    if (!isSmall) canvas.text(name, (left + right) / 2, top - edge - 4, colours.quiet, { align: "center", font: "600 12px" });
+    if (!isSmall) canvas.text(name, (left + right) / 2, Math.max(top - edge - 4, 11), colours.ink, { align: "center", font: "600 12px" });
   }
   paintLinks(drawing);
-  if (value !== null) paintPaths(drawing);
+  if (value !== null && !isDense) paintPaths(drawing);
   paintMessages(drawing);
   if (value !== null && !isSmall) paintFailedAttempts(drawing);
   if (message !== null) canvas.lines([[point(run.messages.src[message]), point(run.messages.dst[message])]], colours.ink, { width: 3 });
@@ -39,12 +39,12 @@ function paintLinks({ canvas, run, state, plan, point }) {
 }
 
 // Draws the way that the selected value has taken so far.
-function paintPaths({ canvas, run, state, point, value, glow, isSmall, isDense }) {
-  const { news, messages } = run, since = isDense ? state.at - 4 * glow : 0;
-  const arrivals = Array.from(run.newsOf(value)).filter((index) => news.at[index] >= since && news.at[index] <= state.at);
+function paintPaths({ canvas, run, state, point, value, isSmall }) {
+  const { news, messages } = run;
+  const arrivals = Array.from(run.newsOf(value)).filter((index) => news.at[index] <= state.at);
   const brought = arrivals.filter((index) => news.how[index] <= REPAIR && news.message[index] >= 0);
   const lines = brought.map((index) => [point(messages.src[news.message[index]]), point(news.node[index])]);
-  canvas.lines(lines, colours.told, { width: isSmall ? 1 : 1.5, alpha: isDense ? 0.15 : Math.min(0.5, 40 / run.present.length) });
+  canvas.lines(lines, colours.told, { width: isSmall ? 1 : 1.5, alpha: Math.min(0.5, 40 / run.present.length) });
 }
 
 // Draws the last message that should have brought the selected value to each node that still lacks it.
@@ -72,7 +72,7 @@ function paintMessages(drawing) {
   }
   const few = (some, most) => some.filter((_, index) => index % Math.ceil(some.length / most) === 0);
   if (!isDense && !isSmall) for (const message of few(others, MOST_MESSAGES)) paintMessage(drawing, message, 0.2, colours.quiet);
-  for (const message of few(important, isSmall ? 60 : MOST_MESSAGES)) {
+  for (const message of few(important, isSmall || isDense ? 30 : MOST_MESSAGES)) {
     paintMessage(drawing, message, 0.85, run.brought[message] === 2 ? colours.repair : colours.told);
   }
 }
@@ -96,17 +96,17 @@ function paintMessage({ canvas, run, state, plan, point, glow, isSmall, isDense 
   canvas.lines([[from, end]], shade, { width: isSmall || strength < 0.5 ? 1 : 2, alpha });
   if (!hasArrived) canvas.end(end, isSmall ? 2 : 4, shade, wasLost(fate[message]), alpha);
   else if (share < 1 && !isSmall) canvas.disc(end, strength < 0.5 ? 2 : 3.5, shade, { alpha });
-  else if (run.brought[message] > 0 && strength > 0.5 && !isDense) canvas.disc(to, plan.radius + 5, shade, { alpha: 0.35 * fading });
+  else if (!isSmall && run.brought[message] > 0 && strength > 0.5 && !isDense) canvas.disc(to, plan.radius + 5, shade, { alpha: 0.35 * fading });
 }
 
 // Returns the colour of a node, how full it is, and a sign that says what is wrong with it.
 function appearance({ run, state, plan, value }, node) {
   const troubles = state.troubles(node), others = run.present.length - 1;
   if (troubles[DOWN]) return { colour: colours.down, share: value !== null ? +state.knows(node, value) : troubles[REMOVED] / others, sign: "✕" };
-  if (troubles[PAUSED]) return { colour: colours.down, share: value !== null ? +state.knows(node, value) : 1, sign: "‖" };
-  if (value !== null) return state.knows(node, value) ? { colour: colours.told, share: 1 } : { colour: colours.quiet, share: 0 };
   if (troubles[REMOVED]) return { colour: colours.cut, share: 1 - troubles[REMOVED] / others, sign: `−${troubles[REMOVED]}` };
   if (troubles[SUSPECTED]) return { colour: colours.lost, share: 1 - troubles[SUSPECTED] / others, sign: `?${troubles[SUSPECTED]}` };
+  if (troubles[PAUSED]) return { colour: colours.down, share: value !== null ? +state.knows(node, value) : 1, sign: "‖" };
+  if (value !== null) return state.knows(node, value) ? { colour: colours.told, share: 1 } : { colour: colours.quiet, share: 0 };
   if (troubles[STALE]) return { colour: colours.lost, share: 0.5, sign: plan.radius < 10 ? "−" : `−${state.missing(node)}` };
   return { colour: colours.told, share: 1 };
 }
@@ -124,8 +124,11 @@ function paintNode(drawing, node, ring) {
   if (ring) canvas.ring(point, radius + 4, ring, 3);
   // The name, if there is room for those of all nodes.
   const text = sign ?? `n${node}`, size = Math.min(12, 2.7 * radius / `n${run.nodes - 1}`.length);
-  if (isSmall || isDense || size < 8) return;
+  if (isSmall || isDense) return;
+  const troubles = drawing.state.troubles(node), status = troubles[DOWN] ? " down" : troubles[PAUSED] ? " paused" : "";
+  const isLabelled = sign && (size >= 8 || run.shows === "members"), label = `n${node}${run.present.length <= 50 ? status : ""}`;
+  if (isLabelled) canvas.text(label, x, y + radius + 11, colours.ink, { align: "center", font: "10px", halo: colours.paper });
+  if (size < 8) return;
   const font = `${sign ? 600 : 400} ${size}px`, isOnColour = share > 0.5 && !isAway;
   canvas.text(text, x, y + size * 0.36, isOnColour ? colours.paper : colours.ink, { align: "center", font });
-  if (sign) canvas.text(`n${node}`, x, y + radius + 11, colours.quiet, { align: "center", font: "10px", halo: colours.paper });
 }

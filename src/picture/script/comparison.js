@@ -1,13 +1,10 @@
 // The live page beside the run before the last change: both clusters at the same time, and the figures that differ.
 
-const MAIN_FIGURES = ["lost", "false_alarms", "time_to_all_p50_ns", "time_to_all_max_ns", "first_detection_p50_ns", "all_know_max_ns",
-  "msgs_per_value", "msgs_per_node_s", "bytes_per_value", "availability", "msgs_per_op"];
 const captions = [element("h3"), element("h3", { hidden: "" })], beforeMap = element("canvas", { role: "img", "aria-label": "The cluster before" });
 
 function showChangedFigures() {
-  const textOf = ({ report }, key) => report.figures[key]?.text ?? "–";
-  const keys = MAIN_FIGURES.filter((key) => key in run.report.figures);
-  const figures = keys.map((key) => [run.report.figures[key].label, textOf(before.run, key), textOf(run, key)]);
+  const textOf = ({ report }, key) => (report.figures.find((figure) => figure.key === key)?.text ?? "–");
+  const figures = run.report.figures.map(({ key, label, text }) => [label, textOf(before.run, key), text]);
   const changed = [["verdict", before.run.report.verdict, run.report.verdict], ...figures].filter(([, old, now]) => old !== now);
   const row = ([label, old = "", now = ""]) => element("tr", {},
     element("td", {}, label), element("td", { class: "number" }, old), element("td", { class: "number" }, element("b", {}, now)));

@@ -61,7 +61,7 @@ function aboutValue(run, value) {
     element("h2", {}, `Value ${run.labels[value]}`),
     request === undefined ? [] : paragraph(link(requestText(run, request), { operation: request }),
       ` at ${seconds(run, operations.at[request])}; the request ${outcomeText(run, request)}.`),
-    paragraph(`${first.size} of ${run.present.length} nodes received it${repairs > 0 ? `, ${repairs} of them by a repair` : ""}.`,
+    paragraph(`In the end, ${first.size} of ${run.present.length} nodes received it${repairs > 0 ? `, ${repairs} of them by a repair` : ""}.`,
       toAll < Infinity ? ` Time to all nodes: ${duration(run, toAll)}.` : ""),
     values.forgiven[value] < Infinity ? paragraph("The only node that had it lost its disk, so no protocol could keep it.") : [],
     run.spreads[value].count.at(-1) === run.present.length ? [] : whyLacking(run, value, first),

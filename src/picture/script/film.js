@@ -14,8 +14,10 @@ function filmOf(run, from, until, events) {
   };
   // Within a burst, time passes evenly, so that curves keep their shape.
   const gap = (until - from) / 25, margin = Math.max(run.messages.usual, gap / 100);
+  // In a large cluster, the repairs after a burst leave no gap. So a burst also ends if it has nine of ten events in a short time.
+  const most = first + Math.floor(0.9 * count), tail = count > 100 && events[most] - events[first] < (until - from) / 7 ? most : last;
   for (let start = first, end; start < last; start = end) {
-    for (end = start + 1; end < last && events[end] - events[end - 1] < gap;) end++;
+    for (end = start + 1; end < last && end !== tail && events[end] - events[end - 1] < gap;) end++;
     add(events[start] - margin, 0);
     add(events[end - 1] + margin, (end - start) / count);
   }

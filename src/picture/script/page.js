@@ -148,8 +148,9 @@ function remember() {
   }, 200);
 }
 
-function recall() {
-  const address = new URLSearchParams(location.hash.slice(1).replaceAll("+", "%2B"));
+// Shows the view of an address. After a click on a link, `remember` may already have overwritten `location`.
+function recall({ newURL = location.href } = {}) {
+  const address = new URLSearchParams(new URL(newURL).hash.slice(1).replaceAll("+", "%2B"));
   const time = (key) => (Number.isFinite(parseFloat(address.get(key))) ? parseFloat(address.get(key)) * 1e9 / run.unit : null);
   const index = (list, key) => (list.includes(address.get(key)) ? list.indexOf(address.get(key)) : null);
   const value = index(run.labels, "value"), node = index(run.present.map((node) => `n${node}`), "node"), kind = index(run.kinds, "kind");

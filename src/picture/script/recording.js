@@ -11,7 +11,7 @@ const [STARTS, CRASHES, WIPED, PAUSES, RESUMES] = [0, 1, 2, 3, 4];
 async function inflate(base64) {
   const text = atob(base64), bytes = new Uint8Array(text.length);
   for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
-  const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
+  const stream = new Response(bytes).body.pipeThrough(new DecompressionStream("deflate-raw"));
   return new Uint8Array(await new Response(stream).arrayBuffer());
 }
 
