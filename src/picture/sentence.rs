@@ -1,143 +1,16 @@
-//! A sentence that summarizes a run, for the top of its pictures.
+//! The sentence at the top of the pictures of a run.
 
 use super::RunView;
-use crate::base::text::{capitalized, counted, cut_short};
-use crate::base::time::Span;
-use crate::picture::words::format_duration;
 use crate::run::report::ReportSummary;
-use crate::watch::recording::RecordedFault;
-use crate::workload::Verdict;
+use crate::run::report::sentence::describe_run;
 
-/// Maximum number of faults that are described one by one.
-const MAX_DESCRIBED_FAULTS: usize = 2;
-
-/// Returns the sentence. Without a report it describes only what was recorded.
+/// Returns the sentence of the report. For a trace without one, it is made from what was recorded.
 pub(super) fn sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> String {
-    let nodes = counted(view.members.present().into(), "node");
-    let faults = describe_faults(view);
-    let Some(report) = report else {
-        return format!("A run of {nodes}, without a result{}.", after_clause(&faults));
-    };
-    let number = |key: &str| report.figures.iter().find(|figure| figure.key == key)?.value.as_f64();
-    let time = |key: &str| number(key).map(format_duration);
-    let problem = report
-        .problems
-        .first()
-        .map(|problem| capitalized(cut_short(&problem.text, 200).trim_end_matches('.')));
-    match report.verdict {
-        Verdict::Unknown => {
-            format!(
-                "This run proves nothing: {}.",
-                problem.unwrap_or_else(|| "no request was answered".into())
-            )
-        }
-        Verdict::Fail => {
-            let lost = number("lost").filter(|lost| *lost > 0.0).zip(number("acknowledged"));
-            // Message loss can explain missing values and false alarms, but not, for example, a wrong answer.
-            let loss_matters = lost.is_some() || number("false_alarms") > Some(0.0);
-            let faults = match number("dropped_by_loss").filter(|count| *count > 0.0) {
-                Some(count) if faults.is_empty() && loss_matters => {
-                    format!("the network lost {}", counted(count as u64, "message"))
-                }
-                _ => faults,
-            };
-            match (lost, problem) {
-                (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
-                    "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{}. {problem}.",
-                    after_clause(&faults)
-                ),
-                (_, Some(problem)) => format!("{problem}{}.", after_clause(&faults)),
-                (_, None) => format!("The run fails{}.", after_clause(&faults)),
-            }
-        }
-        Verdict::Pass => {
-            let outcome = describe_pass(&number, &time, &nodes);
-            let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
-            if let Some(unmet) = report.unmet.first() {
-                return format!("{outcome}{despite}. This differs from the scenario: {unmet}.");
-            }
-            format!("{outcome}{despite}.")
-        }
+    if let Some(report) = report.filter(|report| !report.sentence.is_empty()) {
+        return report.sentence.clone();
     }
-}
-
-/// Returns the main clause of the sentence for a passing run.
-fn describe_pass(
-    number: &dyn Fn(&str) -> Option<f64>,
-    time: &dyn Fn(&str) -> Option<String>,
-    nodes: &str,
-) -> String {
-    if let (Some(total), Some(median)) =
-        (number("acknowledged").filter(|total| *total > 0.0), time("time_to_all_p50_ns"))
-    {
-        let slowest = time("time_to_all_max_ns");
-        if total == 1.0 {
-            return format!("The value reached all {nodes} within {}", slowest.unwrap_or(median));
-        }
-        let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
-        return format!("All {total} values reached all {nodes}, half of them within {median}{slowest}");
-    }
-    if let Some(alarms) = number("false_alarms") {
-        let alarms = match alarms {
-            0.0 => "No live member was removed by mistake".to_owned(),
-            1.0 => "A live member was removed by mistake once".to_owned(),
-            count => format!("Live members were removed by mistake {count} times"),
-        };
-        let detection = time("all_know_max_ns").map_or_else(String::new, |detection| {
-            format!("; a failure was known to all others after {detection} at most")
-        });
-        return format!("{alarms}{detection}");
-    }
-    match number("ok") {
-        Some(operations) => format!("All {operations} answers of the {nodes} are right"),
-        None => format!("The {nodes} did nothing wrong"),
-    }
-}
-
-fn after_clause(faults: &str) -> String {
-    if faults.is_empty() { String::new() } else { format!(", after {faults}") }
-}
-
-/// Describes the faults: each, if they are few, or else how many there were of each kind.
-fn describe_faults(view: &RunView<'_>) -> String {
-    let faults: Vec<&RecordedFault> = view.run.faults.values().collect();
-    let article = |name: &str| match name {
-        name if name.ends_with("links") => "",
-        name if name.starts_with(['a', 'e', 'i', 'o', 'u']) => "an ",
-        _ => "a ",
-    };
-    if faults.len() <= MAX_DESCRIBED_FAULTS {
-        let describe = |period: &&RecordedFault| {
-            let name = period.fault.fault.description();
-            let duration = period.until.unwrap_or(view.run.ended).since(period.from);
-            let length = if duration == Span::ZERO {
-                String::new()
-            } else {
-                format!(" for {}", format_duration(duration.as_nanos() as f64))
-            };
-            format!("{}{name}{length}", article(name))
-        };
-        return faults.iter().map(describe).collect::<Vec<_>>().join(" and ");
-    }
-    let mut kinds: Vec<(&str, u64)> = Vec::new();
-    for period in faults {
-        let name = period.fault.fault.description();
-        match kinds.iter_mut().find(|(other, _)| *other == name) {
-            Some((_, count)) => *count += 1,
-            None => kinds.push((name, 1)),
-        }
-    }
-    let kind = |(name, count): &(&str, u64)| match count {
-        1 => format!("{}{name}", article(name)),
-        _ if name.ends_with("links") => format!("{count} times {name}"),
-        _ if name.contains(' ') => format!("{count} times {}{name}", article(name)),
-        _ if name.ends_with(['s', 'h']) => format!("{count} {name}es"),
-        _ => format!("{count} {name}s"),
-    };
-    let kinds: Vec<String> = kinds.iter().map(kind).collect();
-    match kinds.split_last() {
-        Some((last, [])) => last.clone(),
-        Some((last, rest)) => format!("{} and {last}", rest.join(", ")),
-        None => String::new(),
-    }
+    let periods = view.run.faults.values();
+    let faults =
+        periods.map(|period| (&period.fault, period.until.unwrap_or(view.run.ended).since(period.from)));
+    describe_run(view.members.present().into(), &faults.collect::<Vec<_>>(), report)
 }

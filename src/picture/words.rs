@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+pub(super) use crate::run::report::sentence::format_duration;
+
 /// Returns the meaning of the figures that are drawn most often, and the name of any other.
 pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {
     if let Some(limit) = figure.strip_prefix("time_to_all_within_") {
@@ -37,33 +39,4 @@ pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {
         "lost" => "lost values",
         other => other,
     })
-}
-
-/// Formats a duration with few digits.
-pub(super) fn format_duration(nanos: f64) -> String {
-    let (unit, name) = match nanos {
-        ..1e3 => (1.0, "ns"),
-        ..1e6 => (1e3, "us"),
-        ..1e9 => (1e6, "ms"),
-        _ => (1e9, "s"),
-    };
-    let number = nanos / unit;
-    let digits = usize::from(number < 100.0) + usize::from(number < 10.0);
-    let text = format!("{number:.digits$}");
-    let text = if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
-    format!("{text} {name}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn durations_have_three_significant_digits() {
-        for (nanos, expected) in
-            [(7.0, "7 ns"), (1_500.0, "1.5 us"), (626.7e6, "627 ms"), (5.962e9, "5.96 s"), (12e9, "12 s")]
-        {
-            assert_eq!(format_duration(nanos), expected);
-        }
-    }
 }

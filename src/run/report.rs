@@ -18,6 +18,7 @@ mod edn;
 mod json;
 mod load;
 mod map;
+pub(crate) mod sentence;
 mod storm;
 mod summary;
 mod warnings;
@@ -177,9 +178,10 @@ impl<'a> Report<'a> {
         let generated =
             [&protocol.name, self.scenario.nodes_are()].map(|nodes| format!("{}-{nodes}", workload.name));
         let name = if generated.contains(name) { String::new() } else { format!("{name}: ") };
-        let head = printable(&format!("{word}{}  {name}{}", self.verdict_remark(), self.subject()));
+        let head = printable(&format!("{word}{}  {}", self.verdict_remark(), self.told().sentence));
         let head = wrapped(&head, 6);
         write_line(text, &head.replacen(&word, &coloured, 1));
+        write_line(text, &wrapped(&printable(&format!("      {name}{}", self.subject())), 6));
         write_line(text, &wrapped(&format!("      {}", self.describe_verdicts()), 6));
     }
 

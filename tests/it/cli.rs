@@ -90,10 +90,7 @@ fn an_invalid_command_line_exits_with_64() {
 fn a_passing_run_prints_a_report() {
     let output = small_workspace().run(["run", "s.json"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
-    assert!(
-        output.stdout.starts_with("PASS  small: gossip under broadcast, 5 nodes, seed 3\n"),
-        "{output:?}"
-    );
+    assert!(output.has_header("PASS", "small: gossip under broadcast, 5 nodes, seed 3\n"), "{output:?}");
     assert_eq!(output.digest().len(), 16, "{output:?}");
     assert!(output.row("replay").ends_with("rumormill run s.json --seed 3"), "{output:?}");
 }
@@ -103,18 +100,18 @@ fn a_failing_run_names_the_lost_values() {
     let broken = SMALL.replace(r#""500ms""#, "null").replace("0.1", "0.9");
     let workspace = Workspace::with("s.json", &broken);
     let output = workspace.run(["run", "s.json"]);
-    assert!(output.code == 1 && output.stdout.starts_with("FAIL  small"), "{output:?}");
+    assert!(output.code == 1 && output.has_header("FAIL", "small"), "{output:?}");
     assert!(output.contains("was acknowledged, but is not in the final read of n"), "{output:?}");
     assert!(output.contains("! expected the verdict pass, but it is fail"), "{output:?}");
     assert!(output.contains("! expected lost = 0, but it is "), "{output:?}");
     assert!(output.contains("last message dropped: n"), "the story of a lost value: {output:?}");
 
     let output = workspace.run(["run", "s.json", "--set", r#"expect={"verdict": "fail", "lost": ">0"}"#]);
-    assert!(output.code == 0 && output.stdout.starts_with("FAIL (as expected)  small"), "{output:?}");
+    assert!(output.code == 0 && output.has_header("FAIL (as expected)", "small"), "{output:?}");
     assert!(!output.stdout.contains('!'), "nothing is unmet: {output:?}");
 
     let good = small_workspace().run(["run", "s.json", "--set", "expect.verdict=fail"]);
-    assert!(good.code == 1 && good.stdout.starts_with("PASS (a failure was expected)  small"), "{good:?}");
+    assert!(good.code == 1 && good.has_header("PASS (a failure was expected)", "small"), "{good:?}");
     for part in ["! expected the verdict fail, but it is pass.", "fixed the bug, change `expect` in the file"]
     {
         assert!(good.in_one_line().contains(part), "{good:?}");
@@ -126,7 +123,7 @@ fn a_missed_bound_exits_with_1() {
     let output = workspace_expecting(r#""msgs_per_op": "<0.5", "stable_latency_max": "<1ns", "ok": ">0""#)
         .run(["run", "s.json"]);
     assert!(
-        output.code == 1 && output.stdout.starts_with("FAIL (2 expectations are not met)  small"),
+        output.code == 1 && output.has_header("FAIL (2 expectations are not met)", "small"),
         "{output:?}"
     );
     let unmet = output.items("  ! ");
@@ -140,15 +137,15 @@ fn an_unknown_verdict_exits_with_2_unless_expected() {
     let idle = SMALL.replace(r#""settle""#, r#""operations": [], "settle""#);
     let workspace = Workspace::with("s.json", idle);
     let output = workspace.run(["run", "s.json"]);
-    assert!(output.code == 2 && output.stdout.starts_with("UNKNOWN  small"), "{output:?}");
+    assert!(output.code == 2 && output.has_header("UNKNOWN", "small"), "{output:?}");
     let output = workspace.run(["run", "s.json", "--set", "expect.verdict=unknown"]);
-    assert!(output.code == 0 && output.stdout.starts_with("UNKNOWN (as expected)  small"), "{output:?}");
+    assert!(output.code == 0 && output.has_header("UNKNOWN (as expected)", "small"), "{output:?}");
 }
 
 #[test]
 fn a_run_that_does_not_end_fails_with_advice() {
     let output = small_workspace().run(["run", "s.json", "--set", "max_events=100"]);
-    assert!(output.code == 1 && output.stdout.starts_with("FAIL  small"), "{output:?}");
+    assert!(output.code == 1 && output.has_header("FAIL", "small"), "{output:?}");
     assert!(output.contains("after max_events = 100 events"), "{output:?}");
 }
 
@@ -199,7 +196,7 @@ fn an_unwritable_trace_exits_with_74_and_advice() {
     let workspace = small_workspace();
     for (path, is_begun) in [("no/such/folder/t", false), (".", false), ("/dev/full", true)] {
         let output = workspace.run(["run", "s.json", "--trace", path]);
-        assert_eq!((output.code, output.stdout.starts_with("PASS  small")), (74, is_begun), "{output:?}");
+        assert_eq!((output.code, output.has_header("PASS", "small")), (74, is_begun), "{output:?}");
         assert!(output.stderr.starts_with(&format!("error: {path}: ")), "{output:?}");
         assert!(output.stderr.contains("choose another --trace FILE"), "{output:?}");
     }
@@ -283,10 +280,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
     let mended = workspace.read("small.json").replace(r#""loss": 0.9"#, r#""loss": 0"#);
     workspace.write("small.json", mended);
     let output = workspace.run(["run", "small.json"]);
-    assert!(
-        output.code == 1 && output.stdout.starts_with("PASS (a failure was expected)  small: "),
-        "{output:?}"
-    );
+    assert!(output.code == 1 && output.has_header("PASS (a failure was expected)", "small: "), "{output:?}");
     assert_eq!(
         output.stdout.matches("  ! ").count(),
         1,
@@ -648,7 +642,7 @@ fn a_failed_write_keeps_the_old_file() {
         "sweep s.json --seeds 0..3 --export-json before",
     ] {
         let output = workspace.shell(&format!("trap '' XFSZ; ulimit -f 1; exec \"$RUMORMILL\" {line}"));
-        assert!(output.code == 74 && output.stdout.starts_with("PASS  small"), "{line}: {output:?}");
+        assert!(output.code == 74 && output.has_header("PASS", "small"), "{line}: {output:?}");
     }
     assert_eq!(workspace.read("before"), "what was there");
     assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 2, "nothing half is left");
@@ -677,7 +671,7 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
     assert!(text.contains(r#""name": "my-own""#), "{text}");
     assert_eq!(workspace.run(["check", "my-own.json"]).code, 0);
     let ran = workspace.run(["run", "my-own.json"]);
-    assert!(ran.code == 0 && ran.stdout.starts_with("PASS  my-own: "), "{ran:?}");
+    assert!(ran.code == 0 && ran.has_header("PASS", "my-own: "), "{ran:?}");
 
     workspace.write("my-own.json", "mine");
     for name in ["my-own", "my-own.json"] {
@@ -764,7 +758,7 @@ fn colour_is_used_on_terminals_or_on_request() {
     assert!(painted(&["--color", "always"], Some("1")), "what is said now outdoes what is said always");
     assert!(!painted(&["--color", "always", "--json"], None), "programs want no colour");
     let output = workspace.run(["run", "s.json", "--color", "always"]);
-    assert!(output.stdout.starts_with("\x1b[1;32mPASS\x1b[0m  small"), "{output:?}");
+    assert!(output.stdout.starts_with("\x1b[1;32mPASS\x1b[0m  All "), "{output:?}");
 }
 
 #[test]
@@ -857,6 +851,8 @@ fn a_page_blames_message_loss_only_if_values_are_lost() {
         assert_eq!(workspace.run(["view", "t.jsonl"]).code, 0);
         workspace.read("t.html").contains("after the network lost")
     };
+    // Without a sentence, as in traces of earlier versions, the page makes one from the figures.
+    workspace.write("t.jsonl", workspace.read("t.jsonl").replace(r#""sentence":"#, r#""other":"#));
     assert!(blames_loss());
     workspace.write("t.jsonl", workspace.read("t.jsonl").replace(r#""key":"lost""#, r#""key":"other""#));
     assert!(!blames_loss());

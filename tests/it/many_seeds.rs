@@ -24,7 +24,7 @@ fn json(out: &str) -> Json {
 fn only_the_workload_is_required() {
     let output = Workspace::new().run(["test", "-w", "broadcast"]);
     assert!(
-        output.code == 0 && output.stdout.starts_with("PASS  gossip under broadcast, 5 nodes, seed 0"),
+        output.code == 0 && output.has_header("PASS", "gossip under broadcast, 5 nodes, seed 0"),
         "{output:?}"
     );
 }

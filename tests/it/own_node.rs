@@ -35,7 +35,9 @@ fn own_nodes_get_every_command() {
     let scenario = root().join("tests/it/odd_nodes.json");
     let run = Command::new(&program).arg("run").arg(&scenario).output().unwrap();
     assert!(
-        run.status.success() && text(&run).starts_with("PASS  ring: ring under broadcast"),
+        run.status.success()
+            && text(&run).starts_with("PASS  ")
+            && text(&run).contains("ring: ring under broadcast"),
         "{}",
         text(&run)
     );

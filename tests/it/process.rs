@@ -50,7 +50,7 @@ fn run_faulty_with(mistake: &str, more: &[&str]) -> CommandOutput {
 #[test]
 fn a_correct_program_passes_in_real_time() {
     let output = run_faulty("none", &[]);
-    assert!(output.code == 0 && output.stdout.starts_with("PASS  sinner under echo, 2 nodes"), "{output:?}");
+    assert!(output.code == 0 && output.has_header("PASS", "sinner under echo, 2 nodes"), "{output:?}");
     assert!(
         output.contains("digest          none: a run in real time cannot be repeated exactly"),
         "{output:?}"

@@ -138,6 +138,12 @@ impl Workspace {
 }
 
 impl CommandOutput {
+    /// Returns whether stdout begins with this verdict, and a line below its sentence begins with this subject.
+    pub(crate) fn has_header(&self, verdict: &str, subject: &str) -> bool {
+        self.stdout.starts_with(&format!("{verdict}  "))
+            && self.stdout.contains(&format!("\n      {subject}"))
+    }
+
     pub(crate) fn new(output: Output) -> CommandOutput {
         let text = |bytes| String::from_utf8(bytes).expect("the program writes UTF-8");
         CommandOutput {

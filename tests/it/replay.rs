@@ -60,7 +60,9 @@ fn events_can_be_limited_to_a_window_and_a_node() {
 
         4 of 29 events
 
-        FAIL (as expected)  line: flood under broadcast, 3 nodes, seed 5
+        FAIL (as expected)  Value 3 was acknowledged, but is not in the final read of
+              n2; it never arrived there, after a partition for 1 s.
+              line: flood under broadcast, 3 nodes, seed 5
               strict verdict fail (decisive); Maelstrom says pass
           - value 3 was acknowledged, but is not in the final read of n2;
             it never arrived there
@@ -122,7 +124,7 @@ fn a_saved_trace_is_compared_event_by_event() {
     let failing = ["replay", "line.json", "--against", "kept", "--set", "expect.verdict=pass"];
     let output = workspace.run(failing);
     assert!(
-        output.code == 0 && output.contains("\nFAIL  line: "),
+        output.code == 0 && output.contains("\nFAIL  Value 3 "),
         "the verdict is not what was asked: {output:?}"
     );
 

@@ -220,7 +220,7 @@ fn an_absent_node_has_no_events() {
     let workspace = Workspace::new();
     let output = workspace.run(["run", "quickstart", "--trace", "t"].into_iter().chain(sets));
     assert!(
-        output.stdout.starts_with("PASS  quickstart: gossip under broadcast, 20 nodes, seed 7\n"),
+        output.has_header("PASS", "quickstart: gossip under broadcast, 20 nodes, seed 7\n"),
         "{output:?}"
     );
     let trace = workspace.read("t");

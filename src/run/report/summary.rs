@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::Report;
+use super::sentence::describe_run;
 use crate::workload::Verdict;
 
 /// A report that does not borrow from the run.
@@ -13,6 +14,9 @@ pub struct ReportSummary {
     pub scenario: String,
     /// The protocol, the workload, the number of nodes and the seed, in a phrase.
     pub subject: String,
+    /// What happened, in a sentence. Empty in traces of earlier versions.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub sentence: String,
     /// The strict verdict.
     pub verdict: Verdict,
     /// The remark behind the verdict word, such as " (as expected)"; often empty.
@@ -99,7 +103,8 @@ impl Report<'_> {
             });
         let mut text = String::new();
         self.write_figures(&mut text);
-        ReportSummary {
+        let report = ReportSummary {
+            sentence: String::new(),
             scenario: self.scenario.name.clone(),
             subject: self.subject(),
             verdict: self.summary.verdict,
@@ -114,6 +119,8 @@ impl Report<'_> {
             figures: figures.collect(),
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),
-        }
+        };
+        let nodes = self.scenario.members().present().into();
+        ReportSummary { sentence: describe_run(nodes, &self.fault_durations(), Some(&report)), ..report }
     }
 }

@@ -94,7 +94,11 @@ fn mistakes_that_maelstrom_refuses_are_reported_with_their_effect() {
     }
     // Both nodes make the mistake.
     let output = run_faulty("extra-key", &["--edn"]);
-    assert_eq!(output.stdout.matches("with the unknown key").count(), 1, "{output:?}");
+    assert_eq!(
+        output.stdout.split_once("strict verdict").unwrap().1.matches("with the unknown key").count(),
+        1,
+        "{output:?}"
+    );
     assert!(output.contains("more like this, also by n"), "{output:?}");
     assert!(output.contains(":info-count 1"), "nobody knows whether it happened: {output:?}");
 }
@@ -306,7 +310,7 @@ fn verdicts(output: &CommandOutput) -> (String, i32, String, String) {
         let rest = text.rsplit_once(mark).map(|(_, rest)| rest).unwrap_or_default();
         rest.split([',', '\n', '}']).next().unwrap_or_default().to_owned()
     };
-    let head = output.stdout.lines().nth(1).unwrap_or_default();
+    let head = output.stdout.lines().find(|line| line.contains("strict verdict")).unwrap_or_default();
     (word, output.code, after(head, "Maelstrom "), after(&output.stdout, "\n :valid? "))
 }
 

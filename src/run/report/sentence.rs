@@ -1,0 +1,198 @@
+//! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
+
+use super::{Report, ReportSummary};
+use crate::base::text::{capitalized, counted, cut_short};
+use crate::base::time::Span;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::workload::Verdict;
+
+/// Maximum number of faults that are described one by one.
+const MAX_DESCRIBED_FAULTS: usize = 2;
+/// Maximum length of a problem in the sentence, in characters.
+const MAX_PROBLEM_CHARS: usize = 200;
+
+impl Report<'_> {
+    /// Returns the faults that began before the run ended, with their durations. A node that joins late does not count.
+    pub(super) fn fault_durations(&self) -> Vec<(&Fault, Span)> {
+        let summary = self.summary;
+        let faults = summary.faults.iter().filter(|fault| !matches!(fault.fault, FaultKind::Join(_)));
+        let durations = faults.filter_map(|fault| {
+            let (from, until) = fault.period(summary.storm_end);
+            (from <= summary.ended).then(|| (fault, until.clamp(from, summary.ended).since(from)))
+        });
+        durations.collect()
+    }
+}
+
+/// Returns the sentence for a run whose faults had these durations. Without a report it names only the nodes and the faults.
+pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option<&ReportSummary>) -> String {
+    let nodes = counted(nodes, "node");
+    let faults = describe_faults(faults);
+    let Some(report) = report else {
+        return format!("A run of {nodes}, without a result{}.", after_clause(&faults));
+    };
+    let number = |key: &str| report.figures.iter().find(|figure| figure.key == key)?.value.as_f64();
+    let time = |key: &str| number(key).map(format_duration);
+    let problem = report.problems.first().map(|problem| shorten_problem(&problem.text));
+    match report.verdict {
+        Verdict::Unknown => {
+            format!(
+                "This run proves nothing: {}.",
+                problem.unwrap_or_else(|| "there is nothing to judge".into())
+            )
+        }
+        Verdict::Fail => {
+            let lost = number("lost").filter(|lost| *lost > 0.0).zip(number("acknowledged"));
+            // Message loss can explain missing values and false alarms, but not, for example, a wrong answer.
+            let loss_matters = lost.is_some() || number("false_alarms") > Some(0.0);
+            let faults = match number("dropped_by_loss").filter(|count| *count > 0.0) {
+                Some(count) if faults.is_empty() && loss_matters => {
+                    format!("the network lost {}", counted(count as u64, "message"))
+                }
+                _ => faults,
+            };
+            match (lost, problem.as_deref().map(as_sentence_start)) {
+                (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
+                    "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{}. {problem}.",
+                    after_clause(&faults)
+                ),
+                (_, Some(problem)) => format!("{problem}{}.", after_clause(&faults)),
+                (_, None) => format!("The run fails{}.", after_clause(&faults)),
+            }
+        }
+        Verdict::Pass => {
+            let outcome = describe_pass(&number, &time, &nodes);
+            let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
+            if let Some(unmet) = report.unmet.first() {
+                return format!("{outcome}{despite}. This differs from the scenario: {unmet}.");
+            }
+            format!("{outcome}{despite}.")
+        }
+    }
+}
+
+/// Returns the main clause of the sentence for a passing run.
+fn describe_pass(
+    number: &dyn Fn(&str) -> Option<f64>,
+    time: &dyn Fn(&str) -> Option<String>,
+    nodes: &str,
+) -> String {
+    if let (Some(total), Some(median)) =
+        (number("acknowledged").filter(|total| *total > 0.0), time("time_to_all_p50_ns"))
+    {
+        let slowest = time("time_to_all_max_ns");
+        if total == 1.0 {
+            return format!("The value reached all {nodes} within {}", slowest.unwrap_or(median));
+        }
+        let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
+        return format!("All {total} values reached all {nodes}, half of them within {median}{slowest}");
+    }
+    if let Some(alarms) = number("false_alarms") {
+        let alarms = match alarms {
+            0.0 => "No live member was removed by mistake".to_owned(),
+            1.0 => "A live member was removed by mistake once".to_owned(),
+            count => format!("Live members were removed by mistake {count} times"),
+        };
+        let detection = time("all_know_max_ns").map_or_else(String::new, |detection| {
+            format!("; a failure was known to all others after {detection} at most")
+        });
+        return format!("{alarms}{detection}");
+    }
+    match number("ok") {
+        Some(operations) => format!("All {operations} answers of the {nodes} are right"),
+        None => format!("The {nodes} did nothing wrong"),
+    }
+}
+
+/// Returns a problem without its full stop. A long one ends after a clause, if possible.
+fn shorten_problem(text: &str) -> String {
+    let short = cut_short(text, MAX_PROBLEM_CHARS);
+    if short == text {
+        return text.trim_end_matches('.').to_owned();
+    }
+    match short.rsplit_once("; ").or_else(|| short.rsplit_once(". ")) {
+        Some((clauses, _)) => clauses.to_owned(),
+        None => format!("{} [...]", short.trim_end_matches('.')),
+    }
+}
+
+/// Capitalizes the first word, unless it is a name such as n0.
+fn as_sentence_start(text: &str) -> String {
+    let is_word = text.chars().take_while(|c| *c != ' ').all(char::is_alphabetic);
+    if is_word { capitalized(text) } else { text.to_owned() }
+}
+
+fn after_clause(faults: &str) -> String {
+    if faults.is_empty() { String::new() } else { format!(", after {faults}") }
+}
+
+/// Describes the faults: each, if they are few, or else how many there were of each kind.
+fn describe_faults(faults: &[(&Fault, Span)]) -> String {
+    let article = |name: &str| match name {
+        name if name.ends_with("links") => "",
+        name if name.starts_with(['a', 'e', 'i', 'o', 'u']) => "an ",
+        _ => "a ",
+    };
+    if faults.len() <= MAX_DESCRIBED_FAULTS {
+        let describe = |&(fault, duration): &(&Fault, Span)| {
+            let name = fault.fault.description();
+            let length = if duration == Span::ZERO {
+                String::new()
+            } else {
+                format!(" for {}", format_duration(duration.as_nanos() as f64))
+            };
+            format!("{}{name}{length}", article(name))
+        };
+        return faults.iter().map(describe).collect::<Vec<_>>().join(" and ");
+    }
+    let mut kinds: Vec<(&str, u64)> = Vec::new();
+    for (fault, _) in faults {
+        let name = fault.fault.description();
+        match kinds.iter_mut().find(|(other, _)| *other == name) {
+            Some((_, count)) => *count += 1,
+            None => kinds.push((name, 1)),
+        }
+    }
+    let kind = |(name, count): &(&str, u64)| match count {
+        1 => format!("{}{name}", article(name)),
+        _ if name.ends_with("links") => format!("{count} times {name}"),
+        _ if name.contains(' ') => format!("{count} times {}{name}", article(name)),
+        _ if name.ends_with(['s', 'h']) => format!("{count} {name}es"),
+        _ => format!("{count} {name}s"),
+    };
+    let kinds: Vec<String> = kinds.iter().map(kind).collect();
+    match kinds.split_last() {
+        Some((last, [])) => last.clone(),
+        Some((last, rest)) => format!("{} and {last}", rest.join(", ")),
+        None => String::new(),
+    }
+}
+
+/// Formats a duration with few digits.
+pub(crate) fn format_duration(nanos: f64) -> String {
+    let (unit, name) = match nanos {
+        ..1e3 => (1.0, "ns"),
+        ..1e6 => (1e3, "us"),
+        ..1e9 => (1e6, "ms"),
+        _ => (1e9, "s"),
+    };
+    let number = nanos / unit;
+    let digits = usize::from(number < 100.0) + usize::from(number < 10.0);
+    let text = format!("{number:.digits$}");
+    let text = if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
+    format!("{text} {name}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_have_three_significant_digits() {
+        for (nanos, expected) in
+            [(7.0, "7 ns"), (1_500.0, "1.5 us"), (626.7e6, "627 ms"), (5.962e9, "5.96 s"), (12e9, "12 s")]
+        {
+            assert_eq!(format_duration(nanos), expected);
+        }
+    }
+}
