@@ -4,15 +4,18 @@ use std::fmt::Write as _;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::output_paths::check_conflicts;
+use super::experiment::{ExportAll, repeat_command};
 use super::page::{Html, write};
 use super::stored_sweep::StoredSweep;
+use super::summary::export;
 use super::{CliResult, Failure, load, print};
-use crate::base::text::counted;
-use crate::picture::compare::{Compared, drawing, page};
+use crate::base::text::{counted, printable, wrapped};
+use crate::picture::compare::{Compared, drawing, page, sentence};
 use crate::protocol::Protocols;
 use crate::run::sweep::columns::{Column, in_json};
 use crate::run::sweep::compare::{Change, ComparedRuns, Comparison};
+use crate::run::sweep::findings::csv_value;
+use crate::run::sweep::folder::FILES;
 use crate::run::sweep::table::{Cell, Table};
 
 mod protocols;
@@ -35,6 +38,11 @@ pub(super) struct Args {
     /// Figures to compare (default: the standard figures of the workload, and the figures that the scenario has bounds for).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = super::OUTPUT)]
     figures: Vec<String>,
+    /// Write a table to FILE as CSV, with a row for each figure of two sweeps, or for each protocol. Durations are in nanoseconds.
+    #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
+    export_csv: Option<PathBuf>,
+    #[command(flatten)]
+    all: ExportAll,
     #[command(flatten)]
     html: Html,
     /// Write the charts of the HTML page to FILE as SVG.
@@ -65,8 +73,15 @@ const MAX_CHANGE_ROWS: usize = 20;
 const FORMAT: u32 = 1;
 
 pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
-    check_conflicts(&[], &[("--html", args.html.html.as_deref()), ("--svg", args.svg.as_deref())])?;
     let sides: Vec<PathBuf> = std::iter::once(&args.first).chain(&args.others).cloned().collect();
+    let reserved =
+        sides.iter().flat_map(|folder| FILES.map(|name| ("a file of the sweep", folder.join(name))));
+    let outputs = [
+        ("--export-csv", args.export_csv.as_deref()),
+        ("--html", args.html.html.as_deref()),
+        ("--svg", args.svg.as_deref()),
+    ];
+    args.all.check_conflicts(&reserved.collect::<Vec<_>>(), &outputs)?;
     if let Some(contenders) = protocols::parse_contenders(protocols, &sides) {
         return protocols::compare(protocols, args, &contenders?, out);
     }
@@ -106,13 +121,18 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let text = report.text();
     print(out, &if args.json { report.json() } else { text.clone() })?;
     let (is_worse, word) = (report.is_worse(), report.headline());
-    let compared = Compared { names, columns, comparison, text: &text, word, is_worse };
+    let compared =
+        Compared { names, columns, comparison, text: &text, word, is_worse, repeat: &repeat_command() };
+    let svg = || drawing(&compared).file(960, "comparison");
     if let Some(path) = &args.html.html {
         write(path, "--html", &page(&compared))?;
     }
     if let Some(path) = &args.svg {
-        write(path, "--svg", &drawing(&compared).file(960, "comparison"))?;
+        write(path, "--svg", &svg())?;
     }
+    export(args.export_csv.as_deref(), "--export-csv", || report.csv())?;
+    let written = args.all.write(|| [report.csv(), svg(), page(&compared)])?;
+    print(out, if args.json { "" } else { &written })?;
     Ok(u8::from(is_worse))
 }
 
@@ -135,6 +155,18 @@ enum Trend {
     /// Worse, but within the tolerance.
     Allowed,
     Worse,
+}
+
+impl Trend {
+    fn word(self) -> &'static str {
+        match self {
+            Trend::Same => "same",
+            Trend::Unclear => "unclear",
+            Trend::Better => "better",
+            Trend::Allowed => "allowed",
+            Trend::Worse => "WORSE",
+        }
+    }
 }
 
 impl ComparisonReport<'_> {
@@ -169,14 +201,18 @@ impl ComparisonReport<'_> {
     fn text(&self) -> String {
         let ComparisonReport { names: [before, after], comparison, .. } = self;
         let (headline, pairs) = (self.headline(), counted(comparison.pairs, "pair"));
-        let mut text = format!("{headline}  {before} and {after}: {pairs} of runs with the same seed\n\n");
-
+        let indent = headline.len() + 2;
+        let head = [
+            format!("{headline}  {}", sentence(self.names, self.columns, comparison)),
+            format!("{:indent$}{before} and {after}: {pairs} of runs with the same seed", ""),
+        ];
+        let mut text = head.map(|line| wrapped(&printable(&line), indent)).join("\n") + "\n\n";
         self.write_failures(&mut text);
         self.write_table(&mut text);
         let min_pairs = comparison.least_pairs();
         text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
         let is_allowed = self.has(Trend::Allowed);
-        text += if is_allowed { " allowed: worse, but by no more than --worse-than.\n" } else { "\n" };
+        text += if is_allowed { "\nallowed: worse, but by no more than --worse-than.\n" } else { "\n" };
         if comparison.pairs < u64::from(min_pairs) {
             _ = writeln!(text, "There are too few pairs for a clear result: run {min_pairs} seeds or more.");
         }
@@ -189,10 +225,9 @@ impl ComparisonReport<'_> {
         for (point, count, seed) in &comparison.broken {
             let settings = if point.is_empty() { String::new() } else { format!(" with {point}") };
             let runs = if *count == 1 { "1 run fails" } else { &format!("{count} runs fail") };
-            _ = writeln!(
-                text,
-                "  - {runs}{settings} that did not fail before; the first of them has seed {seed}"
-            );
+            let line =
+                format!("  - {runs}{settings} that did not fail before; the first of them has seed {seed}");
+            _ = writeln!(text, "{}", wrapped(&printable(&line), 4));
         }
         if comparison.mended > 0 {
             let runs =
@@ -222,7 +257,7 @@ impl ComparisonReport<'_> {
         };
         let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(is_listed).map(row).collect();
         let hidden = comparison.changes.len() - rows.len();
-        *text += &Table { head, rows, ..Table::default() }.aligned();
+        *text += &Table { head, rows, keys: 1 + usize::from(has_points), ..Table::default() }.aligned();
         if hidden > 0 {
             _ = writeln!(text, "and {hidden} more figures without a clear change");
         }
@@ -233,19 +268,31 @@ impl ComparisonReport<'_> {
         let (before, after) = (change.before.p50, change.after.p50);
         let percent = 100.0 * (after - before) / before;
         let percent = if percent.is_finite() { format!("{percent:+.1} %") } else { "-".to_owned() };
-        let trend = match self.trend(change) {
-            Trend::Same => "same",
-            Trend::Unclear => "unclear",
-            Trend::Better => "better",
-            Trend::Allowed => "allowed",
-            Trend::Worse => "WORSE",
-        };
         let mut row = Vec::from_iter(has_points.then(|| Cell::word(change.point.clone())));
         row.push(Cell::word(column.head()));
         row.extend([column.told(before), column.told(after), percent].map(Cell::number));
         row.extend([change.better, change.worse].map(|pairs| Cell::number(pairs.to_string())));
-        row.push(Cell::word(trend.to_owned()));
+        row.push(Cell::word(self.trend(change).word().to_owned()));
         row
+    }
+
+    /// Returns a table with a row for each figure at each point.
+    fn csv(&self) -> String {
+        let mut head =
+            ["at", "figure", "pairs", "better", "worse", "chance", "result"].map(str::to_owned).to_vec();
+        for side in ["before", "after"] {
+            head.extend(["p50", "p95", "p99", "worst", "mean", "sd"].map(|name| format!("{name}_{side}")));
+        }
+        let row = |change: &Change| {
+            let mut cells = vec![change.point.clone(), self.columns[change.column].key()];
+            cells.extend([change.before.runs, change.better, change.worse].map(|count| count.to_string()));
+            cells.extend([change.chance.to_string(), self.trend(change).word().to_lowercase()]);
+            for side in [change.before, change.after] {
+                cells.extend(side.for_programs().map(|(_, value)| csv_value(value)));
+            }
+            cells.into_iter().map(Cell::word).collect()
+        };
+        Table { head, rows: self.comparison.changes.iter().map(row).collect(), ..Table::default() }.csv()
     }
 
     fn json(&self) -> String {

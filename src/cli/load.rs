@@ -17,7 +17,9 @@ use crate::protocol::{Named, Protocols};
 use crate::run::Protocol;
 use crate::run::report::Overridden;
 use crate::run::sweep::columns::{self, Column};
+use crate::run::sweep::findings::COST;
 use crate::run::sweep::folder::kept_figures;
+use crate::run::sweep::short_form;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError, nearest};
 use crate::scenario::links::parse_csv;
@@ -155,6 +157,23 @@ pub(super) fn stored_columns(
     }
 }
 
+/// Like [`stored_columns`], but the default figures end with bytes if the scenario measures them.
+pub(super) fn table_columns(
+    requested: &[String],
+    loaded: &Loaded<'_>,
+    folders: &[&Path],
+) -> Result<Vec<Column>, Failure> {
+    let mut shown = stored_columns(requested, loaded, folders)?;
+    if requested.is_empty() && loaded.scenario.bytes {
+        let has_values = shown.iter().any(|column| column.name == COST);
+        let names = has_values.then_some("bytes_per_value").into_iter().chain(["bytes_per_node_s"]);
+        let mut bytes = columns(&names.map(str::to_owned).collect::<Vec<_>>(), loaded)?;
+        bytes.retain(|column| !shown.contains(column));
+        shown.extend(bytes);
+    }
+    Ok(shown)
+}
+
 /// Makes the options for scenarios and for arguments of a program accept every file name. Code that opens the file calls [`to_path`].
 pub(super) fn with_file_names(command: clap::Command) -> clap::Command {
     let parser = || OsStringValueParser::new().map(|parser| from_os(&parser));
@@ -203,7 +222,7 @@ pub(super) fn load_document<'a>(
             return Err(Failure::usage(error.to_string()));
         }
         check_choice(&document, assignment)?;
-        document.set(assignment).map_err(Failure::bad_scenario)?;
+        assign(&mut document, assignment)?;
     }
     if overrides.bytes {
         document.set("bytes=true").map_err(Failure::bad_scenario)?;
@@ -231,6 +250,16 @@ pub(super) fn load_document<'a>(
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
     let overridden = if changed { Overridden::Yes } else { Overridden::No };
     Ok(Loaded { named, scenario, document, overridden, arguments })
+}
+
+/// Applies one `--set`. A protocol may be in short form.
+pub(super) fn assign(document: &mut Document, assignment: &str) -> Result<(), Failure> {
+    let Some(protocol) = assignment.strip_prefix("protocol=") else {
+        return document.set(assignment).map_err(Failure::bad_scenario);
+    };
+    let json = short_form::expand(protocol)
+        .map_err(|error| Failure::bad_scenario(format!("--set protocol={error}")))?;
+    document.set(&format!("protocol={json}")).map_err(Failure::bad_scenario)
 }
 
 /// If `edges` names a CSV file, replaces it by the node pairs in that file. The path is relative to the scenario's folder.

@@ -54,7 +54,7 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     args.exports.check_figures_stored(&survey, &args.out)?;
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &survey, file: None };
-    summary::print_summary(protocols, &args.exports, &results, out)
+    summary::print_summary(protocols, &args.exports, &results, String::new(), out)
 }
 
 fn merge_failure(error: MergeError) -> Failure {

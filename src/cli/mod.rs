@@ -20,6 +20,7 @@ mod compare;
 mod completions;
 mod determinism;
 mod difference;
+mod experiment;
 mod explore;
 mod fanout;
 mod fanout_requests;

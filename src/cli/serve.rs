@@ -7,6 +7,7 @@ use super::fanout_requests::FanoutRequests;
 use super::{CliResult, Exit, Failure};
 use crate::node::stdio;
 use crate::protocol::Protocols;
+use crate::run::sweep::short_form::ShortForm;
 use crate::scenario::document::Document;
 use crate::workload::Workload as _;
 use crate::workload::broadcast::Broadcast;
@@ -18,7 +19,7 @@ Example:
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// The protocol.
+    /// The protocol, with settings if needed, such as gossip:fanout=3.
     #[arg(value_name = "PROTOCOL", default_value = "gossip")]
     protocol: String,
     /// Change a setting of the protocol, such as fanout=3. The value is JSON, or else a string. Can be repeated.
@@ -31,11 +32,13 @@ pub(super) struct Args {
 
 pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     let mut config = Document::parse("knobs", "{}").map_err(Failure::bad_scenario)?;
-    for assignment in &args.set {
-        config.set(assignment).map_err(|error| Failure::usage(error.to_string()))?;
+    let ShortForm { name, settings } = ShortForm::parse(&args.protocol).map_err(Failure::usage)?;
+    let settings = settings.iter().map(|(key, value)| format!("{key}={value}"));
+    for assignment in settings.chain(args.set.iter().cloned()) {
+        config.set(&assignment).map_err(|error| Failure::usage(error.to_string()))?;
     }
-    let Some(named) = protocols.find(&args.protocol) else {
-        let error = super::load::unknown_protocol(protocols, &args.protocol).standing("serve");
+    let Some(named) = protocols.find(name) else {
+        let error = super::load::unknown_protocol(protocols, name).standing("serve");
         return Err(Failure::usage(error.to_string()));
     };
     let seed = args.seed.unwrap_or_else(system_seed);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::load::{Loaded, Overrides, builtin_text, load_document};
+use super::load::{Loaded, Overrides, assign, builtin_text, load_document};
 use super::{Exit, Failure, summary};
 use crate::protocol::Protocols;
 use crate::run::sweep::folder::{MANIFEST, manifest, read_available};
@@ -51,7 +51,7 @@ pub(super) fn original_scenario<'a>(
     let Some(original) = load_if_runnable(protocols, folder, &on_disk)? else { return Ok(None) };
     // The stored scenario includes the values of `--set`. If they differ from those of this command, this is another sweep.
     let mut patched = original.document.clone();
-    let same_overrides = overrides.set.iter().all(|assignment| patched.set(assignment).is_ok())
+    let same_overrides = overrides.set.iter().all(|assignment| assign(&mut patched, assignment).is_ok())
         && patched.root().json() == original.document.root().json();
     let has_changed = id(&original.scenario) != id(&current.scenario);
     Ok((same_overrides && has_changed && original.scenario.name == current.scenario.name).then_some(original))

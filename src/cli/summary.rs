@@ -3,8 +3,9 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use super::experiment::ExportAll;
 use super::load::{self, Loaded, Overrides, run_command};
-use super::output_paths::{ReservedFile, check_conflicts};
+use super::output_paths::ReservedFile;
 use super::page::Html;
 use super::sweep::note;
 use super::{CliResult, Exit, Failure, print, save, shell_word, tested_program};
@@ -36,10 +37,12 @@ pub(super) struct Exports {
     pub(super) export_json: Option<PathBuf>,
     /// Write a table to FILE as CSV, with a row for each varied setting. Durations are in nanoseconds.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
-    export_csv: Option<PathBuf>,
+    pub(super) export_csv: Option<PathBuf>,
     /// Write a table to FILE as Markdown, with a row for each varied setting.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     export_markdown: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) all: ExportAll,
     #[command(flatten)]
     pub(super) html: Html,
     /// Write the charts of the HTML page to FILE as SVG, for slides and documents.
@@ -70,7 +73,7 @@ impl Exports {
             ("--html", self.html.html.as_deref()),
             ("--svg", self.svg.as_deref()),
         ];
-        check_conflicts(&scenario.into_iter().chain(reserved).collect::<Vec<_>>(), &outputs)
+        self.all.check_conflicts(&scenario.into_iter().chain(reserved).collect::<Vec<_>>(), &outputs)
     }
 }
 
@@ -95,6 +98,7 @@ impl Exports {
             export_json: None,
             export_csv: None,
             export_markdown: None,
+            all: ExportAll::default(),
             html,
             svg: None,
             within,
@@ -120,13 +124,17 @@ impl Exports {
         points: usize,
         folders: &[&Path],
     ) -> Result<SweepSummary, Failure> {
-        let columns = load::stored_columns(&self.figures, base, folders)?;
+        let columns = load::table_columns(&self.figures, base, folders)?;
         let has_figure =
             |name: &&&str| Figure::find(base.named.figures.iter().chain(METRICS), name).is_some();
         let extra: Vec<String> =
             CHART_FIGURES.iter().filter(has_figure).map(|name| (*name).to_owned()).collect();
-        // `--within` needs the latency and the cost, which are among these figures.
-        let needs_extra = self.html.html.is_some() || self.svg.is_some() || self.within.is_some();
+        // `--within` and the answer for several settings need the latency and the cost, which are among these figures.
+        let needs_extra = self.html.html.is_some()
+            || self.svg.is_some()
+            || self.all.export_all.is_some()
+            || self.within.is_some()
+            || points > 1;
         let extra = if needs_extra && !extra.is_empty() { load::columns(&extra, base)? } else { Vec::new() };
         Ok(SweepSummary::new(points, columns).with(extra))
     }
@@ -148,9 +156,24 @@ impl FinishedSweep<'_> {
     pub(super) fn findings(&self, saved: Option<Kept>, within: Option<Span>) -> Findings<'_> {
         let FinishedSweep { base, manifest, points, summary, file } = self;
         let command = file.map_or(String::new(), |file| {
-            run_command(base.named.protocol, &base.scenario, &shell_word(file))
+            // The first three arguments are the file and the seed, which differs from run to run.
+            let words = std::iter::once(file).chain(base.arguments.iter().skip(3).map(String::as_str));
+            run_command(
+                base.named.protocol,
+                &base.scenario,
+                &words.map(shell_word).collect::<Vec<_>>().join(" "),
+            )
         });
-        Findings { scenario: &base.scenario, manifest, points, survey: summary, kept: saved, within, command }
+        Findings {
+            scenario: &base.scenario,
+            manifest,
+            points,
+            survey: summary,
+            kept: saved,
+            within,
+            command,
+            repeat: String::new(),
+        }
     }
 }
 
@@ -186,11 +209,12 @@ pub(super) fn folder_failure(error: FolderError) -> Failure {
     Failure { exit, text: error.to_string() }
 }
 
-/// Prints and exports the summary of a sweep, and saves its first failing scenario.
+/// Prints and exports the summary of a sweep, and saves its first failing scenario. Pictures quote the command `repeat`.
 pub(super) fn print_summary(
     protocols: &Protocols,
     exports: &Exports,
     sweep: &FinishedSweep<'_>,
+    repeat: String,
     out: &mut dyn Write,
 ) -> CliResult {
     let summary = sweep.summary;
@@ -210,7 +234,8 @@ pub(super) fn print_summary(
             "--within is ignored: the workload {name} has no values that spread; bound one of its figures in `expect` instead"
         ));
     }
-    let report = sweep.findings(saved, exports.within.filter(|_| has_latency));
+    let report = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
+    let svg = || drawing(&report).file(960, &report.scenario.name);
     print(out, &if exports.json { report.json() } else { report.text() })?;
     // All exports are tried before the first error is returned.
     let exported = [
@@ -218,13 +243,22 @@ pub(super) fn print_summary(
         export(exports.export_csv.as_deref(), "--export-csv", || report.csv()),
         export(exports.export_markdown.as_deref(), "--export-markdown", || report.markdown()),
         export(exports.html.html.as_deref(), "--html", || page(&report)),
-        export(exports.svg.as_deref(), "--svg", || drawing(&report).file(960, &report.scenario.name)),
+        export(exports.svg.as_deref(), "--svg", svg),
+        exports
+            .all
+            .write(|| [report.csv(), svg(), page(&report)])
+            .and_then(|written| print(out, if exports.json { "" } else { &written })),
     ];
     exported.into_iter().collect::<Result<(), Failure>>()?;
     Ok(if summary.failures() == 0 { 0 } else { exports.fail_exit })
 }
 
-fn export(path: Option<&Path>, option: &str, text: impl FnOnce() -> String) -> Result<(), Failure> {
+/// Writes a file if its option is given.
+pub(super) fn export(
+    path: Option<&Path>,
+    option: &str,
+    text: impl FnOnce() -> String,
+) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
     let context = format!("{}: cannot be written; choose another {option} FILE", path.display());
     atomic_file::write(path, text().as_bytes()).map_err(|error| Failure::io(&context, &error))

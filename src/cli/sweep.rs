@@ -4,6 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use super::experiment::repeat_command;
 use super::interrupt::Interrupt;
 use super::load::{self, Loaded, Overrides, load};
 use super::program::ExternalProgramArgs;
@@ -64,6 +65,7 @@ const EXAMPLES: &str = "\
 Examples:
   rumormill sweep quickstart --seeds 0..1000
   rumormill sweep my.json --seeds 0..1000 --vary protocol.gossip.fanout=1..=6
+  rumormill sweep my.json --seeds 0..100 --vary protocol=gossip:fanout=3,relay
   rumormill sweep my.json --seeds 0..1000000 --shard 3/64 --out part-3
 
 Exit codes: 0 no run failed; 1 (or --fail-exit) a run failed; 130 interrupted.
@@ -170,7 +172,7 @@ pub(super) fn sweep_loaded(
     drop(quiet);
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
-    let code = summary::print_summary(protocols, &args.exports, &results, out)?;
+    let code = summary::print_summary(protocols, &args.exports, &results, repeat_command(), out)?;
     Ok(if stopped == Stopped::Yes { INTERRUPTED } else { code })
 }
 

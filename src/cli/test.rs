@@ -5,14 +5,14 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use super::experiment::command_without;
 use super::interrupt::Interrupt;
 use super::load::{self, Loaded, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::shrink::{DEFAULT_BUDGET, Shrunk};
 use super::sweep::note;
-use super::{CliResult, Failure, fault_tolerance, print, save, shell_word};
-use crate::base::text::file_names::from_os;
+use super::{CliResult, Failure, fault_tolerance, print, save};
 use crate::base::time::Span;
 use crate::protocol::Protocols;
 use crate::run::report::{Paint, Report};
@@ -49,7 +49,7 @@ pub(super) struct Args {
     /// The workload, such as broadcast. `list` shows all of them.
     #[arg(short, long, value_name = "NAME")]
     workload: String,
-    /// The protocol to test (default: the first one that supports the workload).
+    /// The protocol to test, such as gossip or gossip:fanout=3 (default: the first one that supports the workload).
     #[arg(short, long, value_name = "NAME")]
     protocol: Option<String>,
     /// Number of nodes (default: 5).
@@ -277,18 +277,7 @@ fn shrink(
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
 fn replay_command(seed: u64) -> String {
-    let mut words: Vec<String> = Vec::new();
-    let mut skip = false;
-    for word in std::env::args_os().map(|word| from_os(&word)) {
-        let dropped = ["--seeds", "--seed", "--test-count", "--save", "--jobs"];
-        if skip || dropped.iter().any(|name| word.starts_with(&format!("{name}="))) {
-            skip = false;
-        } else if dropped.contains(&word.as_str()) {
-            skip = true;
-        } else {
-            words.push(shell_word(&word));
-        }
-    }
+    let mut words = command_without(&["--seeds", "--seed", "--test-count", "--save", "--jobs"]);
     // Arguments after -- belong to the program of --bin.
     let dashes = words.iter().position(|word| word == "--").unwrap_or(words.len());
     words.splice(dashes..dashes, ["--seed".to_owned(), seed.to_string()]);

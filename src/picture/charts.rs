@@ -13,8 +13,10 @@ use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::run::sweep::Rate;
 use crate::run::sweep::columns::{Column, Quantiles};
 
-/// Height of most charts, in pixels.
-const HEIGHT: u32 = 180;
+pub(super) mod over_seeds;
+
+/// Height of line charts, in pixels.
+const HEIGHT: u32 = 280;
 /// Left and right edge of the plotting area, in horizontal units.
 const LEFT: u32 = 700;
 const RIGHT: u32 = 9_750;
@@ -31,6 +33,7 @@ pub(super) fn format_value(column: &Column, value: f64) -> String {
         Unit::Span if value == 0.0 => "0".to_owned(),
         Unit::Span => format_duration(value),
         Unit::Share | Unit::Within => format_share(value),
+        Unit::Count | Unit::Gain | Unit::Number if value >= 100.0 => format!("{value:.0}"),
         Unit::Count | Unit::Gain | Unit::Number => column.told(value),
     }
 }
@@ -88,47 +91,6 @@ fn scale(column: &Column, values: impl Iterator<Item = f64> + Clone) -> Scale {
     }
 }
 
-/// The distribution of a figure in one row of a chart.
-#[derive(Clone, Debug)]
-pub(super) struct RangeRow {
-    pub(super) name: String,
-    pub(super) class: &'static str,
-    pub(super) quantiles: Option<Quantiles>,
-}
-
-/// Draws a row for each distribution: a line from the median to the worst value, with marks at 95 and 99 %.
-pub(super) fn ranges(column: &Column, ranges: &[RangeRow]) -> Drawing {
-    let values = ranges.iter().filter_map(|range| range.quantiles).flat_map(|stats| [stats.p50, stats.worst]);
-    let scale = scale(column, values);
-    let x = |value: f64| match value.is_finite() {
-        true => LEFT / 2 + scale.at(value, RIGHT - LEFT),
-        false => RIGHT,
-    };
-    let height = ROW_HEIGHT * ranges.len() as u32;
-    let mut drawing = Drawing::default();
-    x_grid(&mut drawing, height, scale.marks().into_iter().map(|mark| (x(mark), format_value(column, mark))));
-    for (i, RangeRow { name, class, quantiles }) in ranges.iter().enumerate() {
-        let top = ROW_HEIGHT * i as u32;
-        drawing.text(0, top + 11, Anchor::Start, "", &shorten(name));
-        let Some(stats) = quantiles else { continue };
-        let y = MARK_Y;
-        let line = format!("M{} {y}H{}", x(stats.p50), x(stats.worst));
-        let marks = format!("M{} {}v8M{} {0}v8", x(stats.p95), y - 4, x(stats.p99));
-        drawing.paths(top, ROW_HEIGHT, &[(class, &line), (class, &marks)]);
-        let title = format!(
-            "{name}: 50 % {}, 95 % {}, 99 % {}, worst {} of {} runs",
-            format_value(column, stats.p50),
-            format_value(column, stats.p95),
-            format_value(column, stats.p99),
-            format_value(column, stats.worst),
-            stats.runs
-        );
-        drawing.dot(x(stats.p50), top + y, class, &title, "");
-        drawing.paths(top, ROW_HEIGHT, &[("worst", &format!("M{} {}v10", x(stats.worst), y - 5))]);
-    }
-    with_axes(&drawing, "", &scale.axis_title(&figure_label(&column.name)))
-}
-
 /// Shortens a name to the space on the left of a row.
 fn shorten(name: &str) -> String {
     crate::base::text::cut_short(name, 42).into_owned()
@@ -143,69 +105,6 @@ fn x_grid(drawing: &mut Drawing, height: u32, marks: impl Iterator<Item = (u32, 
         let anchor = if x > 9_600 { Anchor::End } else { Anchor::Middle };
         drawing.text(x, height + 13, anchor, "quiet", &name);
     }
-}
-
-/// Draws a figure against a varied number: the median, the 95 % and 99 % quantiles, and the worst value.
-pub(super) fn line_chart(
-    column: &Column,
-    x_key: &str,
-    numbers: &[(f64, String)],
-    quantiles: &[Option<Quantiles>],
-) -> Drawing {
-    let values = quantiles.iter().flatten().flat_map(|stats| [stats.p50, stats.worst]);
-    let scale = scale(column, values);
-    let y = |value: f64| match value.is_finite() {
-        true => HEIGHT - 6 - scale.at(value, HEIGHT - 30),
-        false => 8,
-    };
-    let (min, max) = (numbers.iter().map(|(x, _)| *x), numbers.iter().map(|(x, _)| *x));
-    let (min, max) = (min.fold(f64::MAX, f64::min), max.fold(f64::MIN, f64::max));
-    let x_scale = Scale::even(max - min);
-    let x = |number: f64| LEFT + x_scale.at(number - min, RIGHT - LEFT);
-    let mut drawing = Drawing::default();
-    y_grid(&mut drawing, scale.marks().into_iter().map(|mark| (y(mark), format_value(column, mark))));
-    x_grid(&mut drawing, HEIGHT, numbers.iter().map(|(number, name)| (x(*number), name.clone())));
-    let points: Vec<(u32, &Quantiles)> = numbers
-        .iter()
-        .zip(quantiles)
-        .filter_map(|((number, _), stats)| Some((x(*number), stats.as_ref()?)))
-        .collect();
-    let path =
-        |quantile: fn(&Quantiles) -> f64| polyline(points.iter().map(|(x, stats)| (*x, y(quantile(stats)))));
-    let return_path = |quantile: fn(&Quantiles) -> f64| {
-        points.iter().rev().map(|(x, stats)| format!("L{x} {}", y(quantile(stats)))).collect::<String>()
-    };
-    let (median, worst) = (path(|stats| stats.p50), path(|stats| stats.worst));
-    let (wide, narrow) =
-        (median.clone() + &return_path(|stats| stats.p99), median.clone() + &return_path(|stats| stats.p95));
-    drawing.paths(
-        0,
-        HEIGHT,
-        &[("spread", &wide), ("spread", &narrow), ("worst", &worst), ("median", &median)],
-    );
-    let last = points.last().copied();
-    for (x, stats) in points {
-        let title = format!(
-            "50 %: {}; worst of {} runs: {}",
-            format_value(column, stats.p50),
-            stats.runs,
-            format_value(column, stats.worst)
-        );
-        drawing.dot(x, y(stats.p50), "", &title, "");
-    }
-    if let Some((x, stats)) = last {
-        let mut names =
-            [(y(stats.worst), "name bad", "worst run"), (y(stats.p50), "name first", "median run")];
-        // For a share, the worst run is the lower one.
-        sort::by_key(&mut names, |(y, ..)| *y);
-        let has_room = names[1].0 + 18 < HEIGHT;
-        let top = names[0].0.saturating_sub(7);
-        let baselines = if has_room { [top, names[1].0 + 15] } else { [top.saturating_sub(13), top] };
-        for (baseline, (_, class, name)) in baselines.into_iter().zip(names) {
-            drawing.text(x, baseline, Anchor::End, class, name);
-        }
-    }
-    with_axes(&drawing, &scale.axis_title(&figure_label(&column.name)), x_key)
 }
 
 /// Draws a figure against two varied settings as a heat map. The darker a cell, the worse its median run. Each cell shows the median and the worst
@@ -265,25 +164,6 @@ pub(super) fn heat_map(
     }
     let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
     with_axes(&drawing, &format!("{} \u{2193}", last_segment(y_key)), &last_segment(x_key))
-}
-
-/// Draws all values of a figure, sorted in ascending order.
-pub(super) fn distribution(column: &Column, values: &[f64]) -> Drawing {
-    let mut values = values.to_vec();
-    values.sort_unstable_by(f64::total_cmp);
-    let scale = scale(column, values.iter().copied());
-    let y = |value: f64| if value.is_finite() { HEIGHT - 6 - scale.at(value, HEIGHT - 30) } else { 8 };
-    let x = |share: f64| LEFT + (f64::from(RIGHT - LEFT) * share) as u32;
-    let mut drawing = Drawing::default();
-    y_grid(&mut drawing, scale.marks().into_iter().map(|mark| (y(mark), format_value(column, mark))));
-    let shares =
-        [0, 25, 50, 75, 95, 100].map(|percent| (x(f64::from(percent) / 100.0), format!("{percent} %")));
-    x_grid(&mut drawing, HEIGHT, shares.into_iter());
-    let count = values.len();
-    let steps = (0..=200.min(count)).map(|step| (step * count / 200.min(count)).min(count - 1));
-    let path = polyline(steps.map(|i| (x(i as f64 / (count - 1).max(1) as f64), y(values[i]))));
-    drawing.paths(0, HEIGHT, &[("median", &path)]);
-    with_axes(&drawing, &figure_label(&column.name), "share of the runs")
 }
 
 /// A combination of varied settings, with its cost and its latency. `median` is the latency in the median run, `worst` that in the worst run.

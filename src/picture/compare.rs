@@ -2,16 +2,17 @@
 
 use std::fmt::Write as _;
 
-use super::charts::{RangeRow, ranges};
+use super::charts::format_value;
+use super::charts::over_seeds::{SeedValues, caption, strip_chart};
 use super::page::Page;
 use super::run::text_lines;
-use super::sweep::{Chart, section, stacked};
+use super::sweep::{Chart, figure_title, header, section, stacked};
 use super::words::figure_label;
 use crate::base::sort;
 use crate::base::text::counted;
-use crate::picture::svg::{Drawing, escaped};
+use crate::picture::svg::Drawing;
 use crate::run::sweep::columns::Column;
-use crate::run::sweep::compare::Comparison;
+use crate::run::sweep::compare::{Change, Comparison};
 
 /// Input for the page.
 #[derive(Clone, Copy, Debug)]
@@ -28,36 +29,55 @@ pub struct Compared<'a> {
     pub word: &'a str,
     /// Whether something got worse by more than is allowed.
     pub is_worse: bool,
+    /// The command that repeats the comparison. Empty if unknown.
+    pub repeat: &'a str,
 }
 
 /// Maximum number of combinations of varied settings in the chart of a figure.
 const MAX_COMPARED_POINTS: usize = 30;
 
+/// Returns a chart for each figure, those with the largest significant change first.
 fn charts(input: &Compared<'_>) -> Vec<Chart> {
+    let Compared { columns, comparison, .. } = input;
     let chart = |(index, column): (usize, &Column)| {
-        let changes = input.comparison.changes.iter().filter(|change| change.column == index);
-        let rows = changes.take(MAX_COMPARED_POINTS).flat_map(|change| {
-            let [before, after] = input.names.map(|name| match change.point.as_str() {
-                "" => name.to_owned(),
-                point => format!("{point}: {name}"),
+        let changes: Vec<_> = comparison.changes.iter().filter(|change| change.column == index).collect();
+        let rows = changes.iter().take(MAX_COMPARED_POINTS).flat_map(|change| {
+            let [before, after] = [0, 1].map(|side| {
+                let name = match change.point.as_str() {
+                    "" => input.names[side].to_owned(),
+                    point => format!("{point}: {}", input.names[side]),
+                };
+                SeedValues::new(name, column, &change.values[side])
             });
-            [
-                RangeRow { name: before, class: "before", quantiles: Some(change.before) },
-                RangeRow { name: after, class: "median", quantiles: Some(change.after) },
-            ]
+            before.map(SeedValues::into_baseline).into_iter().chain(after)
         });
-        let rows: Vec<RangeRow> = rows.collect();
-        (!rows.is_empty()).then(|| Chart {
-            title: column.name.clone(),
-            caption: format!(
-                "Grey: {}; blue: {}. Each line goes from the median run (the dot) to the worst run; its marks are the 95 % and 99 % \
-                 quantiles.",
-                input.names[0], input.names[1]
-            ),
-            drawing: ranges(column, &rows),
-        })
+        let rows: Vec<SeedValues> = rows.collect();
+        let title = match changes.as_slice() {
+            [] => return None,
+            [change] => format!("{}: {}", figure_title(column), describe_pairs(comparison, change)),
+            _ => figure_title(column),
+        };
+        Some(Chart { title, caption: caption(&rows), drawing: strip_chart(column, &rows) })
     };
-    input.columns.iter().enumerate().filter_map(chart).collect()
+    let significant = significant_changes(columns, comparison);
+    let mut order: Vec<_> = columns.iter().enumerate().collect();
+    sort::by_key(&mut order, |(index, _)| {
+        significant.iter().position(|change| change.column == *index).unwrap_or(usize::MAX)
+    });
+    order.into_iter().filter_map(chart).collect()
+}
+
+/// Returns a phrase that says with how many seeds a figure got better or worse.
+fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
+    let Change { better, worse, before, .. } = change;
+    match comparison.is_beyond_chance(change) {
+        true if better > worse => {
+            format!("better with {better} of {} seeds, worse with {worse}", before.runs)
+        }
+        true => format!("worse with {worse} of {} seeds, better with {better}", before.runs),
+        false if better + worse == 0 => "the same".to_owned(),
+        false => "no clear change".to_owned(),
+    }
 }
 
 /// Returns the page as HTML.
@@ -66,53 +86,61 @@ pub fn page(input: &Compared<'_>) -> String {
     let (word, class) = (input.word, if input.is_worse { "fail" } else { "pass" });
     let title = format!("{before} and {after}");
     let (_, rest) = input.text.split_once("\n\n").unwrap_or_default();
-    let mut body = format!(
-        "<header>\n<h1><span class=\"verdict {class}\">{word}</span> {}</h1>\n<p class=\"answer\">{}</p>\n<pre>{}</pre>\n</header>\n",
-        escaped(&title),
-        escaped(&sentence(input)),
-        text_lines(rest)
-    );
+    let badge = format!("<span class=\"verdict {class}\">{word}</span> ");
+    let answer = sentence(input.names, input.columns, input.comparison);
+    let mut body = header(&badge, &answer, &conditions(input), input.repeat);
     charts(input).iter().for_each(|chart| body.push_str(&section(chart)));
+    _ = writeln!(body, "<section>\n<h2>All figures</h2>\n<pre>{}</pre>\n</section>", text_lines(rest));
     _ = writeln!(body, "<p class=\"quiet\">Made by rumormill {}.</p>", env!("CARGO_PKG_VERSION"));
     Page { title: &title, body, data: Vec::new(), scripts: &[include_str!("charts.js")], style: "" }.html()
 }
 
 /// Returns all charts in one drawing.
 pub fn drawing(input: &Compared<'_>) -> Drawing {
-    stacked(&sentence(input), "", &charts(input))
+    let answer = sentence(input.names, input.columns, input.comparison);
+    stacked(&answer, &conditions(input), &charts(input), input.repeat)
 }
 
-/// Returns one sentence that says what changed.
-fn sentence(input: &Compared<'_>) -> String {
-    let Compared { names: [before, after], columns, comparison, .. } = input;
-    let pairs = counted(comparison.pairs, "pair");
-    let mut significant: Vec<(f64, String)> = comparison
-        .changes
-        .iter()
-        .filter(|change| comparison.is_beyond_chance(change))
-        .filter_map(|change| {
-            let percent = 100.0 * (change.after.p50 - change.before.p50) / change.before.p50;
-            let point = if change.point.is_empty() { String::new() } else { format!(" at {}", change.point) };
-            let label = figure_label(&columns[change.column].name);
-            percent.is_finite().then(|| (percent.abs(), format!("{label}{point} {percent:+.0} %")))
-        })
-        .collect();
-    sort::by(&mut significant, |a, b| b.0.total_cmp(&a.0));
-    let largest: Vec<&str> = significant.iter().take(3).map(|(_, text)| text.as_str()).collect();
-    match (comparison.fails_more(), largest.as_slice()) {
-        (true, _) => {
-            format!(
-                "The runs of \u{201c}{after}\u{201d} fail more often than those of \u{201c}{before}\u{201d}, in {pairs} with the same seed."
-            )
+fn conditions(input: &Compared<'_>) -> String {
+    let ([before, after], pairs) = (input.names, counted(input.comparison.pairs, "pair"));
+    format!("{pairs} of runs with the same seed. Grey: {before}; blue: {after}.")
+}
+
+/// Returns the significant changes, the largest first.
+fn significant_changes<'a>(columns: &[Column], comparison: &'a Comparison) -> Vec<&'a Change> {
+    let mut changes: Vec<_> =
+        comparison.changes.iter().filter(|change| comparison.is_beyond_chance(change)).collect();
+    let size = |change: &Change| change.worse_by(&columns[change.column]).abs();
+    sort::by(&mut changes, |a, b| size(b).total_cmp(&size(a)));
+    changes
+}
+
+/// Returns one sentence that names the largest change for the better, and the largest for the worse.
+pub(crate) fn sentence([before, after]: [&str; 2], columns: &[Column], comparison: &Comparison) -> String {
+    if comparison.fails_more() {
+        return format!("The runs of \"{after}\" fail more often than those of \"{before}\".");
+    }
+    let describe = |change: &&Change| {
+        let column = &columns[change.column];
+        let point = if change.point.is_empty() { String::new() } else { format!(" at {}", change.point) };
+        let amount = match [change.before.p50, change.after.p50].map(|median| format_value(column, median)) {
+            [old, new] if old == new => describe_pairs(comparison, change),
+            [old, new] => format!("{new} instead of {old}"),
+        };
+        format!("{}{point} ({amount})", figure_label(&column.name))
+    };
+    let significant = significant_changes(columns, comparison);
+    let gain = significant.iter().find(|change| change.better > change.worse).map(describe);
+    let loss = significant.iter().find(|change| change.better < change.worse).map(describe);
+    match (gain, loss) {
+        (Some(gain), Some(loss)) => {
+            format!("\"{after}\" is better than \"{before}\" in {gain}, but worse in {loss}.")
         }
-        (false, []) => format!(
-            "\u{201c}{after}\u{201d} and \u{201c}{before}\u{201d} differ by no more than chance, in {pairs} of runs with the same seed."
-        ),
-        (false, largest) => {
-            format!(
-                "\u{201c}{after}\u{201d} compared with \u{201c}{before}\u{201d}: {}, in {pairs} of runs with the same seed.",
-                largest.join("; ")
-            )
+        (Some(gain), None) => format!("\"{after}\" is better than \"{before}\" in {gain}."),
+        (None, Some(loss)) => format!("\"{after}\" is worse than \"{before}\" in {loss}."),
+        (None, None) if comparison.pairs < u64::from(comparison.least_pairs()) => {
+            format!("There are too few runs to tell \"{after}\" from \"{before}\".")
         }
+        (None, None) => format!("The figures of \"{after}\" and \"{before}\" differ by no more than chance."),
     }
 }

@@ -2,13 +2,13 @@
 
 use std::fmt::Write as _;
 
-use super::charts::{
-    CostPoint, RangeRow, cost_chart, distribution, format_share, heat_map, line_chart, ranges, rates,
-};
+use super::charts::over_seeds::{SeedValues, caption, line_chart, strip_chart};
+use super::charts::{CostPoint, cost_chart, format_share, heat_map, rates};
 use super::page::Page;
 use super::run::text_lines;
 use super::words::figure_label;
 use crate::base::figure::{Metric, Unit};
+use crate::base::sort;
 use crate::base::text::{capitalized, counted};
 use crate::base::time::Span;
 use crate::picture::svg::{Drawing, escaped};
@@ -34,22 +34,17 @@ const MAX_CHART_ROWS: usize = 60;
 pub fn page(findings: &Findings<'_>) -> String {
     let name = &findings.scenario.name;
     let head = findings.head();
-    let (first, rest) = head.split_once("\n\n").unwrap_or(("", &head));
-    let first = first.split_once("  ").map_or(first, |(_, first)| first);
-    let first = first.split_whitespace().collect::<Vec<_>>().join(" ");
-    let mut body = format!(
-        "<header>\n<h1>{}</h1>\n<p class=\"answer\">{}</p>\n<p class=\"quiet\">{}</p>\n",
-        escaped(name),
-        escaped(&findings.answer()),
-        escaped(&format!("{first}. Conditions: {}", conditions(findings)))
-    );
+    let rest = head.split_once("\n\n").map_or("", |(_, rest)| rest);
+    let mut body = header("", &findings.answer(), &conditions(findings), &findings.repeat);
     let cheapest = findings.cheapest();
-    if cheapest.len() > 1 {
-        _ = writeln!(body, "<p id=\"cheapest\"><b>Cheapest</b></p>\n<ul>");
+    if cheapest.len() > 1 && findings.has_choices() {
+        _ = writeln!(
+            body,
+            "<details id=\"cheapest\"><summary>The cheapest setting for each environment</summary>\n<ul>"
+        );
         cheapest.iter().for_each(|line| _ = writeln!(body, "<li>{}</li>", escaped(line)));
-        body.push_str("</ul>\n");
+        body.push_str("</ul>\n</details>\n");
     }
-    body.push_str("</header>\n");
     charts(findings, false).iter().for_each(|chart| body.push_str(&section(chart)));
     _ = write!(body, "<section>\n<h2>The runs</h2>\n<pre>{}</pre>\n</section>\n", text_lines(rest));
     add_failure_kinds(&mut body, findings);
@@ -58,9 +53,9 @@ pub fn page(findings: &Findings<'_>) -> String {
     Page { title: name, body, data: Vec::new(), scripts: &[include_str!("charts.js")], style: "" }.html()
 }
 
-/// Returns a drawing of the charts for a slide: without the figures that only the page adds, and without those that the first chart shows.
+/// Returns a drawing of the charts for a slide: without the figures that only the page adds.
 pub fn drawing(findings: &Findings<'_>) -> Drawing {
-    stacked(&findings.answer(), &conditions(findings), &charts(findings, true))
+    stacked(&findings.answer(), &conditions(findings), &charts(findings, true), &findings.repeat)
 }
 
 /// Returns the conditions under which the runs were made, in a phrase.
@@ -88,7 +83,7 @@ fn conditions(findings: &Findings<'_>) -> String {
 }
 
 /// Places charts below each other, each with its title and description, under a sentence that sums them up.
-pub(super) fn stacked(sentence: &str, conditions: &str, charts: &[Chart]) -> Drawing {
+pub(super) fn stacked(sentence: &str, conditions: &str, charts: &[Chart], repeat: &str) -> Drawing {
     let mut stack = Drawing::default();
     stack.paragraph("large", sentence, 100);
     stack.paragraph("quiet", conditions, 150);
@@ -101,7 +96,30 @@ pub(super) fn stacked(sentence: &str, conditions: &str, charts: &[Chart]) -> Dra
         stack.append(drawing);
         stack.leave(16);
     }
+    if !repeat.is_empty() {
+        stack.paragraph("quiet", &format!("Repeat: {repeat}"), 140);
+    }
     stack
+}
+
+/// Returns the top of a page. Its heading is the first sentence of the answer, after `badge`, which is HTML.
+pub(super) fn header(badge: &str, answer: &str, conditions: &str, repeat: &str) -> String {
+    let (first, rest) = answer.split_at(answer.find(". ").map_or(answer.len(), |index| index + 1));
+    let [first, rest, conditions] = [first, rest.trim_start(), conditions].map(escaped);
+    let mut html =
+        format!("<header>\n<h1>{badge}{first}</h1>\n<p>{rest}</p>\n<p class=\"quiet\">{conditions}</p>\n");
+    if !repeat.is_empty() {
+        _ = writeln!(html, "<p class=\"quiet\">Repeat: <code id=\"repeat\">{}</code></p>", escaped(repeat));
+    }
+    html + "</header>\n"
+}
+
+/// Returns the title of the chart of a figure: its meaning and its name.
+pub(super) fn figure_title(column: &Column) -> String {
+    match figure_label(&column.name) {
+        plain if *plain == column.name => plain.into_owned(),
+        words => format!("{} ({})", capitalized(&words), column.name),
+    }
 }
 
 /// Returns a chart as a section of an HTML page.
@@ -118,12 +136,6 @@ pub(super) fn section(chart: &Chart) -> String {
 fn charts(findings: &Findings<'_>, for_slide: bool) -> Vec<Chart> {
     let summary = findings.survey;
     let mut charts: Vec<Chart> = tradeoff_chart(findings).into_iter().collect();
-    let is_drawn = |name: &str| !charts.is_empty() && [COST, LATENCY].contains(&name);
-    let omitted: Vec<bool> = summary
-        .all_columns()
-        .enumerate()
-        .map(|(index, column)| for_slide && (index >= summary.columns.len() || is_drawn(&column.name)))
-        .collect();
     if summary.failures() > 0 && findings.points.len() > 1 {
         let rows = findings.points.iter().zip(&summary.points);
         let rows: Vec<_> =
@@ -139,24 +151,36 @@ fn charts(findings: &Findings<'_>, for_slide: bool) -> Vec<Chart> {
             drawing: rates(&rows),
         });
     }
-    for (index, column) in summary.all_columns().enumerate().filter(|(index, _)| !omitted[*index]) {
-        let quantiles_of = |row: &Row| Quantiles::of(column, &row.values[index]);
-        let quantiles: Vec<Option<Quantiles>> = summary.points.iter().map(quantiles_of).collect();
-        // Skip figures that were not asked for and have the same value in all runs.
+    // Figures with the same value in all runs come last, and only if the table has them.
+    let mut constant = Vec::new();
+    for (index, column) in summary.all_columns().enumerate() {
         let mut values = summary.points.iter().flat_map(|row| &row.values[index]);
-        let first = values.next().copied();
-        let is_informative = index < summary.columns.len() || values.any(|value| Some(*value) != first);
-        if is_informative && quantiles.iter().any(Option::is_some) {
-            charts.push(figure_chart(findings, column, index, &quantiles));
+        let Some(first) = values.next() else { continue };
+        let (is_in_table, varies) = (index < summary.columns.len(), values.any(|value| value != first));
+        if varies && (is_in_table || !for_slide) {
+            charts.extend(grid_chart(findings, column, index));
+            charts.push(seeds_chart(findings, column, index));
+        } else if is_in_table {
+            constant.push(
+                grid_chart(findings, column, index).unwrap_or_else(|| seeds_chart(findings, column, index)),
+            );
         }
     }
+    charts.extend(constant);
     charts
 }
 
 /// Returns the chart of cost against latency.
 fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
-    let best =
-        findings.points.first().and_then(|point| findings.best(&point.given())).map(|(index, _)| index);
+    // Several environments have no single cheapest setting.
+    let is_only_environment =
+        |first: &&Point| findings.points.iter().all(|point| point.given() == first.given());
+    let best = findings
+        .points
+        .first()
+        .filter(is_only_environment)
+        .and_then(|point| findings.best(&point.given()))
+        .map(|(index, _)| index);
     let choice = |(index, (point, row)): (usize, (&Point, &Row))| {
         let (cost, latency) = (findings.quantiles(row, COST)?, findings.quantiles(row, LATENCY)?);
         let is_good = findings.is_good(row);
@@ -173,7 +197,7 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
         findings.points.iter().zip(&findings.survey.points).enumerate().filter_map(choice).collect();
     let column = |name: &str, unit| Column { name: name.to_owned(), unit };
     let (costs, latency) = (column(COST, Unit::Number), column(LATENCY, Unit::Span));
-    (choices.len() > 1).then(|| Chart {
+    (choices.len() > 1 && findings.has_choices()).then(|| Chart {
         title: "Cost and latency".to_owned(),
         caption: "Each mark is a setting: the lower, the faster; the further left, the cheaper. Its height is the time of the worst run, and a \
                 thin line goes down to the median run. Nothing is both cheaper and faster than the settings on the thick line. \u{2715}: a \
@@ -183,62 +207,57 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     })
 }
 
-/// Returns the chart of a figure. Its type depends on how many settings are varied.
-fn figure_chart(
-    findings: &Findings<'_>,
-    column: &Column,
-    index: usize,
-    quantiles: &[Option<Quantiles>],
-) -> Chart {
-    let (points, vary) = (findings.points, &findings.manifest.vary);
-    let numbers = || {
-        let [axis] = vary.as_slice() else { return None };
-        let numbers: Option<Vec<_>> =
-            axis.values.iter().map(|value| Some((parse_number(value)?, format_unquoted(value)))).collect();
-        numbers.filter(|numbers| numbers.len() > 2)
+/// Returns the chart of a figure over the seeds: a line if one number is varied, or else a row for each setting.
+fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart {
+    let (rows, title) = (&findings.survey.points, figure_title(column));
+    if let [axis] = findings.manifest.vary.as_slice()
+        && axis.values.len() > 2
+        && axis.values.iter().all(|value| parse_number(value).is_some())
+    {
+        let point = |(value, row): (&Raw, &Row)| {
+            parse_number(value).zip(SeedValues::new(format_unquoted(value), column, &row.values[index]))
+        };
+        let mut points: Vec<_> = axis.values.iter().zip(rows).filter_map(point).collect();
+        sort::by(&mut points, |a, b| a.0.total_cmp(&b.0));
+        let (numbers, settings): (Vec<_>, Vec<_>) = points.into_iter().unzip();
+        return Chart {
+            title,
+            caption: caption(&settings),
+            drawing: line_chart(column, &axis.key, &numbers, &settings),
+        };
+    }
+    let setting = |(point, row): (&Point, &Row)| {
+        let name = if point.0.is_empty() { counted(row.runs, "run") } else { point.short() };
+        SeedValues::new(name, column, &row.values[index])
     };
-    let title = match figure_label(&column.name) {
-        plain if *plain == column.name => plain.into_owned(),
-        words => format!("{} ({})", capitalized(&words), column.name),
-    };
-    let chart = |caption: &str, drawing| Chart { title: title.clone(), caption: caption.to_owned(), drawing };
+    let settings: Vec<_> =
+        findings.points.iter().zip(rows).filter_map(setting).take(MAX_CHART_ROWS).collect();
+    let mut caption = caption(&settings);
+    if settings.len() < rows.len() {
+        _ = write!(caption, " {} of {} settings are shown.", settings.len(), rows.len());
+    }
+    Chart { title, caption, drawing: strip_chart(column, &settings) }
+}
+
+/// Returns the heat map of a figure, if two settings are varied and their values fit.
+fn grid_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<Chart> {
+    let [down, across] = findings.manifest.vary.as_slice() else { return None };
+    if across.values.len() > 20 || down.values.len() > 40 {
+        return None;
+    }
     let bound = valid_bounds(&findings.scenario.expect.bounds)
         .find(|(name, _)| *name == column.name)
         .map(|(_, bound)| bound);
     let misses_bound = |value: f64| bound.is_some_and(|bound| !bound.holds(metric(column, value)));
-    if let Some(numbers) = numbers() {
-        let caption = "Shaded: up to 95 and 99 % of the runs.";
-        return chart(caption, line_chart(column, &vary[0].key, &numbers, quantiles));
+    let mut caption = "The median run, and below it the worst run. The darker, the worse.".to_owned();
+    if bound.is_some() {
+        caption += " \u{2715}: the worst run misses the limit of the scenario.";
     }
-    match vary.as_slice() {
-        [] => chart(
-            "The values of all runs, in ascending order.",
-            distribution(column, &findings.survey.points[0].values[index]),
-        ),
-        [down, across] if across.values.len() <= 20 && down.values.len() <= 40 => {
-            let names = |values: &[Raw]| values.iter().map(label).collect::<Vec<_>>();
-            let mut caption = "The median run, and below it the worst run. The darker, the worse.".to_owned();
-            if bound.is_some() {
-                caption += " \u{2715}: the worst run misses the limit of the scenario.";
-            }
-            let keys = [across.key.as_str(), down.key.as_str()];
-            let names = [names(&across.values), names(&down.values)];
-            chart(&caption, heat_map(column, keys, [&names[0], &names[1]], quantiles, misses_bound))
-        }
-        _ => {
-            let rows = points.iter().zip(quantiles).take(MAX_CHART_ROWS);
-            let rows = rows.map(|(point, quantiles)| RangeRow {
-                name: point.short(),
-                class: "median",
-                quantiles: *quantiles,
-            });
-            // With few runs the 95 and 99 % quantiles are the worst run.
-            let has_marks = findings.survey.points.iter().any(|row| row.runs >= 40);
-            let marks = if has_marks { "; its marks are the 95 % and 99 % quantiles" } else { "" };
-            let caption = &format!("Each line goes from the median run (the dot) to the worst run{marks}.");
-            chart(caption, ranges(column, &rows.collect::<Vec<_>>()))
-        }
-    }
+    let cells: Vec<_> =
+        findings.survey.points.iter().map(|row| Quantiles::of(column, &row.values[index])).collect();
+    let names = [across, down].map(|axis| axis.values.iter().map(label).collect::<Vec<_>>());
+    let drawing = heat_map(column, [&across.key, &down.key], [&names[0], &names[1]], &cells, misses_bound);
+    Some(Chart { title: format!("{}: overview", figure_title(column)), caption, drawing })
 }
 
 /// Returns a value of a figure in its own unit.

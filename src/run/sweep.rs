@@ -12,7 +12,7 @@ use std::sync::mpsc::sync_channel;
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::thread::Builder;
 
-mod answer;
+pub(crate) mod answer;
 pub mod checksum;
 pub mod columns;
 pub mod compare;
@@ -24,6 +24,7 @@ pub mod merge;
 pub mod run_line;
 mod run_reader;
 pub mod shard;
+pub(crate) mod short_form;
 pub mod survey;
 pub mod table;
 mod tally;

@@ -45,10 +45,10 @@ fn a_program_that_reports_when_it_is_idle_is_deterministic() {
     let workspace = Workspace::new();
     let runs = [1, 2].map(|_| echo(&workspace, &[], ""));
     assert_eq!(runs[0].code, 0, "{:?}", runs[0]);
-    assert!(runs[0].stdout.starts_with("PASS  sh under echo, 1 node, seed 0\n"), "{:?}", runs[0]);
+    assert!(runs[0].has_header("PASS", "sh under echo, 1 node, seed 0\n"), "{:?}", runs[0]);
     assert_eq!(runs[0].stdout, runs[1].stdout);
     let many = echo(&workspace, &["--seeds", "0..20"], "");
-    assert!(many.stdout.starts_with("PASS  sh under echo, 1 node: 0 of 20 seeds failed\n"), "{many:?}");
+    assert!(many.has_header("PASS", "sh under echo, 1 node: 0 of 20 seeds failed\n"), "{many:?}");
 }
 
 #[test]

@@ -4,6 +4,7 @@ use serde_json::Value as Json;
 
 use crate::program::{CommandOutput, Workspace};
 
+mod answers;
 mod interrupted;
 mod shards;
 mod trouble;
@@ -36,7 +37,8 @@ fn failures_are_counted_by_kind() {
     let output = sweep(&workspace, "--seeds 0..100");
     assert!(output.code == 1 && output.stderr.is_empty(), "{output:?}");
     expect_test::expect![[r#"
-        FAIL  small: gossip under broadcast, 5 nodes: 47 of 100 runs failed
+        FAIL  47 of 100 runs failed, most often with "broadcast: never arrived".
+              small: gossip under broadcast, 5 nodes: 47 of 100 runs failed
 
         seeds           0..100
         failure rate    47.000 % (95 % interval 37.511 to 56.711 %)
@@ -57,7 +59,7 @@ fn failures_are_counted_by_kind() {
         "{bound:?}"
     );
     let none = sweep(&workspace, "--seeds 0..20 --set network.loss=0 --set workload.broadcast.rate=20");
-    assert!(none.code == 0 && none.stdout.starts_with("PASS  small:"), "{none:?}");
+    assert!(none.code == 0 && none.stdout.starts_with("PASS  None of 20 runs failed"), "{none:?}");
     assert_eq!(none.row("failure rate"), "0.000 % (95 % interval 0.000 to 16.113 %)");
 }
 

@@ -10,6 +10,7 @@ use crate::cli::load::{self, Overrides};
 use crate::cli::summary::Exports;
 use crate::cli::{CliResult, Failure, sweep};
 use crate::protocol::{Named, Protocols};
+use crate::run::sweep::short_form::ShortForm;
 use crate::run::sweep::vary::{Vary, label};
 use crate::scenario::document::{Document, Raw, ScenarioError};
 
@@ -82,18 +83,7 @@ pub(super) fn parse_contenders<'a>(
         let named = protocols
             .find(&name)
             .ok_or_else(|| Failure::usage(load::unknown_protocol(protocols, &name).text))?;
-        let settings = text.split_once(':').map_or("", |(_, settings)| settings);
-        let field = |setting: &str| {
-            let error =
-                || Failure::usage(format!("{text}: write settings such as {name}:fanout=4,anti_entropy=1s"));
-            let (key, value) =
-                setting.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or_else(error)?;
-            let value = serde_json::from_str(value).unwrap_or_else(|_| serde_json::Value::from(value));
-            Ok((key.to_owned(), value))
-        };
-        let fields = settings.split(',').filter(|setting| !setting.is_empty()).map(field);
-        let fields = fields.collect::<Result<serde_json::Map<_, _>, Failure>>()?;
-        Ok(Contender { named, value: Raw(serde_json::json!({ name: fields }).to_string()) })
+        Ok(Contender { named, value: Raw(ShortForm::parse(text).map_err(Failure::usage)?.to_json()) })
     };
     Some(texts.iter().map(contender).collect())
 }
@@ -150,6 +140,7 @@ pub(super) fn compare(
     let mut exports = Exports::for_charts(*within);
     (exports.figures, exports.json) = (figures, args.json);
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
+    (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
     let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports);
     sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), out)
 }

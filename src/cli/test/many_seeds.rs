@@ -14,6 +14,7 @@ use crate::cli::progress::Bar;
 use crate::cli::{CliResult, Failure, determinism, print, save};
 use crate::protocol::Protocols;
 use crate::run::report::{Overridden, Report};
+use crate::run::sweep::answer::describe_no_failure;
 use crate::run::sweep::columns::{Column, Quantiles, distributions, in_json};
 use crate::run::sweep::{FAULT_EVENTS, Rate, SeedOutcome, Tally, sweep};
 use crate::scenario::Scenario;
@@ -27,7 +28,7 @@ pub(super) fn test(
     out: &mut dyn Write,
 ) -> CliResult {
     let Loaded { named, scenario: base, .. } = loaded;
-    let columns = &load::columns(&args.figures, loaded)?;
+    let columns = &load::table_columns(&args.figures, loaded, &[])?;
     let figures = &required_figures(base, columns);
     let with_seed = |seed| Scenario { seed, ..base.clone() };
     let run_seed = |seed| {
@@ -106,6 +107,19 @@ pub(super) fn check_complete(Tally { runs, failures, .. }: &Tally, requested: u6
     if *runs < requested { Err(Failure::interrupted(text())) } else { Ok(()) }
 }
 
+/// Returns the result of all seeds in a sentence.
+fn sentence(counts: &Tally, requested: u64) -> String {
+    let Tally { runs, failures, unknown, .. } = counts;
+    match &counts.first {
+        Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
+        None if *runs < requested => {
+            format!("The test is not complete: {runs} of {requested} runs were made.")
+        }
+        None if *unknown > 0 => format!("No run failed, but {unknown} of {runs} runs prove nothing."),
+        None => describe_no_failure(*runs),
+    }
+}
+
 /// Returns the summary as text.
 fn format_summary(
     scenario: &Scenario,
@@ -121,14 +135,16 @@ fn format_summary(
     };
     let workload = &scenario.workload;
     let nodes = counted(scenario.members().present().into(), "node");
-    let mut text = format!(
-        "{verdict}  {} under {}, {nodes}: {} of {} seeds failed{}\n\n",
+    let subject = format!(
+        "      {} under {}, {nodes}: {} of {} seeds failed{}",
         scenario.nodes_are(),
         workload.name,
         counts.failures,
         counts.runs,
         if counts.unknown > 0 { format!(", {} unknown", counts.unknown) } else { String::new() }
     );
+    let head = [format!("{verdict}  {}", sentence(counts, requested)), subject];
+    let mut text = head.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
     if let (count, Some(warning)) = &counts.warned {
         let line = format!("WARN in {count} of {} seeds, first: {}", counts.runs, printable(warning));
         _ = writeln!(text, "{}\n", wrapped(&line, 5));

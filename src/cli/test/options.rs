@@ -8,6 +8,7 @@ use super::Args;
 use crate::base::time::Span;
 use crate::cli::Failure;
 use crate::protocol::Protocols;
+use crate::run::sweep::short_form::ShortForm;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::maelstrom_timeout;
 
@@ -74,16 +75,17 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         Some(Workers::Random) => "random",
     };
     let concurrency = parse_concurrency(&args.concurrency, args.nodes())?;
-    let protocol = args.protocol.as_deref().unwrap_or(default_protocol);
+    let protocol = ShortForm::parse(args.protocol.as_deref().unwrap_or(default_protocol))
+        .map_err(|error| Failure::usage(format!("--protocol {error}")))?;
     let mut json = String::new();
     _ = write!(
         json,
-        "{{ \"format\": 1, \"name\": {}, \"nodes\": {}, \"protocol\": {{ {}: {{}} }}, \"topology\": {}, \"network\": {{ \
+        "{{ \"format\": 1, \"name\": {}, \"nodes\": {}, \"protocol\": {}, \"topology\": {}, \"network\": {{ \
          \"latency\": {latency}, \"loss\": {:?}, \"duplicate\": {:?} }}, \"profile\": \"{profile}\", \
          \"workload\": {{ {}: {{ \"rate\": {:?}, \"time_limit\": {}, \"workers\": \"{workers}\"{} }} }}, \"concurrency\": {concurrency}, \"timeout\": {}, \"settle\": {}",
-        quote(&format!("{}-{protocol}", args.workload)),
+        quote(&format!("{}-{}", args.workload, protocol.name)),
         args.nodes(),
-        quote(protocol),
+        protocol.to_json(),
         crate::cli::topology::json(&args.topology),
         args.loss,
         args.duplicate,

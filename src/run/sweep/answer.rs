@@ -6,6 +6,7 @@ use super::Rate;
 use super::findings::{BYTES_COST, COST, Findings, LATENCY};
 use super::survey::Row;
 use super::vary::Point;
+use crate::run::report::sentence::format_duration;
 
 /// Maximum number of settings that the answer names.
 const MAX_NAMED_SETTINGS: usize = 4;
@@ -31,7 +32,25 @@ fn list_alternatives(names: &[String]) -> String {
     }
 }
 
+/// Returns the sentence for runs that all passed.
+pub(crate) fn describe_no_failure(runs: u64) -> String {
+    let percent = 100.0 * Rate::of(0, runs).high;
+    // Many runs give a small bound, which must not be rounded to zero.
+    let digits = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;
+    match runs {
+        1 => "The only run passed.".to_owned(),
+        _ => format!(
+            "None of {runs} runs failed, so at most {percent:.digits$} % of all runs fail (with 95 % confidence)."
+        ),
+    }
+}
+
 impl Findings<'_> {
+    /// Returns whether the sweep varies something that users can choose, and not only the environment.
+    pub(crate) fn has_choices(&self) -> bool {
+        self.points.iter().any(|point| point.given() != *point)
+    }
+
     /// Returns the index of the good point with the lowest cost, and this cost.
     ///
     /// A point counts only if the upper bound on its failure rate is at most twice the lowest one: 5 runs without a failure prove less than 40 runs
@@ -80,15 +99,64 @@ impl Findings<'_> {
             }
             names => list_alternatives(names),
         };
+        let fails = self.within.map_or("fails".to_owned(), |limit| format!("fails or exceeds {limit}"));
         match (good.is_empty(), bad.is_empty()) {
             (true, _) => {
                 format!("There is no setting {condition} among the {} that were tried.", points.len())
             }
-            (false, true) => format!("No run fails with any of the {} settings.", points.len()),
+            (false, true) => format!("No run {fails} with any of the {} settings.", points.len()),
             (false, false) => {
-                format!("No run fails with {}. Runs fail with {}.", list(&good), list(&bad))
+                format!("No run {fails} with {}, but some do with {}.", list(&good), list(&bad))
             }
         }
+    }
+
+    /// Returns the answer for a sweep that tries settings in several environments.
+    fn answer_by_environment(&self, condition: &str) -> String {
+        // Each cheapest setting, with the environments in which it is the cheapest.
+        let mut winners: Vec<(String, Vec<String>)> = Vec::new();
+        let mut unsolved = Vec::new();
+        let environments = self.environments();
+        for (environment, indices) in &environments {
+            let Some((best, _)) = self.best_by(COST, indices) else {
+                unsolved.push(environment.short());
+                continue;
+            };
+            let chosen = self.points[best].0.iter().filter(|setting| !environment.0.contains(setting));
+            let chosen = Point(chosen.cloned().collect()).short();
+            match winners.iter_mut().find(|(setting, _)| *setting == chosen) {
+                Some((_, names)) => names.push(environment.short()),
+                None => winners.push((chosen, vec![environment.short()])),
+            }
+        }
+        let list = |names: &[String]| match names.len() {
+            count if count > MAX_NAMED_SETTINGS => format!("{count} of {} environments", environments.len()),
+            _ => list_alternatives(names),
+        };
+        let named = winners.iter().map(|(setting, names)| format!("{setting} for {}", list(names)));
+        let cheapest = match winners.len() {
+            0 => return self.answer_without_cost(condition),
+            1..=MAX_NAMED_SETTINGS => named.collect::<Vec<_>>().join(", and "),
+            count => format!("one of {count}, depending on the environment"),
+        };
+        let rest = if unsolved.is_empty() {
+            String::new()
+        } else {
+            format!(" There is none for {}.", list(&unsolved))
+        };
+        format!("The cheapest setting {condition} is {cheapest}.{rest}")
+    }
+
+    /// Returns a sentence, after a space, that compares the latency at the first and the last point where it is finite.
+    fn describe_latency_trend(&self) -> Option<String> {
+        let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
+            let median = self.quantiles(row, LATENCY)?.p50;
+            median.is_finite().then(|| format!("{} with {}", format_duration(median), point.short()))
+        });
+        let (first, last) = (medians.next()?, medians.next_back()?);
+        Some(format!(
+            " In the median run, 99 % of the values reach all nodes within {first}, and within {last}."
+        ))
     }
 
     /// Returns one sentence that answers what the sweep asked, for readers who know nothing else about it.
@@ -101,14 +169,11 @@ impl Findings<'_> {
                 self.all()
             );
         }
-        let describe_bound = |rate: Rate| {
-            format!("at most {:.1} % of all runs fail (with 95 % confidence)", 100.0 * rate.high)
-        };
         if manifest.vary.is_empty() {
             return match (failures, survey.kinds().first()) {
-                (0, _) => format!("None of {runs} runs failed, so {}.", describe_bound(survey.rate())),
+                (0, _) => describe_no_failure(runs),
                 (_, Some((kind, _))) => {
-                    format!("{failures} of {runs} runs failed, most of them for this reason: {kind}.")
+                    format!("{failures} of {runs} runs failed, most often with \"{kind}\".")
                 }
                 (_, None) => format!("{failures} of {runs} runs failed."),
             };
@@ -121,10 +186,12 @@ impl Findings<'_> {
         };
         let environments = self.environments();
         let [(_, indices)] = environments.as_slice() else {
-            return format!(
-                "{failures} of {runs} runs at {} points failed; the list names the cheapest setting for each environment.",
-                points.len()
-            );
+            return match self.has_choices() {
+                true => self.answer_by_environment(&condition),
+                false => {
+                    self.answer_without_cost(&condition) + &self.describe_latency_trend().unwrap_or_default()
+                }
+            };
         };
         let Some((best, cost)) = self.best_by(COST, indices) else {
             return self.answer_without_cost(&condition);
@@ -149,7 +216,7 @@ impl Findings<'_> {
             let is_in_time = within.is_none_or(|limit| {
                 self.quantiles(other, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)
             });
-            other.failures > 0
+            (1..other.runs).contains(&other.failures)
                 && is_in_time
                 && other.rate().low <= row.rate().high
                 && self.quantiles(other, COST).is_some_and(|stats| stats.p50 < cost)

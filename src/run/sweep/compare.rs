@@ -59,6 +59,8 @@ pub struct Change {
     pub worse: u64,
     /// Two-sided p-value of a sign test: the probability of a split at least this uneven if neither sweep is better.
     pub chance: f64,
+    /// Values of the paired runs, before and after the change.
+    pub values: [Vec<f64>; 2],
 }
 
 /// Result of comparing two sweeps over the runs that both contain.
@@ -155,6 +157,7 @@ fn compare_column(point: &str, index: usize, column: &Column, pairs: &[(f64, f64
         better,
         worse,
         chance: sign_test(better, worse),
+        values: [before, after],
     })
 }
 

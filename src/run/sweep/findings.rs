@@ -45,6 +45,8 @@ pub struct Findings<'a> {
     pub within: Option<Span>,
     /// Command that runs the scenario without the varied settings. Empty if unknown.
     pub command: String,
+    /// Command that repeats the whole sweep. Empty if unknown.
+    pub repeat: String,
 }
 
 /// Result of saving the scenario of the first failing run.
@@ -70,7 +72,7 @@ impl Findings<'_> {
         self.head() + &self.tables()
     }
 
-    /// Returns the first part of the text output: the verdict and the totals over all runs.
+    /// Returns the first part of the text output: the answer, the verdict and the totals over all runs.
     pub fn head(&self) -> String {
         let Findings { scenario: Scenario { name, nodes, workload, .. }, survey, .. } = self;
         let verdict = match survey.failures() {
@@ -83,15 +85,21 @@ impl Findings<'_> {
         let protocol = if varies("protocol") { "several protocols" } else { self.scenario.nodes_are() };
         let nodes =
             if varies("nodes") { String::new() } else { format!(", {}", counted((*nodes).into(), "node")) };
-        let head = format!(
-            "{verdict}  {}: {} under {}{nodes}: {} of {} runs failed",
+        let totals = format!(
+            "{}: {} under {}{nodes}: {} of {} runs failed",
             printable(name),
             printable(protocol),
             printable(&workload.name),
             survey.failures(),
             survey.runs()
         );
-        let mut text = format!("{}\n\n", wrapped(&head, 6));
+        let answer = printable(&self.answer());
+        let line = |word: &str, text: &str| wrapped(&format!("{word:<4}  {text}"), 6);
+        // A search among settings is expected to find some that fail, so its verdict is not its answer.
+        let mut text = match self.manifest.vary.is_empty() {
+            true => format!("{}\n{}\n\n", line(verdict, &answer), line("", &totals)),
+            false => format!("{}\n\n{}\n\n", wrapped(&answer, 0), line(verdict, &totals)),
+        };
         if survey.warned > 0 {
             let (warned, runs) = (survey.warned, survey.runs());
             let warning = format!(
@@ -388,7 +396,7 @@ impl Findings<'_> {
 }
 
 /// Formats a value for CSV. An infinite value becomes [`NEVER`].
-fn csv_value(value: f64) -> String {
+pub(crate) fn csv_value(value: f64) -> String {
     if value.is_infinite() { NEVER.to_owned() } else { value.to_string() }
 }
 

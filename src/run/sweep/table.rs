@@ -61,16 +61,18 @@ impl Table {
     pub fn aligned(&self) -> String {
         let fits = |text: &str| text.lines().all(|line| line.chars().count() <= WIDTH);
         let unsplit = self.format_unsplit();
-        if self.keys == 0 || fits(&unsplit) {
+        if self.keys == 0 || self.keys >= self.head.len() || fits(&unsplit) {
             return unsplit;
         }
+        if self.groups.is_empty() {
+            return Table { groups: vec![(String::new(), 1); self.head.len()], ..self.clone() }.aligned();
+        }
         let ungrouped = self.groups.iter().take_while(|(group, _)| group.is_empty()).count();
-        let (first, mut parts) =
-            (self.select_groups(&(0..ungrouped).collect::<Vec<_>>()).format_unsplit(), Vec::new());
-        for group in ungrouped..self.groups.len() {
+        let mut parts = Vec::new();
+        for group in self.keys..self.groups.len() {
             let last: &[usize] = parts.last().map_or(&[], Vec::as_slice);
             let longer = [last, &[group]].concat();
-            if !last.is_empty() && fits(&self.select_groups(&longer).format_unsplit()) {
+            if !last.is_empty() && group != ungrouped && fits(&self.select_groups(&longer).format_unsplit()) {
                 parts.pop();
                 parts.push(longer);
             } else {
@@ -78,7 +80,7 @@ impl Table {
             }
         }
         let parts = parts.iter().map(|groups| self.select_groups(groups).format_unsplit());
-        std::iter::once(first).chain(parts).collect::<Vec<_>>().join("\n")
+        parts.collect::<Vec<_>>().join("\n")
     }
 
     /// Returns a table with the columns of these groups only.

@@ -10,6 +10,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use super::short_form::expand_list;
 use crate::base::sort;
 pub use crate::former_names::vary::*;
 use crate::scenario::document::Raw;
@@ -53,6 +54,9 @@ pub enum VaryError {
     /// The same key is given in two options.
     #[error("the key {0} is varied twice; give all its values in one --vary option")]
     KeyTwice(String),
+    /// A protocol in short form has a malformed setting.
+    #[error("{0}")]
+    Protocol(String),
 }
 
 impl FromStr for Vary {
@@ -66,7 +70,10 @@ impl FromStr for Vary {
         if key == "seed" {
             return Err(VaryError::Seed);
         }
-        let values = parse_range(text)?.unwrap_or_else(|| parse_list(text));
+        let values = match key {
+            "protocol" => parse_list(&expand_list(text).map_err(VaryError::Protocol)?),
+            _ => parse_range(text)?.unwrap_or_else(|| parse_list(text)),
+        };
         let vary = Vary { key: key.to_owned(), values };
         match vary.repeated() {
             Some(value) => Err(VaryError::Twice(value.0.clone())),

@@ -87,7 +87,7 @@ fn an_interrupted_sweep_prints_how_to_continue() {
         );
         assert!(stderr.contains(&expected), "{stderr}");
         let missing = format!("0..200; interrupted, {} of 200 runs missing", 200 - kept);
-        assert!(stdout.starts_with("UNKNOWN  quickstart: ") && stdout.contains(&missing));
+        assert!(stdout.starts_with("UNKNOWN  The sweep is not complete: ") && stdout.contains(&missing));
         assert!(stdout.contains(&format!("of {kept} runs failed")), "{stdout}");
         let output = run(&workspace, LONG);
         assert_eq!((workspace.read("kept/runs.jsonl"), output.stdout), *UNDISTURBED);
@@ -102,7 +102,10 @@ fn an_interrupted_sweep_without_a_folder_prints_partial_results() {
         LONG.replace("--out kept", "")
     );
     let output = workspace.shell(&line.replace("0..200", "0..1000000"));
-    assert!(output.code == 130 && output.stdout.starts_with("UNKNOWN  quickstart: "), "{output:?}");
+    assert!(
+        output.code == 130 && output.stdout.starts_with("UNKNOWN  The sweep is not complete: "),
+        "{output:?}"
+    );
     assert!(output.stderr.contains("of 1000000 runs; with --out DIR they would be stored"), "{output:?}");
 }
 

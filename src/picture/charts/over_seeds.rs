@@ -1,0 +1,204 @@
+//! Charts of how a figure is distributed over seeds: a dot for each run, and the median with an error bar.
+//!
+//! The error bar is a confidence interval from order statistics, so it also holds for skewed figures and for runs that never finish.
+
+use std::fmt::Write as _;
+
+use super::{HEIGHT, LEFT, RIGHT, format_value, scale, shorten, with_axes, x_grid, y_grid};
+use crate::picture::scale::Scale;
+use crate::picture::svg::{Anchor, Drawing, polyline};
+use crate::picture::words::figure_label;
+use crate::run::sweep::columns::{Column, Quantiles};
+use crate::run::sweep::compare::sign_test;
+
+/// Maximum number of runs of one setting that get a dot.
+const MAX_DOTS: usize = 200;
+/// Height of a row with its name, dots and error bar, in pixels.
+const STRIP_HEIGHT: u32 = 64;
+
+/// The values of a figure in the runs of one setting.
+#[derive(Debug)]
+pub(in crate::picture) struct SeedValues {
+    name: String,
+    /// Whether these runs are drawn in grey, as those that others are compared with.
+    is_baseline: bool,
+    sorted: Vec<f64>,
+    quantiles: Quantiles,
+    /// The 95 % confidence interval of the median.
+    interval: Option<[f64; 2]>,
+}
+
+impl SeedValues {
+    /// Returns `None` if there are no values.
+    pub(in crate::picture) fn new(name: String, column: &Column, values: &[f64]) -> Option<Self> {
+        let quantiles = Quantiles::of(column, values)?;
+        let mut sorted = values.to_vec();
+        sorted.sort_unstable_by(f64::total_cmp);
+        Some(SeedValues { name, is_baseline: false, interval: median_interval(&sorted), sorted, quantiles })
+    }
+
+    pub(in crate::picture) fn into_baseline(self) -> Self {
+        SeedValues { is_baseline: true, ..self }
+    }
+
+    /// Returns values at evenly spaced ranks, including both extremes. Each has an offset from 0 to 10 that keeps its dot off its neighbours.
+    fn dots(&self) -> impl Iterator<Item = (f64, u32)> {
+        let (count, last) = (self.sorted.len().min(MAX_DOTS), self.sorted.len() - 1);
+        (0..count)
+            .map(move |index| (self.sorted[index * last / (count - 1).max(1)], (5 + 7 * index as u32) % 11))
+    }
+
+    /// Returns the high quantiles for which there are enough runs. With fewer runs they would only repeat the worst run.
+    fn tail_marks(&self) -> impl Iterator<Item = (&'static str, f64)> {
+        let Quantiles { runs, p95, p99, .. } = self.quantiles;
+        [(runs >= 20).then_some(("95 %", p95)), (runs >= 100).then_some(("99 %", p99))].into_iter().flatten()
+    }
+
+    fn tooltip(&self, column: &Column) -> String {
+        let Quantiles { runs, p50, p95, p99, worst, .. } = self.quantiles;
+        let [p50, p95, p99, worst] = [p50, p95, p99, worst].map(|value| format_value(column, value));
+        let interval = self.interval.map(|ends| ends.map(|end| format_value(column, end)));
+        let interval = interval.map_or(String::new(), |[low, high]| format!(" ({low} to {high})"));
+        format!("{}: median {p50}{interval}, 95 % {p95}, 99 % {p99}, worst {worst} of {runs} runs", self.name)
+    }
+}
+
+/// Returns the narrowest symmetric pair of ranks that encloses the true median with at least 95 % confidence, as values. That needs 6 runs.
+fn median_interval(sorted: &[f64]) -> Option<[f64; 2]> {
+    let count = sorted.len();
+    let ranks: Vec<usize> = (0..count / 2).collect();
+    let valid = ranks.partition_point(|rank| sign_test(*rank as u64, (count - rank) as u64) <= 0.05);
+    let rank = valid.checked_sub(1)?;
+    Some([sorted[rank], sorted[count - 1 - rank]])
+}
+
+/// Returns a caption that explains the marks which these settings get, and no others.
+pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
+    let Some(largest) = settings.iter().max_by_key(|setting| setting.sorted.len()) else {
+        return String::new();
+    };
+    let dots = match largest.sorted.len() {
+        ..=MAX_DOTS => "one run each".to_owned(),
+        runs => format!("{MAX_DOTS} of {runs} runs, from best to worst"),
+    };
+    let median = match largest.interval {
+        Some(_) => "Dot with bar: the median and its 95 % confidence interval.",
+        None => "Large dot: the median; an error bar needs 6 seeds.",
+    };
+    let marks = match largest.tail_marks().map(|(name, _)| name).collect::<Vec<_>>().as_slice() {
+        [] => String::new(),
+        names => format!(" Orange marks: {} of the runs are no worse.", names.join(" and ")),
+    };
+    format!("Pale dots: {dots}. {median}{marks}")
+}
+
+/// Returns a scale for all runs, and its tick marks. Infinity is among them if a run never finished.
+fn axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
+    let values = || settings.iter().flat_map(|setting| setting.sorted.iter().copied());
+    let scale = scale(column, values());
+    let mut marks = if values().any(f64::is_finite) { scale.marks() } else { Vec::new() };
+    marks.extend(values().find(|value| value.is_infinite()));
+    (scale, marks)
+}
+
+/// Draws a row for each setting.
+pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) -> Drawing {
+    let (scale, marks) = axis(column, settings);
+    let x = |value: f64| if value.is_finite() { LEFT / 2 + scale.at(value, RIGHT - 2 * LEFT) } else { RIGHT };
+    let mut drawing = Drawing::default();
+    let marks = marks.into_iter().map(|mark| (x(mark), format_value(column, mark)));
+    x_grid(&mut drawing, STRIP_HEIGHT * settings.len() as u32, marks);
+    for (index, setting) in settings.iter().enumerate() {
+        let (top, Quantiles { p50, .. }) = (STRIP_HEIGHT * index as u32, setting.quantiles);
+        drawing.text(0, top + 12, Anchor::Start, "strong", &shorten(&setting.name));
+        drawing.text(x(p50), top + 57, Anchor::Middle, "", &format_value(column, p50));
+        let (mut dots, mut ticks) = (String::new(), String::new());
+        setting.dots().for_each(|(value, offset)| _ = write!(dots, "M{} {}h0", x(value), 20 + offset));
+        setting.tail_marks().for_each(|(_, value)| _ = write!(ticks, "M{} 17v18", x(value)));
+        let ends = setting.interval.map(|ends| ends.map(x));
+        let bar = ends.map_or(String::new(), |[low, high]| format!("M{low} 35v10m0 -5H{high}m0 -5v10"));
+        let (pale, solid) =
+            if setting.is_baseline { ("faint dots", "before") } else { ("each dots", "first") };
+        drawing.paths(
+            top,
+            STRIP_HEIGHT,
+            &[
+                (pale, &dots),
+                ("worst", &ticks),
+                (solid, &bar),
+                ("grid", &format!("M0 {STRIP_HEIGHT}H{RIGHT}")),
+            ],
+        );
+        drawing.dot(x(p50), top + 40, solid, &setting.tooltip(column), "");
+        // The labels point away from each other, since the marks can be close.
+        let anchors = if column.unit.less_is_worse() {
+            [Anchor::Start, Anchor::End]
+        } else {
+            [Anchor::End, Anchor::Start]
+        };
+        for ((name, value), anchor) in setting.tail_marks().zip(anchors) {
+            let x = if anchor == Anchor::End { x(value) - 25 } else { x(value) + 25 };
+            drawing.text(x, top + 14, anchor, "bad", name);
+        }
+    }
+    with_axes(&drawing, "", &scale.axis_title(&figure_label(&column.name)))
+}
+
+/// Draws a figure against a varied number, with a line through the medians. `numbers` has the number of each setting, in ascending order.
+pub(in crate::picture) fn line_chart(
+    column: &Column,
+    x_key: &str,
+    numbers: &[f64],
+    settings: &[SeedValues],
+) -> Drawing {
+    let (scale, marks) = axis(column, settings);
+    let y = |value: f64| if value.is_finite() { HEIGHT - 6 - scale.at(value, HEIGHT - 40) } else { 14 };
+    let mut drawing = Drawing::default();
+    let (Some(min), Some(max)) = (numbers.first(), numbers.last()) else { return drawing };
+    let x_scale = Scale::even(max - min);
+    let points =
+        || numbers.iter().map(|number| LEFT + 200 + x_scale.at(number - min, RIGHT - 2 * LEFT)).zip(settings);
+    y_grid(&mut drawing, marks.into_iter().map(|mark| (y(mark), format_value(column, mark))));
+    x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())));
+    let step = (150 / settings.len() as u32).min(30);
+    let (mut dots, mut ticks, mut bars) = (String::new(), String::new(), String::new());
+    for (x, setting) in points() {
+        // The dots lie beside the error bar, which they would hide.
+        setting
+            .dots()
+            .for_each(|(value, offset)| _ = write!(dots, "M{} {}h0", x + 80 + step * offset, y(value)));
+        setting
+            .tail_marks()
+            .for_each(|(_, value)| _ = write!(ticks, "M{} {}h{}", x + 50, y(value), 60 + 10 * step));
+        if let Some([low, high]) = setting.interval {
+            _ = write!(bars, "M{} {}h100m-50 0V{}m-50 0h100", x - 50, y(low), y(high));
+        }
+    }
+    let finite = points().filter(|(_, setting)| setting.quantiles.p50.is_finite());
+    let medians = polyline(finite.map(|(x, setting)| (x, y(setting.quantiles.p50))));
+    drawing.paths(
+        0,
+        HEIGHT,
+        &[("each dots", &dots), ("worst", &ticks), ("first", &medians), ("first", &bars)],
+    );
+    for (x, setting) in points() {
+        let median = setting.quantiles.p50;
+        drawing.dot(x, y(median), "", &setting.tooltip(column), "");
+        if median.is_finite() {
+            drawing.text(x - 70, y(median) - 7, Anchor::End, "name first", &format_value(column, median));
+        }
+    }
+    with_axes(&drawing, &scale.axis_title(&figure_label(&column.name)), x_key)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_interval_of_the_median_has_the_ranks_of_the_binomial_distribution() {
+        let ranks = |count: u32| median_interval(&(1..=count).map(f64::from).collect::<Vec<_>>());
+        assert_eq!([1, 5].map(ranks), [None, None]);
+        assert_eq!([6, 10, 100].map(ranks), [[1.0, 6.0], [2.0, 9.0], [40.0, 61.0]].map(Some));
+    }
+}

@@ -1,0 +1,71 @@
+//! The short form of a protocol with settings on the command line: `gossip:fanout=3,anti_entropy=1s`.
+//!
+//! This module converts it to the JSON of scenarios. It does not know which protocols and settings exist.
+
+use serde_json::{Map, Value};
+
+/// A protocol with its settings.
+#[derive(Debug)]
+pub(crate) struct ShortForm<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) settings: Map<String, Value>,
+}
+
+impl<'a> ShortForm<'a> {
+    /// Parses `NAME` or `NAME:KEY=VALUE,...`. A value is JSON, or else a string.
+    pub(crate) fn parse(text: &'a str) -> Result<Self, String> {
+        let (name, list) = text.split_once(':').unwrap_or((text, ""));
+        let mut settings = Map::new();
+        for setting in split_at_commas(list).filter(|setting| !setting.is_empty()) {
+            let Some((key, value)) = setting.split_once('=').filter(|(key, _)| !key.is_empty()) else {
+                return Err(format!("{text}: write settings such as {name}:fanout=4,anti_entropy=1s"));
+            };
+            settings.insert(key.to_owned(), serde_json::from_str(value).unwrap_or_else(|_| value.into()));
+        }
+        Ok(ShortForm { name, settings })
+    }
+
+    /// Returns the value for the key `protocol` of a scenario.
+    pub(crate) fn to_json(&self) -> String {
+        serde_json::json!({ self.name: self.settings }).to_string()
+    }
+}
+
+/// Converts a protocol in short form to JSON. Any other text stays as it is.
+pub(crate) fn expand(text: &str) -> Result<String, String> {
+    match text.starts_with(char::is_alphabetic) {
+        true => Ok(ShortForm::parse(text)?.to_json()),
+        false => Ok(text.to_owned()),
+    }
+}
+
+/// Converts each protocol in a list to JSON. A `KEY=VALUE` after a comma belongs to the protocol before it.
+pub(super) fn expand_list(text: &str) -> Result<String, String> {
+    let mut protocols: Vec<String> = Vec::new();
+    for part in split_at_commas(text) {
+        let is_setting = part.split_once('=').is_some_and(|(key, _)| !key.contains(':'));
+        match protocols.last_mut() {
+            Some(last) if is_setting && last.contains(':') => last.extend([",", part]),
+            Some(_) | None => protocols.push(part.to_owned()),
+        }
+    }
+    let expanded: Result<Vec<_>, _> = protocols.iter().map(|protocol| expand(protocol)).collect();
+    Ok(expanded?.join(","))
+}
+
+/// Splits a text at the commas that are outside of JSON strings, lists and objects.
+fn split_at_commas(text: &str) -> impl Iterator<Item = &str> {
+    let (mut depth, mut is_quoted, mut is_escaped) = (0_usize, false, false);
+    let is_separator = move |c: char| {
+        match c {
+            _ if is_escaped => is_escaped = false,
+            '\\' => is_escaped = is_quoted,
+            '"' => is_quoted = !is_quoted,
+            '[' | '{' if !is_quoted => depth += 1,
+            ']' | '}' if !is_quoted => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        c == ',' && depth == 0 && !is_quoted
+    };
+    text.split(is_separator).map(str::trim)
+}
