@@ -123,6 +123,7 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
     (0..points.len()).for_each(|point| survey.add(point, &run));
     let (scenario, command) = (&scenario, String::new());
     let findings = Findings {
+        repeat: Default::default(),
         scenario,
         manifest: &manifest,
         points: &points,

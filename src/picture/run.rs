@@ -268,6 +268,16 @@ fn lanes_caption(view: &RunView<'_>) -> String {
 /// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short note.
 fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
     let About { name, subject, told: report, note, .. } = about;
+    // A generated name only repeats the protocol and the workload, which are the start of the subject.
+    let parts = subject.split_once(", ").and_then(|(names, rest)| Some((names.split_once(" under ")?, rest)));
+    let (name, subject) = match parts {
+        Some(((protocol, workload), rest))
+            if protocol == workload && *name == format!("{workload}-{protocol}") =>
+        {
+            (workload, rest)
+        }
+        _ => (*name, *subject),
+    };
     body.push_str("<header>\n<h1>");
     if let Some(report) = report {
         let verdict = report.word().to_string();

@@ -29,7 +29,7 @@ function paintBefore({ detail: { height, glow } }) {
     [title, ...own.run.settings.filter((text) => !other.run.settings.includes(text)).slice(0, 1)].join(": "),
     element("span", {}, summaryText(own, value)),
   ];
-  captions[0].replaceChildren(...caption(value === null ? "Before" : "Before (dashed line)", before, state, value));
+  captions[0].replaceChildren(...caption(value === null ? "Before" : "Before (dashed in the chart below)", before, state, value));
   captions[1].replaceChildren(...caption("Now", state, before, view.value));
 }
 

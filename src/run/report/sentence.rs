@@ -63,10 +63,11 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
         Verdict::Pass => {
             let outcome = describe_pass(&number, &time, &nodes);
             let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
+            let detection = describe_detection(number("false_alarms"), time("all_know_max_ns"));
             if let Some(unmet) = report.unmet.first() {
-                return format!("{outcome}{despite}. This differs from the scenario: {unmet}.");
+                return format!("{outcome}{despite}.{detection} This differs from the scenario: {unmet}.");
             }
-            format!("{outcome}{despite}.")
+            format!("{outcome}{despite}.{detection}")
         }
     }
 }
@@ -87,21 +88,33 @@ fn describe_pass(
         let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
         return format!("All {total} values reached all {nodes}, half of them within {median}{slowest}");
     }
-    if let Some(alarms) = number("false_alarms") {
-        let alarms = match alarms {
-            0.0 => "No live member was removed by mistake".to_owned(),
-            1.0 => "A live member was removed by mistake once".to_owned(),
-            count => format!("Live members were removed by mistake {count} times"),
-        };
-        let detection = time("all_know_max_ns").map_or_else(String::new, |detection| {
-            format!("; a failure was known to all others after {detection} at most")
-        });
-        return format!("{alarms}{detection}");
+    if number("false_alarms").is_some() {
+        return "In the end all members agree on who is alive".to_owned();
     }
     match number("ok") {
-        Some(operations) => format!("All {operations} answers of the {nodes} are right"),
+        Some(0.0) => format!("The {nodes} did nothing wrong"),
+        Some(count) if number("anomalies").is_some() => {
+            format!("{count} transactions on {nodes} show no forbidden anomaly")
+        }
+        Some(count) if number("impossible").is_some() => {
+            format!("All {count} answers of the {nodes} are linearizable")
+        }
+        Some(count) => format!("All {count} answers of the {nodes} are right"),
         None => format!("The {nodes} did nothing wrong"),
     }
+}
+
+/// Returns sentences on the quality of failure detection, each after a space. Empty for other workloads than membership.
+fn describe_detection(false_alarms: Option<f64>, slowest: Option<String>) -> String {
+    let alarms = match false_alarms {
+        None | Some(0.0) => String::new(),
+        Some(count) => format!(
+            " On the way there {} {}.",
+            if count == 1.0 { "was" } else { "were" },
+            counted(count as u64, "false alarm")
+        ),
+    };
+    alarms + &slowest.map_or_else(String::new, |time| format!(" All knew of a failure within {time}."))
 }
 
 /// Returns a problem without its full stop. A long one ends after a clause, if possible.
@@ -128,15 +141,18 @@ fn after_clause(faults: &str) -> String {
 
 /// Describes the faults: each, if they are few, or else how many there were of each kind.
 fn describe_faults(faults: &[(&Fault, Span)]) -> String {
+    let is_plural = |name: &str| name.ends_with("links") || name.ends_with("messages");
     let article = |name: &str| match name {
-        name if name.ends_with("links") => "",
+        name if is_plural(name) => "",
         name if name.starts_with(['a', 'e', 'i', 'o', 'u']) => "an ",
         _ => "a ",
     };
     if faults.len() <= MAX_DESCRIBED_FAULTS {
         let describe = |&(fault, duration): &(&Fault, Span)| {
             let name = fault.fault.description();
-            let length = if duration == Span::ZERO {
+            let length = if fault.lasts == Some(Span::EVER) {
+                " for good".to_owned()
+            } else if duration == Span::ZERO {
                 String::new()
             } else {
                 format!(" for {}", format_duration(duration.as_nanos() as f64))
@@ -155,7 +171,7 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     }
     let kind = |(name, count): &(&str, u64)| match count {
         1 => format!("{}{name}", article(name)),
-        _ if name.ends_with("links") => format!("{count} times {name}"),
+        _ if is_plural(name) => format!("{count} times {name}"),
         _ if name.contains(' ') => format!("{count} times {}{name}", article(name)),
         _ if name.ends_with(['s', 'h']) => format!("{count} {name}es"),
         _ => format!("{count} {name}s"),
