@@ -213,7 +213,7 @@ pub enum Neighbours<'a> {
 /// An iterator over neighbours. Written by hand, because nested standard iterators are slow to compile for each node type.
 struct NeighbourIter<'a> {
     neighbours: Neighbours<'a>,
-    /// The next member, or the next place in the list.
+    /// The next node id for `All`, or the next list index for `Listed`.
     next: u32,
 }
 

@@ -22,7 +22,7 @@ impl Durability {
     }
 }
 
-/// A sync that a handler has requested. Syncs are stored apart from other effects, so that they cost other nodes nothing.
+/// A sync that a handler has requested. Stored apart from other effects, so that nodes that never sync have no overhead.
 #[derive(Debug)]
 pub(crate) struct SyncRequest<N: Node> {
     pub(super) effects_before: usize,

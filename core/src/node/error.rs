@@ -61,9 +61,8 @@ pub struct Rejection {
 impl Rejection {
     /// Creates a rejection from an error response.
     ///
-    /// Maelstrom leaves the codes from 1000 on to the errors of programs. Such a code becomes [`Crash`](ErrorCode::Crash), since the request may
-    /// have been executed, and the text names it: `error 1001: out of stock`. `ErrorCode` has no variant for it, because programs match the
-    /// enum exhaustively.
+    /// Maelstrom reserves codes from 1000 up for applications. Such a code maps to [`Crash`](ErrorCode::Crash), since the request may have been
+    /// executed, and is kept as a prefix of the text: `error 1001: out of stock`. A new `ErrorCode` variant would break exhaustive matches.
     pub fn from_code(code: u64, text: String) -> Rejection {
         match ErrorCode::numbered(code) {
             Some(ErrorCode::Crash) if parse_custom_code(&text).is_some() => {}
@@ -79,7 +78,6 @@ impl Rejection {
         custom.unwrap_or((self.code.number(), &self.text))
     }
 
-    /// Describes the rejection with its code and text.
     pub(crate) fn describe(&self) -> String {
         let (code, text) = self.code_and_text();
         format!("error {code}: {text}")

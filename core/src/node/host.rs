@@ -35,7 +35,7 @@ impl Source {
         Source::Timer(hash_of(timer))
     }
 
-    /// Returns the source as a part of a seed.
+    /// Encodes the source as a `u64` for seeding: the variant in the high bits, and its id or hash in the low bits.
     pub const fn word(self) -> u64 {
         match self {
             Source::Start => 0,
@@ -80,7 +80,7 @@ impl EarlierInputs<'_> {
     }
 }
 
-/// The surroundings of a handler call: node, time, cluster and random numbers.
+/// The environment of a handler call: node, time, cluster and random numbers.
 #[derive(Debug)]
 pub struct HandlerEnv<'a> {
     /// The node whose handler is called.
@@ -168,7 +168,7 @@ impl<N: Node> Outbox<N> {
         self.next_reply += 1;
     }
 
-    /// Adds a sync. Later replies must not overtake one that blocks.
+    /// Adds a sync. Without a `timer` it blocks, so later replies are inserted after it and not at the front.
     pub(super) fn push_sync(&mut self, state: N::Durable, timer: Option<N::Timer>) {
         let (effects_before, receivers_before) = (self.effects.len(), self.receivers.len());
         self.syncs.push(SyncRequest { effects_before, receivers_before, state, timer });

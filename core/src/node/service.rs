@@ -102,7 +102,7 @@ pub enum Ask {
         #[serde(default = "null")]
         to: Value,
         /// Whether to create a missing key, whatever `from` is. The store `lww-kv` ignores this field and never creates keys.
-        #[serde(rename = "create_if_not_exists", default, deserialize_with = "is_true")]
+        #[serde(rename = "create_if_not_exists", default, deserialize_with = "deserialize_truthy")]
         create: bool,
     },
     /// Returns the next timestamp. Only `lin-tso` supports this request, and `lin-tso` supports no other request.
@@ -128,7 +128,7 @@ fn null() -> Value {
 }
 
 /// Parses a flag as Clojure does: every JSON value except null and false counts as true, even 0 and "no".
-fn is_true<'de, D: Deserializer<'de>>(field: D) -> Result<bool, D::Error> {
+fn deserialize_truthy<'de, D: Deserializer<'de>>(field: D) -> Result<bool, D::Error> {
     let field = Box::<RawValue>::deserialize(field)?;
     Ok(!["null", "false"].contains(&field.get()))
 }

@@ -43,7 +43,7 @@ struct SoloHost {
 }
 
 impl SoloHost {
-    /// Returns the surroundings of a handler call. `earlier` is the number of inputs from the same source at the same instant.
+    /// Returns the environment of a handler call. `earlier` counts the previous inputs from the same source at the same instant.
     fn env(&self, source: Source, earlier: u64) -> HandlerEnv<'_> {
         let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);

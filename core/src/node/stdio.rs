@@ -32,16 +32,16 @@ pub use output::Output;
 use erased_node::{ErasedNode, HostedNode, WireEffect};
 use output::{Caller, HostResponse, Writer};
 
-/// Maximum number of lines from peers that are queued before `handle_init`. If the queue is full, its oldest line is dropped.
+/// Maximum number of lines from peers that are queued before `init`. If the queue is full, its oldest line is dropped.
 pub const MAX_QUEUED_LINES: usize = 1_000;
-/// Maximum total size of the lines from peers that are queued before `handle_init`, in bytes.
+/// Maximum total size of the lines from peers that are queued before `init`, in bytes.
 pub const MAX_QUEUED_BYTES: usize = 1 << 20;
 /// Maximum number of unanswered calls. Above this limit, the oldest call is forgotten, and its client gets no response.
 const MAX_OPEN_CALLS: usize = 100_000;
 /// Maximum number of open requests to services. Above this limit, the oldest request is forgotten, and the node gets no answer to it.
 const MAX_SERVICE_REQUESTS: usize = 100_000;
 
-/// Requests that Maelstrom sends for every workload: `handle_init` and `topology`.
+/// Requests that Maelstrom sends for every workload: `init` and `topology`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum HostRequest {
@@ -60,13 +60,13 @@ pub struct Stdio {
 }
 
 enum InitState {
-    /// `handle_init` has not arrived yet. The fields hold the queued lines from peers.
+    /// `init` has not arrived yet. The fields hold the queued lines from peers.
     Waiting { lines: VecDeque<String>, bytes: usize },
-    /// `handle_init` has arrived, and the node is running.
+    /// `init` has arrived, and the node is running.
     Running(RunningHost),
 }
 
-/// State of the host after `handle_init`.
+/// State of the host after `init`.
 struct RunningHost {
     me: NodeId,
     /// Names of all nodes, indexed by [`NodeId`].
@@ -86,7 +86,7 @@ impl RunningHost {
 }
 
 impl Stdio {
-    /// Creates a host that waits for `handle_init`.
+    /// Creates a host that waits for `init`.
     pub fn new<N: Node>(config: N::Config, seed: u64) -> Stdio {
         Stdio::from_node(Box::new(HostedNode::<N>::new(config, seed)))
     }
@@ -119,7 +119,7 @@ impl Stdio {
         self.wire_error.as_ref()
     }
 
-    /// Returns the node if it has been started by `handle_init` and has the type `N`.
+    /// Returns the node if it has been started by `init` and has the type `N`.
     pub fn node<N: Node>(&self) -> Option<&N> {
         self.node.node().and_then(<dyn std::any::Any>::downcast_ref)
     }
@@ -149,11 +149,12 @@ impl Stdio {
             Err(error) => return self.writer.skip(&format!("line {}: not UTF-8: {error}", self.line_number)),
         };
         if !text.is_empty() {
-            self.text(text, now);
+            self.handle_line(text, now);
         }
     }
 
-    fn text(&mut self, text: &str, now: Time) {
+    /// Parses and dispatches one line. Before `init`, requests are rejected and other messages are queued.
+    fn handle_line(&mut self, text: &str, now: Time) {
         let line = match Line::parse(text) {
             Ok(line) => line,
             Err(error) => {
@@ -214,10 +215,11 @@ impl Stdio {
         let (ids, calls, open_requests) = (ids.collect(), BTreeMap::new(), BTreeMap::new());
         let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
         if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
-            lines.iter().for_each(|text| self.text(text, now));
+            lines.iter().for_each(|text| self.handle_line(text, now));
         }
     }
 
+    /// Dispatches a message after `init`: as a service's response, a peer's message, a request to the host, or a client's request.
     fn handle_message(&mut self, tag: &str, line: &Line<'_>, caller: Caller, now: Time) {
         let Stdio { node, extra_requests, writer, state: InitState::Running(running), .. } = self else {
             return;
@@ -294,7 +296,6 @@ impl Stdio {
         }
     }
 
-    /// Applies the effects that the node has requested.
     fn apply_effects(&mut self) {
         let Stdio { node, writer, state: InitState::Running(running), wire_error, .. } = self else { return };
         for effect in node.take_effects() {
@@ -355,7 +356,7 @@ impl RunningHost {
     }
 }
 
-/// Parses `handle_init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so that n10 follows n9.
+/// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so that n10 follows n9.
 fn parse_init(body: &str) -> Result<(NodeId, Vec<String>), String> {
     let request = decode("init", body).map_err(|error| error.to_string())?;
     let HostRequest::Init { node_id, node_ids: mut names } = request else {

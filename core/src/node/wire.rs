@@ -346,10 +346,10 @@ pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     line.extend_from_slice(text.as_bytes());
 }
 
-/// Returns the number of bytes of a message's line without its newline: as the program printed it, or for a built-in protocol as `serve` would
-/// write it. `body` gets the message's body.
+/// Returns the length in bytes of a message's JSON line, without the newline: as an external program printed it, or else as `serve` would write it.
+/// Overwrites the buffer `body` with the serialized body.
 pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn Payload) -> u64 {
-    /// The rest of the line, without the numbers of the nodes.
+    /// The fixed part of a line: everything except the node numbers and the body.
     const FRAME: &str = r#"{"src": "n", "dest": "n", "body": , "msg_id": 1}}"#;
     body.clear();
     message.write(body);

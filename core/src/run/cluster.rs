@@ -82,7 +82,7 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     active_faults: Vec<usize>,
     triggers: Vec<Trigger<N>>,
     invariants: Invariants<N>,
-    /// Whether the run itself fails, and not only the test: an invariant is broken, or the judge found a problem.
+    /// Whether an invariant or the judge failed, as opposed to an assertion of the test.
     run_failed: Cell<bool>,
 }
 
@@ -218,6 +218,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         }
     }
 
+    /// Advances the clock, panics if an invariant is violated, and fires the first trigger whose condition holds.
     #[track_caller]
     fn after_event(&mut self) {
         self.journal.steps += 1;
@@ -287,7 +288,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.triggers.push(Trigger { condition: Box::new(condition), action: Box::new(action) });
     }
 
-    /// Runs the cluster until no event is due 1 ns later, and returns that instant.
+    /// Runs the cluster until `now + 1 ns` has no events, and returns that time.
     #[track_caller]
     fn next_idle_instant(&mut self) -> Time {
         loop {
@@ -301,7 +302,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     }
 }
 
-/// Unwraps a result. Unlike a panic in a closure, this one names the line of the test.
+/// Unwraps a result. Unlike `unwrap_or_else` with a closure, it reports the caller's location in the panic.
 #[track_caller]
 pub(super) fn or_panic<T>(result: Result<T, impl fmt::Display>) -> T {
     match result {

@@ -1,4 +1,4 @@
-//! Tells a test that its nodes are not deterministic, and how to replay a run if they are.
+//! The determinism check for tests, and the messages that explain a divergence or how to replay a run.
 
 use super::Protocol;
 use super::panics::QuietPanics;
@@ -6,7 +6,7 @@ use crate::scenario::Scenario;
 use crate::sim::Observer;
 use crate::watch::transcript::{Transcript, Window};
 
-/// Number of repetitions that are searched for a differing event.
+/// Maximum number of reruns in search of the first diverging event.
 const MAX_REPETITIONS: usize = 5;
 
 /// Runs a scenario twice. The error describes how the runs differ.

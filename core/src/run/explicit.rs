@@ -1,4 +1,4 @@
-//! Writes out what the seed of a scenario draws, so that the shrinker and users can edit it.
+//! Makes the randomly generated operations and faults of a scenario explicit, so that the shrinker and users can edit them.
 
 use super::{Drawn, Protocol};
 use crate::base::id::ClientId;
@@ -7,7 +7,7 @@ use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::{Observer, TraceEvent, WhenBusy};
 
-/// Returns the scenario with everything written out that the seed draws. It produces the same run, event by event.
+/// Returns the scenario with its randomly generated operations and faults listed explicitly. It produces the same run, event by event.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let Drawn { mut operations, faults, when_busy, turns } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {

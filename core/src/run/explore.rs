@@ -55,7 +55,7 @@ use candidates::enumerate_injections;
 /// The partition of a run depends only on the scenario and the bounds. So partitions can be explored on different machines and merged.
 pub const PARTS: u64 = 256;
 
-/// Fingerprint of runs whose nodes depend on more than their state, their input and their context.
+/// Failure fingerprint for nondeterministic nodes.
 const NOT_DETERMINISTIC: &str =
     "not deterministic: an event of one run did not occur when the run was repeated";
 
@@ -203,7 +203,7 @@ pub struct Explorer<'a> {
 #[derive(Clone, Copy, Debug)]
 struct Candidate {
     deviation: Deviation,
-    /// Whether the message or input at which the run deviates changed what its node stores.
+    /// Whether the targeted message or input changed the node's durable state.
     changes_state: bool,
 }
 
@@ -212,8 +212,7 @@ struct SearchState<'a, 'b> {
     /// Runs the scenario with given deviations. Created on first use, because many partitions of a small scenario are empty.
     trials: Option<Box<dyn RepeatedRuns + 'a>>,
     keep_going: &'b dyn Fn() -> bool,
-    /// Whether this partition holds only the sets in which every deviation hits a message or input that changed what a node stores. If not,
-    /// it holds only the other sets.
+    /// If `true`, this partition runs the sets whose deviations all target a change of durable state. If `false`, it runs all other sets.
     only_state_changes: bool,
     set: Vec<Deviation>,
     part: Part,
@@ -297,6 +296,7 @@ impl<'a> Explorer<'a> {
         enumerate_injections(&trials.decisions(set, &self.window), &self.bounds, self.storm_end)
     }
 
+    /// Runs the scenario with the deviations in `search.set`, and adds the result to `search.part`.
     fn judge(&self, search: &mut SearchState<'a, '_>) {
         if !(search.keep_going)() {
             return search.part.cut_off();

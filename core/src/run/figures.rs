@@ -178,7 +178,7 @@ struct ByteRates {
 }
 
 impl Summary {
-    /// Sets the figures of bytes, if the run measured them.
+    /// Adds the byte metrics, if traffic was measured.
     #[cfg(all(unix, feature = "cli"))]
     pub fn with_traffic(self, traffic: Option<Traffic<'_>>, scenario: &Scenario) -> Summary {
         let regions = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
@@ -188,7 +188,7 @@ impl Summary {
         }
     }
 
-    /// Sets the figures of bytes, and adds a row to the report.
+    /// Sets the byte metrics, and adds a row to the report.
     ///
     /// `regions` are the names of the regions, if there are any.
     pub(super) fn with_bytes(mut self, bytes: ByteTotals, regions: &[&str]) -> Summary {

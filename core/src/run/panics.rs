@@ -57,7 +57,7 @@ fn problem(kind: impl Into<Cow<'static, str>>, text: String) -> Problem {
     Problem::new(kind, text)
 }
 
-/// Replaces the numbers in a message, because they differ between runs that fail in the same way.
+/// Masks the numbers in a panic message, so that runs that fail in the same way get the same fingerprint.
 fn without_numbers(message: &str) -> String {
     message.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
 }

@@ -7,7 +7,7 @@ use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
 use crate::sim::{Observer, WhenBusy};
 
-/// A node type with the workload that it serves, behind a trait without type parameters.
+/// A type-erased node type, together with the workload that it serves.
 ///
 /// [`of`](super::of) returns the protocol for any [`Node`](crate::node::Node).
 pub trait Protocol: Sync {
@@ -18,7 +18,7 @@ pub trait Protocol: Sync {
     /// The first invalid value, with its position in the document.
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError>;
 
-    /// Returns everything that the seed draws for the run.
+    /// Returns the operations and faults that are generated from the scenario's seed.
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.
@@ -72,7 +72,7 @@ pub trait Protocol: Sync {
     }
 }
 
-/// Everything that a seed draws for a run.
+/// The operations and faults of a run, with all random choices resolved.
 #[derive(Clone, Debug)]
 pub struct Drawn {
     /// Requests of clients during the load.

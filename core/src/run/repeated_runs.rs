@@ -1,6 +1,6 @@
-//! Repeated runs of one scenario, each with other deviations, as `explore` needs them.
+//! Reruns of one scenario with different injected faults (for `explore`) or a different seed (for `why`).
 //!
-//! Everything that does not depend on the deviations is prepared only once.
+//! The setup that all reruns share is computed once.
 
 use std::ops::Range;
 
@@ -14,29 +14,26 @@ use crate::sim::deviations::Deviation;
 use crate::watch::durable_copies::DurableCopies;
 use crate::workload::Verdict;
 
-/// A scenario that can be run repeatedly, each time with other deviations or with another seed from some time on.
+/// A prepared scenario that can be rerun with different deviations (injected faults), or reseeded in mid-run.
 pub trait RepeatedRuns {
     /// Runs the scenario with these deviations and judges it.
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement;
 
-    /// Runs the scenario with these deviations. Returns the places in this time range, after the last of these deviations, at which another
-    /// fault could be injected.
+    /// Runs the scenario with `deviations`, and returns the injection points within `window` that follow the last deviation.
     fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint>;
 
-    /// Runs the scenario with another seed from a given time on. Returns the reason of a failure, as [`Summary::fingerprint`] does, or `None`
-    /// if the run passes.
+    /// Reruns the scenario, switching seeds in mid-run. Returns the failure's [`Summary::fingerprint`], or `None` if the run passes.
     ///
-    /// Runs that change at the same time or later continue from a copy of the cluster. Returns an error if the cluster cannot be copied:
-    /// [`Protocol::run`] then gives the same result.
+    /// The run resumes from a cached snapshot of the cluster, so the prefix before the switch need not be simulated again.
     ///
     /// # Errors
-    /// If the cluster cannot be copied.
+    /// If snapshots are not supported, which is the default. Fall back to [`Protocol::run`], which gives the same result.
     fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, NotCopied> {
         Err(NotCopied)
     }
 }
 
-/// The error for a cluster that cannot be copied.
+/// The error for a cluster that does not support snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotCopied;
 
@@ -45,13 +42,13 @@ pub struct NotCopied;
 pub struct Judgement {
     /// The strict verdict.
     pub verdict: Verdict,
-    /// The reason of a failure, as returned by [`Summary::fingerprint`].
+    /// The failure's [`Summary::fingerprint`], or `None` if the run passes.
     pub fails: Option<String>,
-    /// The values to which the problems of the run refer.
+    /// The workload values that the judge's problems name, such as lost broadcast values.
     pub values: Vec<Value>,
     /// Number of disks that were lost.
     pub wipes: u64,
-    /// Number of deviations whose message or input did not occur. It is 0 if earlier runs recorded them and the nodes are deterministic.
+    /// Number of deviations that were not injected, because their message or input did not occur. In `explore`, this indicates nondeterminism.
     pub missed: usize,
 }
 
@@ -60,7 +57,7 @@ impl Judgement {
     pub const PASSES: Judgement =
         Judgement { verdict: Verdict::Pass, fails: None, values: Vec::new(), wipes: 0, missed: 0 };
 
-    /// Returns the judgement of a run.
+    /// Extracts the judgement from the summary of a run.
     pub fn of(summary: &Summary, scenario: &Scenario) -> Judgement {
         Judgement {
             verdict: summary.verdict,
@@ -72,8 +69,8 @@ impl Judgement {
     }
 }
 
-/// Returns whether each of these values at some time lost the last disk that held it, so that no protocol could have kept it. Without
-/// values, as for counters, returns whether any increment was lost in this way.
+/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`, a loss that no protocol can prevent. If
+/// `values` is empty, as in counter workloads, returns whether that happened to any increment.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut disks = DurableCopies::new(values);
     protocol.run(scenario, None, Some(&mut disks));

@@ -1,7 +1,6 @@
-//! Copies of a cluster at the times at which repeated runs begin to differ.
+//! A cache of cluster snapshots, so that reruns can skip their common prefix.
 //!
-//! A search asks for many runs that change at the same time, then for runs that change later, or between two earlier times. So the two latest
-//! copies are enough to repeat little of a run.
+//! A search requests many runs that diverge at one time, then moves later or bisects. So two snapshots avoid most repeated work.
 
 use super::panics::catch_node_panic;
 use super::repeated_runs::NotCopied;
@@ -10,14 +9,14 @@ use crate::node::{EventOf, Node};
 use crate::sim::{RunOutcome, Sim};
 use crate::workload::EventCollector;
 
-/// A cluster that has run up to a time.
+/// A time, and the cluster paused just before that time.
 type SimSnapshot<N, W> = (Time, Box<Sim<'static, N, W>>);
 
-/// The two latest clusters that have run up to a time.
+/// A cache of the two most recent snapshots of a run.
 pub(super) struct SharedStarts<N: Node, W> {
     earlier: Option<SimSnapshot<N, W>>,
     latest: Option<SimSnapshot<N, W>>,
-    /// The run cannot be copied at this time or later.
+    /// Earliest time at which a snapshot failed. Later ones are not attempted.
     no_copy_from: Time,
 }
 
@@ -38,16 +37,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
             return Err(NotCopied);
         }
         if let Some((_, sim)) =
-            [&self.latest, &self.earlier].into_iter().flatten().find(|start| start.0 == time)
+            [&self.latest, &self.earlier].into_iter().flatten().find(|(taken_at, _)| *taken_at == time)
         {
             return sim.snapshot().ok_or(NotCopied);
         }
-        // Keep the last cluster before this time, and drop those after it.
-        if let Some(latest) = self.latest.take_if(|start| start.0 < time) {
+        // Keep the newest snapshot before `time` as the base, and evict later ones.
+        if let Some(latest) = self.latest.take_if(|(taken_at, _)| *taken_at < time) {
             self.earlier = Some(latest);
         }
         self.latest = None;
-        self.earlier.take_if(|start| start.0 > time);
+        self.earlier.take_if(|(taken_at, _)| *taken_at > time);
         let base = match &self.earlier {
             Some((_, sim)) => sim.snapshot(),
             None => Some(new_sim()),

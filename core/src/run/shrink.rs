@@ -27,7 +27,7 @@ pub use solvable::Reference;
 use lists::List;
 use sites::ShrinkStep;
 
-/// Search state. The search starts from a failing scenario in which everything that the seed draws is written out.
+/// State of the search for a smaller failing scenario. The scenario must list its operations and faults explicitly.
 #[derive(Clone, Debug)]
 pub struct Shrinker {
     /// The smallest failing scenario found so far.
@@ -46,8 +46,7 @@ pub struct Shrinker {
 enum ShrinkPass {
     /// Tries to remove the entries `start..start + chunk` of a list.
     List { list: List, chunk: usize, start: usize },
-    /// Tries simpler values of a site (a value outside the lists). `candidates` holds the scenarios that are still to be tried, the simplest
-    /// first.
+    /// Tries to simplify one setting, `site`. `candidates` holds the untried scenarios, the simplest first.
     Site { site: ShrinkStep, candidates: std::vec::IntoIter<Scenario> },
     /// The fixed point is reached.
     Done,
@@ -142,6 +141,7 @@ impl Shrinker {
         }
     }
 
+    /// Advances to the next list, or else to the next setting. After the last setting, starts another round if this one made progress.
     fn next_pass(&mut self) {
         let next_list = match &self.pass {
             ShrinkPass::List { list, .. } => list.next(),
@@ -253,7 +253,6 @@ pub fn with_total_topology(scenario: &Scenario) -> Scenario {
     Scenario { topology: Topology::Total, edges: None, ..scenario.clone() }
 }
 
-/// Returns a list without a range of its entries.
 fn without_range<T: Clone>(list: &[T], range: Range<usize>) -> Vec<T> {
     list[..range.start].iter().chain(&list[range.end..]).cloned().collect()
 }

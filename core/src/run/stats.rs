@@ -41,7 +41,7 @@ pub struct Stats {
     /// Number of operations that may change state.
     #[serde(skip)]
     pub(super) changes: u64,
-    /// Number of operations that certainly failed, also if Maelstrom takes their errors for an unknown outcome.
+    /// Number of definite failures, including those that Maelstrom counts as indeterminate.
     #[serde(skip)]
     failed: u64,
     /// Requests and results during the load. Counts only operations that may change state, or all if there are none.
@@ -104,7 +104,6 @@ impl Stats {
         [ok_count, self.failed, count - ok_count - self.failed]
     }
 
-    /// Returns whether there were no operations.
     pub(super) fn is_empty(&self) -> bool {
         self.all.count == 0
     }

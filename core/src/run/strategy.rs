@@ -147,7 +147,7 @@ impl fmt::Debug for StormTree {
 }
 
 impl StormTree {
-    /// Begins the search. If the judge fails the storm, shrinks it completely at once, because the judge decides without running the property of the test.
+    /// Starts shrinking. A storm that the judge rejects is shrunk to the end here, because that needs no calls of the test's property.
     fn start_search(&self) -> StormSearch {
         if self.checks_determinism {
             or_panic(check_scenario(self.protocol, &self.original));

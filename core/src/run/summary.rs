@@ -45,9 +45,9 @@ pub struct Summary {
     pub stories: Vec<String>,
     /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
     pub warnings: Vec<String>,
-    /// All figures, except those whose names contain a limit.
+    /// All figures, except those that take a time limit as a parameter in their name.
     pub metrics: Vec<(Figure, Metric)>,
-    /// Distributions of times, for figures whose names contain a limit.
+    /// Time distributions, from which the figures with a time limit in their name are computed.
     pub times: Vec<Times>,
     /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and whether they did in this run.
     pub reached: Vec<(&'static str, bool)>,

@@ -88,7 +88,6 @@ impl<'a> Detail<'a> {
     }
 }
 
-/// Runs and judges a cluster.
 fn run_and_judge<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
@@ -109,7 +108,6 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     summary.with_bytes(traffic.finish(), &names)
 }
 
-/// Creates the simulated cluster of a scenario.
 fn build_sim<'a, N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
@@ -120,7 +118,7 @@ fn build_sim<'a, N: Node<Workload: Workload>>(
     if has_digest { sim } else { sim.without_digest() }
 }
 
-/// Creates the event collector for a run of this scenario.
+/// Creates the workload's event collector, configured with the regions and without the nodes that fail permanently.
 fn new_collector<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Members) -> CollectorOf<N> {
     let mut collector = N::Workload::witness(members);
     let removed = scenario.gone();
@@ -195,7 +193,6 @@ impl RunPlan {
     }
 }
 
-/// Judges a run that has ended.
 fn summarize_run<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     plan: RunPlan,
@@ -209,7 +206,7 @@ fn summarize_run<N: Node<Workload: Workload>>(
         .warned(scenario)
 }
 
-/// Returns what the judge learns about a run in addition to the history.
+/// Collects the judge's inputs other than the history: members, faults, times and the message count.
 fn context<'a, N: Node<Workload: Workload>>(
     sim: &'a JudgedSim<'_, N>,
     members: &'a Members,
@@ -228,7 +225,7 @@ fn context<'a, N: Node<Workload: Workload>>(
     }
 }
 
-/// Adds the conditions that should hold sometimes, if there are any.
+/// Adds the results of the `sometimes` invariants to the summary, as (name, whether it ever held).
 fn with_reached(mut summary: Summary, reached: Vec<(&'static str, bool)>) -> Summary {
     let parts =
         reached.iter().map(|(name, has_held)| format!("{name}: {}", if *has_held { "yes" } else { "no" }));

@@ -36,7 +36,7 @@ impl Summary {
         self.with_warnings(newer_warnings, scenario)
     }
 
-    /// As [`warned`](Summary::warned). `newer_warnings` is the number of existing warnings that count only in `all_warnings`.
+    /// Adds the warnings and their two counts. `newer_warnings` of the existing ones count only in the figure `all_warnings`, not in `warnings`.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         let members = scenario.members();
         self.measure_idle(members.present());
@@ -152,7 +152,7 @@ fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)],
     nemesis.kinds.iter().filter_map(warning_for).collect()
 }
 
-/// Returns a warning if a node is in no region, and its messages take no time.
+/// Returns a warning if a node is outside all regions and therefore has zero latency.
 fn no_region_warning(scenario: &Scenario, members: &Members) -> Option<String> {
     let regions = scenario.regions.as_ref().filter(|_| scenario.network.latency == Latency::ZERO)?;
     let node = regions.first_unassigned(members)?;
@@ -205,7 +205,7 @@ impl Ineffective {
         }
     }
 
-    /// Returns what can help if the nemesis drew the fault.
+    /// Returns advice for the user on making a nemesis fault effective.
     fn advice(self) -> &'static str {
         match self {
             Ineffective::DropsNothing => "Try another seed, more nodes or a longer run",

@@ -1,4 +1,4 @@
-//! Finds the time in a failing run from which on the failure was inevitable.
+//! Finds the time at which the failure of a run became inevitable.
 //!
 //! It repeats the run many times. Each time, the run is unchanged up to a given instant, and from there on all random decisions use another
 //! seed. Then it counts how often the run still fails in the same way. Operations and faults do not change, because they are drawn before
@@ -38,7 +38,7 @@ pub enum ReplayOutcome {
     Passes,
 }
 
-/// How often the run fails if its random decisions change from a given instant on.
+/// The failure rate of reruns that are reseeded at a given instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Point {
     /// The first instant whose random decisions change, or [`Time::MAX`] if none do.
@@ -149,7 +149,7 @@ pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
     })
 }
 
-/// Returns the seeds of the runs that change at this instant.
+/// Derives the seeds for the reruns that are reseeded at `from`.
 fn seeds(seed: u64, from: Time) -> impl Iterator<Item = u64> {
     let key = Key::new(seed, "why").with(from.as_nanos());
     (0..).map(move |sample: u64| key.with(sample).stream().word())
@@ -225,7 +225,7 @@ fn search(
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
 
-/// Returns the two points between which the middle half of the increase in failing runs lies.
+/// Returns the interquartile range: the points at which the failure count has made 25% and 75% of its total increase, `rise`.
 fn gradual_range(points: &[(usize, Point)], rise: u32) -> Decided {
     let points = || points.iter().map(|(_, point)| *point);
     let first = points().next().expect("there is a first point");

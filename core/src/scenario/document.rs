@@ -261,6 +261,7 @@ impl Item {
         }
     }
 
+    /// Sets the value at the path `keys`, creating missing objects on the way.
     fn put(&mut self, keys: &[&str], value: Item) -> Result<(), ScenarioError> {
         let [key, rest @ ..] = keys else {
             *self = value;
@@ -337,6 +338,7 @@ impl Item {
         text
     }
 
+    /// Appends indented JSON to `text`. `key_width` is the length of the key that is already on the current line.
     fn write_pretty(&self, depth: usize, key_width: usize, text: &mut String) {
         let line = self.json();
         let (open, close, parts): (_, _, Vec<(String, &Item)>) = match &self.kind {

@@ -54,7 +54,7 @@ pub struct Scenario {
     #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
     pub schema: Option<String>,
     /// Version of the file format: 1.
-    #[serde(default = "format")]
+    #[serde(default = "default_format")]
     pub format: u32,
     /// Short name of the scenario.
     pub name: String,
@@ -65,7 +65,7 @@ pub struct Scenario {
     #[serde(default)]
     pub seed: u64,
     /// Number of nodes. They are named n0, n1 and so on.
-    #[serde(deserialize_with = "nodes", serialize_with = "u32::serialize")]
+    #[serde(deserialize_with = "deserialize_node_count", serialize_with = "u32::serialize")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub nodes: u32,
     /// Nodes to leave out. The other nodes keep their names.
@@ -103,7 +103,7 @@ pub struct Scenario {
     pub concurrency: Option<u32>,
     /// How long a client waits for a response. Without this key, 5 s. Only in the profile "maelstrom", clients of lin-kv wait ten times as long as
     /// a message takes, and at least 1 s, as in Maelstrom.
-    #[serde(default = "timeout")]
+    #[serde(default = "default_client_timeout")]
     pub timeout: Span,
     /// The requests of clients. Without this key, the workload draws them from the seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -118,13 +118,13 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deviations: Vec<Deviation>,
     /// Time without load and faults, between the end of the storm (the phase with load and faults) and the final reads.
-    #[serde(default = "settle")]
+    #[serde(default = "default_settle_time")]
     pub settle: Span,
     /// Whether to measure messages in bytes: the lines that `serve` would write, or that an external program prints. A run then takes about twice as long.
     #[serde(default, skip_serializing_if = "is_false")]
     pub bytes: bool,
     /// Maximum number of events. A run that reaches it fails.
-    #[serde(default = "max_events")]
+    #[serde(default = "default_max_events")]
     pub max_events: u64,
     /// Expected results of the run.
     #[serde(default)]
@@ -146,31 +146,31 @@ fn is_false(value: &bool) -> bool {
     !value
 }
 
-fn format() -> u32 {
+fn default_format() -> u32 {
     FORMAT
 }
 
-fn timeout() -> Span {
+fn default_client_timeout() -> Span {
     Span::from_secs(5)
 }
 
-/// Returns how long Maelstrom's clients wait for a response, if messages between nodes take this long.
+/// Returns Maelstrom's client timeout for a workload, given the `latency` between nodes.
 pub fn maelstrom_timeout(workload: &str, latency: Span) -> Span {
     match workload {
         "lin-kv" => Span::from_nanos(latency.as_nanos().saturating_mul(10)).max(Span::from_secs(1)),
-        _ => timeout(),
+        _ => default_client_timeout(),
     }
 }
 
-fn settle() -> Span {
+fn default_settle_time() -> Span {
     Span::from_secs(10)
 }
 
-fn max_events() -> u64 {
+fn default_max_events() -> u64 {
     100_000_000
 }
 
-fn nodes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
     struct NodeCountVisitor;
     impl Visitor<'_> for NodeCountVisitor {
         type Value = u32;
@@ -272,7 +272,6 @@ pub struct ExplicitOperation {
 const MAX_DRAWN_OPERATIONS: u64 = 10_000_000;
 /// Maximum number of faults that a nemesis may draw.
 const MAX_DRAWN_FAULTS: u64 = 100_000;
-/// Maximum number of clients.
 const MAX_CLIENTS: u32 = 1_000_000;
 
 impl Scenario {
@@ -304,15 +303,15 @@ impl Scenario {
         Err(document.find_place(ScenarioError::at(path, text)))
     }
 
-    /// Returns how long clients wait for a response if the file does not say it.
+    /// Returns the client timeout for a scenario without the key `timeout`.
     fn default_timeout(&self) -> Span {
         match self.profile {
-            Profile::Ideal => timeout(),
+            Profile::Ideal => default_client_timeout(),
             Profile::Maelstrom => maelstrom_timeout(&self.workload.name, self.network.latency.typical()),
         }
     }
 
-    /// Returns whether messages are measured in bytes: because the scenario says so, or because it bounds a figure of bytes.
+    /// Returns whether message sizes are measured: if `bytes` is set, or if `expect` has a bound on a `bytes_*` figure.
     pub fn measures_bytes(&self) -> bool {
         self.bytes || self.expect.bounds.iter().any(|(name, _)| name.starts_with("bytes_"))
     }
@@ -332,6 +331,7 @@ impl Scenario {
         self.concurrency.unwrap_or(self.nodes)
     }
 
+    /// Validates the scenario. Returns the first error as (key path, message).
     fn problem(&self) -> Option<(String, String)> {
         let error = |path: &str, text: String| Some((path.to_owned(), text));
         if self.format != FORMAT {
@@ -379,7 +379,7 @@ impl Scenario {
             }
         }
         for (index, change) in self.network.links.iter().enumerate() {
-            if let Some((key, text)) = link_problem(change, &members) {
+            if let Some((key, text)) = validate_link(change, &members) {
                 return Some((format!("network.links.{index}{key}"), text));
             }
         }
@@ -434,7 +434,8 @@ impl Scenario {
     }
 }
 
-fn link_problem(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
+/// Validates a link override by wrapping it in a link fault. Returns an error as (relative key path, message).
+fn validate_link(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
     let fault = Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(change.clone()) };
     fault.problem(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))
 }

@@ -26,10 +26,10 @@ pub struct Regions {
     /// The nodes of each region, by the name of the region. Faults and links can name a region instead of its nodes.
     pub nodes: BTreeMap<String, NodeSet>,
     /// Round-trip time between two nodes of a region. A message takes half of it.
-    #[serde(default = "within")]
+    #[serde(default = "default_round_trip_within")]
     pub within: Span,
     /// Round-trip time between nodes of different regions.
-    #[serde(default = "between")]
+    #[serde(default = "default_round_trip_between")]
     pub between: Span,
     /// A message takes up to this much longer, uniformly distributed.
     #[serde(default)]
@@ -63,16 +63,16 @@ pub struct RegionPair {
     pub loss: Option<Chance>,
 }
 
-const fn within() -> Span {
+const fn default_round_trip_within() -> Span {
     Span::from_millis(1)
 }
 
-const fn between() -> Span {
+const fn default_round_trip_between() -> Span {
     Span::from_millis(80)
 }
 
-/// Returns the usual round-trip time over a distance. Light in a fibre needs 1 ms for 100 km and back, and routes are longer than the shortest way.
-fn round_trip(kilometres: f64) -> Span {
+/// Estimates the round-trip time as 4 ms plus 1 ms per 75 km. Straight fibre would take 1 ms per 100 km, but real routes are longer.
+fn estimate_round_trip(kilometres: f64) -> Span {
     Span::from_nanos(4_000_000 + (kilometres / 75.0 * 1e6) as u64)
 }
 
@@ -179,6 +179,7 @@ impl Regions {
         RegionLinks::new(nodes, &sets, |from, to| self.link(names[from], names[to]))
     }
 
+    /// Returns the link between two regions. Its round-trip time comes from `pairs`, or else from `places`, or else from the defaults.
     fn link(&self, from: &str, to: &str) -> RegionLink {
         let connects = |pair: &&RegionPair| {
             let [a, b] = &pair.regions;
@@ -188,8 +189,8 @@ impl Regions {
         let locate = |region: &str| cloud::location(self.places.get(region)?);
         let locations = || locate(from).zip(locate(to)).filter(|_| from != to);
         let round_trip = pair
-            .and_then(|pair| pair.round_trip.or(pair.kilometres.map(|km| round_trip(km.into()))))
-            .or_else(|| locations().map(|(a, b)| round_trip(cloud::kilometres(a, b))))
+            .and_then(|pair| pair.round_trip.or(pair.kilometres.map(|km| estimate_round_trip(km.into()))))
+            .or_else(|| locations().map(|(a, b)| estimate_round_trip(cloud::kilometres(a, b))))
             .unwrap_or(if from == to { self.within } else { self.between });
         let one_way = Span::from_nanos(round_trip.as_nanos() / 2);
         let latency = match self.jitter {
@@ -239,7 +240,7 @@ pub(super) fn expand(document: &Document) -> Cow<'_, Document> {
     if changes.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&changes)) }
 }
 
-/// Collects the lists and texts that name regions, each with its path and its new JSON.
+/// Finds region names in `value` recursively, and appends (path, JSON with the regions' nodes instead) to `changes`.
 fn collect_replacements(
     value: &Value,
     path: &str,

@@ -1,4 +1,4 @@
-//! Messages and requests for nodes whose processes are killed or stopped, as in Maelstrom: the first few wait, and the rest are dropped.
+//! Bounded input queues for killed or suspended nodes. As in Maelstrom, inputs beyond the capacity are dropped.
 //!
 //! Used for simulated nodes and for real processes.
 
@@ -14,8 +14,7 @@ pub const CAPACITY: usize = 10;
 pub struct Backlogs<T> {
     /// Index in `queues` of the queue of each node that was killed and has not started again.
     killed: BTreeMap<NodeId, usize>,
-    /// Queues of messages for killed nodes; empty ones are reused. They are stored outside the map, so that `BTreeMap` is not compiled again for each
-    /// `T`.
+    /// Pool of queues for killed nodes. Kept outside the map, so that `BTreeMap` is not monomorphized for each `T`.
     queues: Vec<Vec<T>>,
     free_queues: Vec<usize>,
     /// Nodes that are suspended. Their messages wait in other queues, and are only counted here.

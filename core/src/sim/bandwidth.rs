@@ -1,6 +1,6 @@
 //! Limited bandwidth: nodes and links between regions send one message after another, at a given rate.
 //!
-//! A message is as long as the line that `serve` would write. Messages that would wait too long are dropped. Without a limit nothing of this runs.
+//! A message's size is the length of its JSON line. Messages whose queueing delay would exceed the limit are dropped. Unused without a limit.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,11 +28,11 @@ pub struct Bandwidth {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub between_regions: Option<BitRate>,
     /// How long a message can wait until it is sent. Messages that would wait longer are dropped.
-    #[serde(default = "queue")]
+    #[serde(default = "default_max_queue_delay")]
     pub queue: Span,
 }
 
-const fn queue() -> Span {
+const fn default_max_queue_delay() -> Span {
     Span::from_secs(1)
 }
 
@@ -41,11 +41,11 @@ const fn queue() -> Span {
 pub(super) struct SendQueues {
     limits: Bandwidth,
     regions: Option<Arc<RegionLinks>>,
-    /// For each node, the time at which its last message has been sent.
+    /// For each node, the time at which it finishes transmitting its queued messages.
     nodes: BTreeMap<NodeId, Time>,
-    /// For each pair of regions, the time from which on the link between them is free.
+    /// For each link between regions, the time at which it becomes idle.
     links: BTreeMap<RegionRoute, Time>,
-    /// Messages that their nodes send to another region. Each one reaches the link between the regions once its node has sent it.
+    /// Cross-region messages that their senders are still transmitting. They enter the queue of the link between the regions afterwards.
     pub(super) uplinks: Slab<Uplink>,
     line_buffer: Vec<u8>,
 }
@@ -57,18 +57,18 @@ type RegionRoute = (usize, usize);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Uplink {
     pub(super) link: RegionRoute,
-    /// How long the link needs for the message.
+    /// Transmission time of the message on that link.
     pub(super) send_time: Span,
-    /// The slot of the message, and its delivery if it need not wait for the link. `None` if the message will be lost. It needs bandwidth all the same.
+    /// The message's slot in `in_flight`, and its delivery without queueing at the link. `None` for a lost message, which still uses bandwidth.
     pub(super) message: Option<(u32, Delivery)>,
 }
 
 /// The result of queueing a message for bandwidth.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum SendOutcome {
-    /// The message has been sent after this time.
+    /// Transmission finishes after this delay.
     SentAfter(Span),
-    /// The message reaches a link between regions at this time, and the link needs this long for it.
+    /// The message still has to cross a link between regions: (arrival time at the link, link, transmission time on the link).
     ReachesLink(Time, RegionRoute, Span),
     /// The message would wait too long.
     Overflow,
@@ -92,7 +92,7 @@ impl SendQueues {
         Some((slot, delivery.first_due()?))
     }
 
-    /// Adds a message to the queue of its node, and to that of a link between regions if the message reaches the link at once.
+    /// Queues a message at its sender. If the sender adds no delay, a cross-region message is also queued at the link between the regions.
     pub(super) fn send(
         &mut self,
         Envelope { src, dst, sent: now }: Envelope,
@@ -124,8 +124,7 @@ impl SendQueues {
         }
     }
 
-    /// Adds a message to the queue of a link between regions, which sends messages in the order in which they reach it. Returns how long the
-    /// message waits for the link, or `None` if that is too long.
+    /// Reserves `send_time` on a FIFO link between regions. Returns the queueing delay, or `None` if that would exceed the limit.
     pub(super) fn enter_link(&mut self, link: RegionRoute, now: Time, send_time: Span) -> Option<Span> {
         let free_at = self.links.entry(link).or_default();
         let start = now.max(*free_at);

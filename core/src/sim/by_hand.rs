@@ -61,7 +61,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub fn run_with_checks(&mut self, mut check: impl FnMut(&Self) -> bool) -> Option<RunOutcome> {
         let max_events = self.bounds.max_events;
         loop {
-            // This limit stops `run` after one event, without any cost for runs that are not checked.
+            // Single-step by lowering the event limit, so that `run` needs no per-event hook.
             self.bounds.max_events = max_events.min(self.counters.events + 1);
             let outcome = self.run();
             let is_step_limit =

@@ -27,7 +27,7 @@ pub struct Clients<Q, A> {
     schedule: Vec<Operation<Q>>,
     /// History of operations, in the order in which they began.
     entries: Vec<Entry<Q, A>>,
-    /// For each entry, its hash if it has been computed already.
+    /// Cached hash of each entry in `entries`.
     hashes: Vec<Option<u64>>,
     /// For each scheduled operation, the index of its entry once it has begun.
     entry_indices: Vec<Option<usize>>,
@@ -40,7 +40,7 @@ pub struct Clients<Q, A> {
     history_index: u64,
     /// Number of the first client.
     first_client: u32,
-    /// The nodes that the workers use in turn. If this list is empty, each worker uses the node with the worker's number.
+    /// Target nodes, assigned to workers round-robin. If empty, worker `i` uses node `i` modulo the cluster size.
     nodes: Vec<NodeId>,
     pacing: Pacing,
     pub stand_ins: u64,
@@ -79,14 +79,14 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Turns the load into a closed loop, in which no client has two open requests. `load` is the time of the load.
+    /// Switches to a closed loop, in which each client has at most one open request. `load` is the time range of the load phase.
     pub fn in_closed_loop(self, load: Range<Time>) -> Clients<Q, A> {
         let times = self.schedule.iter().map(|operation| (operation.at, operation.phase));
         let pacing = Pacing::closed_loop(times, self.workers.len(), load);
         Clients { pacing, ..self }
     }
 
-    /// Numbers the clients from `first_client`, and assigns these nodes to the clients in turn.
+    /// Numbers the clients from `first_client`, and assigns `nodes` to them round-robin.
     #[cfg(all(unix, feature = "cli"))]
     pub fn numbered_from(mut self, first_client: u32, nodes: Vec<NodeId>) -> Clients<Q, A> {
         self.workers.iter_mut().for_each(|worker| worker.client.0 += first_client);
@@ -101,8 +101,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Adds client state, if the workload has any. Then there are exactly `workers` workers, and an operation of a client with a higher
-    /// number replaces the client of a worker for good.
+    /// Attaches the workload's client state, if any, and then caps the number of workers at `workers`. A scheduled client with a higher id
+    /// permanently takes over worker `id % workers`.
     pub fn with_sessions(
         mut self,
         session: Option<Box<dyn ClientSession<Q, A>>>,
@@ -120,8 +120,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.sessions.is_some()
     }
 
-    /// Returns the action that follows from the last response or timeout, if clients have state. Call this after each response and each
-    /// timeout.
+    /// Takes the follow-up action of a stateful client, if any. Call this after each response and each timeout.
     pub fn next_action(&mut self) -> Option<SessionAction> {
         self.sessions.as_mut()?.take_next()
     }
@@ -164,8 +163,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         Some(operation)
     }
 
-    /// Finds an idle client for an operation in a closed loop, and assigns the operation to this client. Returns `false` if no client is
-    /// idle.
+    /// Ensures that a closed-loop operation has an idle client, reassigning it if allowed. Returns `false` if the operation must wait.
     fn find_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
@@ -242,7 +240,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         client
     }
 
-    /// Returns the scheduled client, or a fresh client if the scheduled one still waits for a response.
+    /// Returns the client that sends an operation, and marks its worker busy. A client that is still busy is replaced by a fresh one.
     fn select_client(&mut self, operation: usize) -> ClientId {
         let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
         if let Some(sessions) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
@@ -291,7 +289,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.pick_idle_worker(operation, scheduled, members)
     }
 
-    /// Returns the idle worker that replaces the scheduled worker.
+    /// Picks an idle worker to replace worker `scheduled`, according to the `when_busy` policy.
     fn pick_idle_worker(&self, operation: usize, scheduled: u32, members: &Members) -> Option<u32> {
         let mut idle = (0..self.workers.len() as u32).filter(|worker| self.is_worker_idle(*worker, members));
         match self.when_busy {
@@ -333,8 +331,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         in_time
     }
 
-    /// Ends an operation whose outcome is unknown, because the client received something that is not a response. Returns `false` if the
-    /// operation had already ended.
+    /// Ends an operation with an unknown outcome after an invalid response. Returns `false` if the operation had already ended.
     #[cfg(all(unix, feature = "cli"))]
     pub fn end_as_unknown(&mut self, operation: usize, rejection: Rejection, now: Time) -> bool {
         self.complete(operation, Outcome::Info(Reason::Rejected(rejection)), now)
@@ -365,6 +362,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.complete(operation, outcome, now)
     }
 
+    /// Records the outcome of an operation and frees its worker. Returns `false` if the operation had already ended.
     fn complete(&mut self, operation: usize, outcome: Outcome<A>, now: Time) -> bool {
         let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
         if !matches!(self.entries[index].outcome, Outcome::Open) {
@@ -384,7 +382,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let worker = &mut self.workers[worker_index as usize];
         if worker.open_operation == Some(operation) {
             worker.open_operation = None;
-            // A client that does not know the outcome of its request sends no further request.
+            // As in Jepsen, a retired client is replaced by a fresh one with the id `client + workers`.
             worker.client.0 += if retires { workers } else { 0 };
             self.pacing.mark_idle(worker_index as usize, now);
         }
@@ -393,7 +391,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         true
     }
 
-    /// Schedules the next read of a client in the final phase, if its state says that it has not read enough.
+    /// Schedules another final read after `operation` has ended, if the client's session asks for one.
     fn schedule_next_read(&mut self, operation: usize, now: Time) {
         let Some(sessions) = &mut self.sessions else { return };
         let index = self.entry_indices[operation].expect("an operation ends after it was invoked");

@@ -45,6 +45,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(self.now + self.timeout, ScheduledEvent::Expire(operation as u32).into());
     }
 
+    /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
         let (client, node) = self.endpoints_of(operation);
         if self.fault_injector.is_some() {
@@ -104,6 +105,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::Response(slot).into());
     }
 
+    /// Handles a response that reaches its client: updates the history and the digest, or records the response as late.
     pub(super) fn receive_response(&mut self, operation: usize, answer: ClientResponse<ResponseOf<N>>) {
         let (client, node) = self.endpoints_of(operation);
         if !self.clients.is_open(operation) {
@@ -113,8 +115,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
         let event = TraceEvent::Response(operation, client, node, payload);
-        // If clients have state, the operation may continue after this response, and its history entry may end with another
-        // response. So the trace event of this response needs a hash of its own.
+        // An operation of a stateful client may have several responses, so this event cannot be hashed together with the history entry.
         let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
         if !self.digest.is_skipped && (answer.is_err() || has_sessions) {
@@ -133,7 +134,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Sends the next request that follows from the state of a client, if there is one.
+    /// Sends or schedules the follow-up request of a stateful client, if any.
     pub(super) fn dispatch_next_client_op(&mut self) {
         match self.clients.next_action() {
             None => {}

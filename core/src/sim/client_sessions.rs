@@ -17,8 +17,7 @@ pub(super) struct ClientSessions<Q, A> {
     final_readers: BTreeMap<NodeId, ClientId>,
     /// The newest client of the final phase.
     newest_reader: ClientId,
-    /// For each open operation that continued after a response: how many of its timeouts to ignore, because they belong to requests
-    /// that were answered.
+    /// For each open multi-request operation, the number of queued timeouts that are stale because their requests were answered.
     answered_timeouts: BTreeMap<usize, u32>,
     next_action: Option<SessionAction>,
 }
@@ -43,8 +42,7 @@ impl<Q, A> ClientSessions<Q, A> {
         }
     }
 
-    /// Returns the client that reads from a node in the final phase. The first call for a node creates this client, and later calls return the
-    /// same client. `max_client` is the greatest client number of the load phase.
+    /// Returns the client for the final reads of `node`, allocating an id on first use. `max_client` is the highest id of the load phase.
     pub(super) fn final_reader(&mut self, node: NodeId, max_client: ClientId) -> ClientId {
         *self.final_readers.entry(node).or_insert_with(|| {
             self.newest_reader = ClientId(self.newest_reader.max(max_client).0 + 1);
@@ -68,7 +66,7 @@ impl<Q, A> ClientSessions<Q, A> {
         action
     }
 
-    /// Returns whether a timeout belongs to a request that was already answered. Such a timeout has no effect.
+    /// Decrements the operation's count of stale timeouts (those of answered requests). Returns `false` if there are none.
     pub(super) fn consume_stale_timeout(&mut self, operation: usize) -> bool {
         let count = self.answered_timeouts.get_mut(&operation).filter(|count| **count > 0);
         count.map(|count| *count -= 1).is_some()

@@ -37,8 +37,7 @@ impl Clocks {
         self.skews.remove(&fault);
     }
 
-    /// Returns the time that the node's clock shows. After the start of the run the clock never shows 0, because a node may take 0 as the sign
-    /// that the whole cluster starts.
+    /// Returns the node's local time. It is at least 1 ns once the run has begun, because nodes may interpret time 0 as cluster startup.
     #[inline]
     pub(crate) fn local_time(&self, node: NodeId, now: Time) -> Time {
         if self.skews.is_empty() { now } else { self.skewed_time(node, now) }

@@ -34,7 +34,7 @@ pub enum DeliveryItem {
 #[derive(Clone, Debug)]
 pub struct Deliverers {
     deliverers: Vec<Deliverer>,
-    /// Number of items queued so far. Each item is queued with its number, so items with equal deadlines keep the order of sending.
+    /// Sequence number of the last queued item. It breaks ties between equal deadlines in FIFO order.
     last_seq: u64,
 }
 
@@ -64,7 +64,7 @@ impl Deliverers {
         NodeId((self.deliverers.len() - Service::ALL.len()) as u32 + service as u32)
     }
 
-    /// Queues an item. Returns whether the deliverer is idle, so that the caller must take the next item.
+    /// Queues an item. Returns `true` if the deliverer is idle; the caller must then start the next delivery.
     #[must_use]
     pub fn enqueue(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) -> bool {
         self.last_seq += 1;
@@ -78,7 +78,7 @@ impl Deliverers {
         self.deliverers[node.index()].queue.pop().map(|Reverse((deadline, _, item))| (deadline, item))
     }
 
-    /// Marks an item as held by the deliverer.
+    /// Stores the item that the node's deliverer is now delivering, which makes the deliverer busy.
     pub fn hold(&mut self, node: NodeId, item: DeliveryItem) {
         let previous = self.deliverers[node.index()].held.replace(item);
         assert!(previous.is_none(), "a deliverer holds one item at a time");

@@ -1,9 +1,8 @@
 //! Deviations: single faults that are injected at one message or at one input of a node.
 //!
-//! Each place where a fault can be injected has a name. A message is named by its sender, its receiver, its send time, and its number among
-//! the messages of the same link at that instant. A fault of a node is named by one of the node's inputs at that time. So a deviation means
-//! the same in every run in which its message or input occurs, whatever else changes. A run can also record all such places, which are
-//! the complete list of single faults that are possible in it.
+//! Each injection point has a stable id: the link or the node's input, the time, and an ordinal within that instant. So a deviation means the same in
+//! every run in which its message or input occurs. A run can also record all its injection points, which lists every single fault that is possible in
+//! it.
 
 use std::fmt;
 use std::str::FromStr;
@@ -50,7 +49,7 @@ pub struct Sent {
     /// Time at which the message is sent.
     pub at: Time,
     /// The number of the message among those that this sender sends to this receiver at the same instant, counted from 1.
-    #[serde(default = "first", skip_serializing_if = "is_first")]
+    #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
 }
@@ -70,7 +69,7 @@ pub struct Late {
     /// Time at which the message is sent.
     pub at: Time,
     /// The number of the message among those that this sender sends to this receiver at the same instant, counted from 1.
-    #[serde(default = "first", skip_serializing_if = "is_first")]
+    #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
     /// Time at which the message, or its second copy, arrives. The message never arrives earlier than without the
@@ -92,7 +91,7 @@ pub struct NodeOutage {
     /// "request" (from a client), "timer", and "answer" (from a service), as in "before request".
     pub when: When,
     /// The number of the input among the node's inputs from the same source at the same instant, counted from 1.
-    #[serde(default = "first", skip_serializing_if = "is_first")]
+    #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
     /// Duration of the fault. The fault ends at the latest with the storm, the phase with load and faults.
@@ -100,7 +99,7 @@ pub struct NodeOutage {
     pub lasts: Span,
 }
 
-fn first() -> u32 {
+fn default_nth() -> u32 {
     1
 }
 
@@ -358,7 +357,7 @@ impl Deviation {
         Some((outage.when.side, Fault { at: outage.at, lasts: Some(outage.lasts), fault }))
     }
 
-    /// Returns what happens to the message, given what would happen to it without the deviation.
+    /// Applies the deviation to the planned `delivery` of its message. A lost message stays lost.
     pub(super) fn delivery(&self, delivery: Delivery) -> Delivery {
         let due = match delivery {
             Delivery::Lost => return Delivery::Lost,

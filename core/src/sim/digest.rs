@@ -37,10 +37,10 @@ impl fmt::Display for Digest {
 /// The digest of the events so far.
 #[derive(Clone)]
 pub(super) struct RunningDigest {
-    /// Hash state that contains the present time. The hashes of all events of this instant continue from it.
+    /// Hasher pre-seeded with the current time, and cloned for each event of this instant.
     pub(super) time_hash: WordHasher,
     pub(super) events: u64,
-    /// Whether events are not hashed. Searches that judge many runs need no digest of each.
+    /// Whether hashing is disabled, as in searches that need only verdicts.
     pub(super) is_skipped: bool,
 }
 
@@ -59,15 +59,15 @@ pub(super) const fn fold_digest(digest: u64, hash: u64) -> u64 {
     fold(digest.rotate_left(17) ^ hash)
 }
 
-/// Number that identifies the event "a client receives a response" in its hash.
+/// Tag of `TraceEvent::Response` in event hashes.
 const RESPONSE: u64 = 11;
 
-/// Returns one word for the time at which a message was sent and the kind of its event, because one word is hashed faster than two.
+/// Packs a send time and a 5-bit event tag into one `u64`, because one word is hashed faster than two.
 const fn pack_time_and_kind(sent: Time, kind: u64) -> u64 {
     sent.as_nanos() << 5 | kind
 }
 
-/// Returns a hash state that contains only the time. The hashes of all events of this instant continue from it.
+/// Returns a hasher pre-seeded with `now`: the common prefix of all event hashes of this instant.
 #[inline]
 pub(super) fn hash_time(now: Time) -> WordHasher {
     let mut state = WordHasher::default();
@@ -83,7 +83,7 @@ impl TraceEvent<'_> {
         self.hash_from(&hash_time(now), payload)
     }
 
-    /// Returns the same hash as [`hash`](TraceEvent::hash), continued from the state that [`hash_time`] returned for the instant.
+    /// Like [`hash`](TraceEvent::hash), but starts from the cached result of [`hash_time`].
     #[inline(always)]
     pub(super) fn hash_from(&self, time_hash: &WordHasher, payload: &impl Serialize) -> u64 {
         let (kind, high, low) = match self {
@@ -144,12 +144,11 @@ pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
     Some(hasher.finish_both())
 }
 
-/// Position of `Ok` in [`Result`], as serde numbers it.
+/// Serde's variant index of `Result::Ok`.
 const RESULT_OK: u64 = 0;
-/// Number of [`Outcome::Ok`] in the hash of a history entry.
+/// Tag of [`Outcome::Ok`] in the hash of a history entry.
 const OUTCOME_OK: u64 = 1;
 
-/// Returns the hash of a history entry.
 pub(super) fn hash_of_entry<Q: Serialize, A: Serialize>(entry: &Entry<Q, A>) -> u64 {
     let mut state = hash_entry_prefix(entry);
     match &entry.outcome {
@@ -196,7 +195,7 @@ pub(super) fn rejection_parts(rejection: &Rejection) -> (u32, &str) {
     (code as u32, text)
 }
 
-// These hashes do not depend on the node type. As functions without type parameters they are compiled once, and not again for each node type.
+// Non-generic wrappers, so that the hashing code is compiled once and not for each node type.
 
 pub(super) fn hash_of_fault(fault: &FaultKind) -> u64 {
     stable_hash(fault)
@@ -210,7 +209,6 @@ pub(super) fn hash_of_reply(reply: &Reply) -> u64 {
     stable_hash(reply)
 }
 
-/// Returns the hash of what a report shows in addition to events and results: the counters.
 pub(super) fn hash_of_counters(counters: &Counters) -> u64 {
     stable_hash(counters)
 }

@@ -49,7 +49,7 @@ pub struct DiskFault {
     pub fails: bool,
 }
 
-/// What the disks of a run have done.
+/// Disk statistics of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskCounters {
     /// Number of syncs that began.
@@ -73,7 +73,7 @@ pub(crate) enum DataLoss {
 pub(super) struct Disks {
     keys: DomainKeys,
     config: DiskConfig,
-    /// In the order in which they began. The latest one that names a node applies.
+    /// Active disk faults, oldest first. If several affect a node, the newest applies.
     active_faults: Vec<(FaultIndex, DiskFault)>,
     /// Nodes that are down because a fault made their sync fail.
     failed_nodes: Vec<(FaultIndex, NodeId)>,
@@ -112,7 +112,7 @@ impl Disks {
         self.active_faults.iter().rev().filter(move |(_, fault)| fault.nodes.contains(node))
     }
 
-    /// Draws the duration of a sync that has `queued` others before it.
+    /// Draws the duration of a sync. `queued`, the number of syncs already pending, is part of the random key.
     fn draw_sync_time(&self, node: NodeId, now: Time, queued: usize) -> Span {
         let latency = self.faults_of(node).find_map(|(_, fault)| fault.sync).unwrap_or(self.config.sync);
         latency.draw(&mut self.key(node, now).with(queued as u64).stream())

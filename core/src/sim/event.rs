@@ -1,4 +1,4 @@
-//! The events of a run, without the node's types: what observers see and what the digest covers.
+//! Type-erased events of a run, which observers receive and the digest covers.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::workload::ReadOrWrite;
 
-/// An event of a run, without the node's types. A trace has one line for each event, and the digest combines their hashes.
+/// A type-erased event of a run. A trace has one line for each event, and the digest combines their hashes.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum TraceEvent<'a> {

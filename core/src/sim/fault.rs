@@ -117,7 +117,7 @@ pub struct Busy {
 }
 
 impl Fault {
-    /// Returns when the fault begins and ends, [`Time::MAX`] if never. A node that joins is absent until then.
+    /// Returns the (start, end) of the fault; the end is [`Time::MAX`] if it is permanent. For `Join`, this is the period before joining.
     pub fn period(&self, storm_end: Time) -> (Time, Time) {
         let end = match self.lasts {
             _ if matches!(self.fault, FaultKind::Join(_)) => return (Time::ZERO, self.at),

@@ -36,7 +36,7 @@ pub(super) struct FaultSchedule {
 }
 
 impl FaultSchedule {
-    /// Keeps a message whose link is cut, if the fault is a `hold`. Returns whether it is.
+    /// Buffers the message in `slot` and returns `true` if the fault with index `fault` is a `hold`.
     pub(super) fn try_hold(&mut self, fault: usize, slot: u32) -> bool {
         let is_hold = matches!(self.all[fault].fault, FaultKind::Hold { .. });
         self.held.extend(is_hold.then_some((fault, slot)));
@@ -150,12 +150,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Crashes a node: applies `loss` to its disk, records the crash or wipe, and drops its queued inputs.
     pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
         let surviving =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let host = &mut self.hosts[id.index()];
         host.down_faults += 1;
-        // A node whose restart waits for the end of a pause is still down. At the start of the run, faults begin before the nodes start.
+        // Count a crash only if the node was running, or at time 0, when faults begin before the nodes start.
         let goes_down =
             host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
@@ -280,7 +281,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         inbox.into_iter().for_each(|input| self.handle_queued(id, input));
     }
 
-    /// Passes an input that has waited to its node.
     pub(super) fn handle_queued(&mut self, id: NodeId, input: QueuedInput<N>) {
         match input {
             QueuedInput::Start => self.start(id),

@@ -17,7 +17,7 @@ pub(super) enum InputRef<N: Node> {
     Input(InputOf<N>),
 }
 
-/// Message of the panic if the outbox is missing.
+/// Panic message for a missing outbox, which the running handler has taken.
 const ONE_HANDLER: &str = "one handler runs at a time";
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
@@ -27,7 +27,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.run_handler(id, InputRef::Input(input), source);
     }
 
-    /// Prepares a new input at this instant: the messages and the random draws of its handler are counted from here.
+    /// Registers an input with the per-instant occurrence counters, so that identical inputs and sends get distinct random keys.
     #[inline(always)]
     fn begin_input(&mut self, id: NodeId, source: Source) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
@@ -128,8 +128,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         for effect in &mut outbox.effects {
             match effect {
                 QueuedEffect::SendToMany(count, message) => {
-                    // All receivers are different. So it is enough to check once, before the first one, whether an earlier message of this
-                    // instant may have used the same link.
+                    // The receivers are distinct, so one check for earlier sends at this instant covers the whole batch.
                     let may_repeat = self.network.may_repeat();
                     let batch;
                     (batch, receivers) = receivers.split_at(*count as usize);

@@ -1,7 +1,7 @@
 //! A host: the place where a node runs, with its disk, its timers and, while it is paused, its inbox.
 //!
-//! A host knows no event queue and no network. Each setting of a timer has its own number, the generation. By this number, the host finds
-//! out whether a timer that fires is stale, because the node has set it again or cancelled it.
+//! A host knows no event queue and no network. Each `set_timer` call gets a generation number, which identifies stale timers: those that the node has
+//! since reset or cancelled.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -51,8 +51,7 @@ impl<N: Node> Clone for QueuedInput<N> {
     }
 }
 
-/// A host for one node. In a large cluster, most messages go to a host that is not in the cache. So the host of a gossip node fits into
-/// one cache line.
+/// The host of one node. Aligned so that a gossip node's host fits one cache line, because in large clusters most deliveries are cache misses.
 #[derive(Debug)]
 #[repr(align(64))]
 pub(crate) struct Host<N: Node> {
@@ -132,7 +131,6 @@ impl<N: Node> Host<N> {
         self.last_input.as_nanos()
     }
 
-    /// Returns the rarely used state, if there is any.
     pub(crate) fn cold_state(&self) -> Option<&HostColdState<N>> {
         self.cold_state.as_deref()
     }
@@ -190,7 +188,7 @@ impl<T> Default for HostTimers<T> {
 }
 
 impl<T: Copy + Eq + Hash> HostTimers<T> {
-    /// Sets a timer. `generation` is the number of this setting, which replaces an earlier setting of the same timer.
+    /// Sets a timer, or replaces its generation if it is already pending.
     pub(crate) fn set(&mut self, timer: T, generation: u64) {
         match self.find(timer) {
             Ok(i) => self.0[i].2 = generation,
@@ -198,7 +196,6 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
         }
     }
 
-    /// Removes a timer.
     pub(crate) fn cancel(&mut self, timer: T) {
         if let Ok(i) = self.find(timer) {
             self.0.remove(i);
@@ -221,6 +218,7 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
         self.find(timer).is_ok_and(|i| self.0[i].2 == generation)
     }
 
+    /// Returns `Ok(index)` of the timer, or `Err(insertion index)`, like `binary_search`.
     fn find(&self, timer: T) -> Result<usize, usize> {
         let hash = hash_of(&timer);
         let first = self.0.partition_point(|(other, _, _)| *other < hash);

@@ -1,4 +1,4 @@
-//! What was sent and has not arrived: messages, responses, and requests to services. It is part of the digest, and a trace ends with the messages.
+//! Messages, responses and service requests that are still in flight. The digest covers them, and a trace lists the messages at its end.
 
 use std::hash::Hasher;
 

@@ -1,7 +1,7 @@
-//! Injects deviations during a run, and records the places at which faults could be injected.
+//! Injects deviations during a run, and records injection points.
 //!
-//! A place is a message that is sent, or an input of a node; [`deviations`](super::deviations) defines how it is named. Runs without
-//! deviations that do not record these places skip this module.
+//! An injection point is a sent message or a node's input; [`deviations`](super::deviations) defines its id. Runs that neither inject nor record skip
+//! this module.
 
 use std::ops::Range;
 
@@ -41,8 +41,7 @@ pub(super) struct FaultInjector {
     now: Time,
     /// How often each message or input has occurred at this instant.
     counts: Vec<(InjectionTarget, u32)>,
-    /// Index of the last recorded input, and the hash of the node's disk before this input. A later comparison shows whether the disk
-    /// changed.
+    /// The last recorded input: its index in `recorded`, and the hash of the node's disk before it, to detect a state change.
     last_input: Option<(usize, u64)>,
 }
 
@@ -100,7 +99,7 @@ impl FaultInjector {
         }
     }
 
-    /// Counts a message or an input. Returns its number among the equal ones of this instant, from 1.
+    /// Counts an occurrence of `target`, and returns its 1-based ordinal within the current instant.
     fn count_occurrence(&mut self, now: Time, target: InjectionTarget) -> u32 {
         if self.now != now {
             self.now = now;
@@ -127,7 +126,7 @@ impl FaultInjector {
         }
     }
 
-    /// Corrects when a recorded message is due, after it has waited for a link between regions.
+    /// Updates the due time of a recorded message that was queued at a link between regions.
     pub(super) fn postpone(&mut self, envelope: Envelope, old: Delivery, new: Delivery) {
         let Envelope { src: from, dst: to, sent } = envelope;
         let (Some(old), Some(new)) = (old.first_due(), new.first_due()) else { return };
@@ -175,7 +174,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.fault_injector.as_ref().map_or_else(Vec::new, |injector| injector.missed())
     }
 
-    /// Returns what happens to a message that is sent now, given what would happen to it without deviations.
+    /// Applies the matching deviation, if any, to the planned `delivery` of a message that is sent now.
     #[cold]
     #[inline(never)]
     pub(super) fn inject_message_fault(&mut self, from: NodeId, to: NodeId, delivery: Delivery) -> Delivery {
@@ -227,6 +226,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the current input.
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
         self.record(TraceEvent::Deviates(index, deviation), deviation);
         let Some((side, fault)) = deviation.fault() else { return };

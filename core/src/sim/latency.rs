@@ -37,7 +37,7 @@ pub enum Latency {
     },
 }
 
-/// Makes the schema accept a duration in place of a distribution.
+/// Adds a string alternative to the schema's `oneOf`, so that "10ms" is valid shorthand for a constant latency.
 fn allow_plain_duration(schema: &mut Schema) {
     if let Some(one_of) = schema.get_mut("oneOf").and_then(|value| value.as_array_mut()) {
         one_of
@@ -64,6 +64,7 @@ impl From<Span> for Latency {
 }
 
 impl<'de> Deserialize<'de> for Latency {
+    /// Parses `{ "<distribution>": <parameters> }`, or a bare duration such as "10ms", which serde presents as a unit variant.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Latency, D::Error> {
         struct LatencyVisitor;
         impl<'de> Visitor<'de> for LatencyVisitor {
@@ -111,13 +112,13 @@ impl<'de> Deserialize<'de> for Latency {
     }
 }
 
-/// First word of a latency in a file.
+/// The enum tag of a serialized `Latency`: the name of a distribution, or a bare duration.
 enum LatencyTag {
     Constant,
     Uniform,
     Exponential,
     Lognormal,
-    /// A duration without a distribution.
+    /// Shorthand for a constant latency, such as "10ms".
     Duration(Span),
 }
 
@@ -163,7 +164,7 @@ impl Latency {
         }
     }
 
-    /// Returns a description of invalid parameters that parsing does not reject.
+    /// Validates the parameters of the distribution. Returns an error message if they are out of range.
     pub fn problem(self) -> Option<String> {
         match self {
             Latency::Uniform { min, max } if min > max => Some(format!("min {min} is longer than max {max}")),

@@ -16,7 +16,7 @@ const LIVELOCK_THRESHOLD: u64 = 1_000_000;
 /// Maximum number of waves (rounds of events at one instant, each caused by the round before) for each node. On a line topology, each
 /// node adds a few steps to the longest chain of causes.
 const MAX_WAVES_PER_NODE: u64 = 4;
-/// Number of waves (rounds of events at one instant) that are allowed in addition, because small clusters need more for each node.
+/// Constant added to the limit on waves (rounds of events at one instant), as headroom for small clusters.
 const EXTRA_WAVES: u64 = 100;
 
 /// Maximum number of messages in flight at one instant, for each link and each request of a client.
@@ -25,11 +25,11 @@ const MAX_MESSAGES_PER_LINK: u64 = 4;
 /// before it reaches the maximum number of waves.
 const MAX_MESSAGES_PER_EVENT: u64 = 4;
 
-/// The state of the search for a livelock at the present instant.
+/// State of livelock detection for the current instant.
 #[derive(Clone, Copy)]
 pub(super) struct LivelockCheck {
     pub(super) instant_events: u64,
-    /// Number of events at one instant from which on waves are counted.
+    /// Waves are counted once an instant has more events than this.
     pub(super) threshold: u64,
     waves: Waves,
 }
@@ -45,15 +45,15 @@ impl LivelockCheck {
 struct Waves {
     time: Time,
     count: u64,
-    /// Number of events of this instant when the last wave began or ended.
+    /// Value of `instant_events` when the last wave began or ended.
     events: u64,
-    /// Whether the queue contains the end of the present wave.
+    /// Whether a `WaveEnd` marker is in the event queue.
     is_end_queued: bool,
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether this instant has more waves (rounds of events, each caused by the round before), or more messages in flight, than
-    /// any finite chain of events.
+    /// Returns whether this instant exceeds the limit on messages in flight or on waves (rounds of events, each caused by the round before). Also
+    /// queues the marker that ends the next wave.
     #[cold]
     #[inline(never)]
     pub(super) fn is_livelocked(&mut self) -> bool {

@@ -22,7 +22,7 @@ use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Sends a message that has several receivers. Each copy is made directly in its slot.
+    /// Sends one copy of a multicast message, cloning it directly into its `in_flight` slot.
     #[inline(always)]
     pub(super) fn send_copy(
         &mut self,
@@ -70,7 +70,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Sends a message that is duplicated, or that bandwidth or a deviation may affect. `planned` is what the network has drawn.
+    /// Slow path of sending: applies bandwidth limits and deviations to the `planned` delivery, and handles duplicates.
     #[cold]
     #[inline(never)]
     fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
@@ -114,7 +114,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Passes a message from its node to a link between regions.
+    /// Queues a message at a link between regions once its sender has transmitted it. `uplink` is its slot in `SendQueues::uplinks`.
     pub(super) fn reach_link(&mut self, uplink: u32) {
         let Some(queues) = &mut self.send_queues else { return };
         let Uplink { link, send_time, message } = queues.uplinks.remove(uplink);
@@ -174,7 +174,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.deliverers.as_mut().expect("deliverers are used only in the profile \"maelstrom\"")
     }
 
-    /// Adds an item to the queue of a node.
+    /// Queues an item at the node's deliverer, and starts delivering if the deliverer is idle.
     pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
         if self.deliverers().enqueue(node, deadline, item) {
             self.take_next(node);
@@ -258,6 +258,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.deliver_slow_path(slot, self.in_flight.get(slot).0.dst);
     }
 
+    /// Handles a message that reaches its receiver: delivers, queues or drops it, depending on the receiver's state.
     pub(super) fn handle_arrival(&mut self, envelope: Envelope, message: N::Message) {
         let Envelope { src, dst, sent } = envelope;
         if self.fault_injector.is_some() {

@@ -120,7 +120,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     outbox: Option<Box<Outbox<N>>>,
     active_handler: Option<(NodeId, &'static str)>,
 
-    // Messages between nodes, in the order of their way through `messages.rs`.
+    // Messages between nodes, in the order in which `messages.rs` uses the fields.
     serialization_check: SerializationCheck,
     network: Network,
     /// Whether there is a fault injector, or bandwidth is limited.
@@ -305,6 +305,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.faults.transitions.last().map_or(Time::MAX, |transition| transition.at)
     }
 
+    /// Recomputes when the event loop must next leave its fast path: for a fault transition, a closed-loop operation, a pause or the end.
     fn update_next_check(&mut self) {
         let end =
             if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
@@ -395,8 +396,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.notify_observer(event);
     }
 
-    /// As [`record`](Sim::record), for events that are less frequent than messages. Not inlined, because each copy is code to compile for each node
-    /// type.
+    /// Non-inlined [`record`](Sim::record) for infrequent events, to reduce the code generated for each node type.
     #[inline(never)]
     fn record_rare(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
         self.record(event, payload);

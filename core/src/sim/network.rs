@@ -180,7 +180,7 @@ pub struct Network {
     is_direct: bool,
     sends: OccurrenceCounter,
     requests: OccurrenceCounter,
-    /// For each link that was used, the latest arrival time. `None` unless links keep the order of messages.
+    /// Latest arrival time on each link, by (sender, receiver). `None` unless links are FIFO.
     fifo: Option<BTreeMap<(NodeId, NodeId), Time>>,
     /// Whether messages may wait for bandwidth.
     has_bandwidth: bool,
@@ -192,7 +192,7 @@ struct LinkModel {
     latency: Latency,
     loss: ChanceThreshold,
     duplicate: ChanceThreshold,
-    /// The latency, if messages of this link need no random draw.
+    /// Fast path: `Some` if the latency is constant and there is no loss or duplication, so that no random draw is needed.
     fixed_latency: Option<Span>,
 }
 
@@ -284,6 +284,7 @@ impl Network {
         self.cuts.iter().find(|(_, cut)| cut.cuts(src, dst)).map(|(fault, _)| *fault)
     }
 
+    /// Returns the model of a link: the base settings, overridden in turn by regions, static overrides and active faults.
     #[cold]
     fn effective_link(&self, src: NodeId, dst: NodeId) -> LinkModel {
         let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
@@ -309,13 +310,13 @@ impl Network {
         self.client_keys.reseed(reseed, "client");
     }
 
-    /// Begins the messages of a handler. `before` says whether its node may have sent messages at the same instant before.
+    /// Call before routing a handler's messages. `may_repeat` says whether the node may already have sent messages at this instant.
     #[inline]
     pub fn begin_sends(&mut self, now: Time, may_repeat: MayRepeat) {
         self.sends.compare(now, may_repeat);
     }
 
-    /// Returns whether the present sender may have sent messages at the same instant before.
+    /// Returns whether the current sender may already have sent messages at this instant.
     #[inline(always)]
     pub fn may_repeat(&self) -> MayRepeat {
         self.sends.before()
@@ -340,8 +341,7 @@ impl Network {
             &effective
         };
         let delivery = match link.fixed_latency {
-            // A message without random draws is not counted. No later message of this instant needs the count, because links change only
-            // before the first message of an instant.
+            // Skip the occurrence counter: it only keys random draws, and links change only before the first message of an instant.
             Some(latency) => Delivery::Once(now + self.profile.quantize(latency)),
             None => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
@@ -357,13 +357,13 @@ impl Network {
         if self.fifo.is_none() { delivery } else { self.enforce_fifo_on_send(src, dst, delivery) }
     }
 
-    /// As [`enforce_fifo`](Network::enforce_fifo), for a message that is sent now. With limited bandwidth, the order is decided after the wait.
+    /// Calls [`enforce_fifo`](Network::enforce_fifo) at send time, unless bandwidth is limited: then FIFO order is enforced after queueing.
     #[cold]
     fn enforce_fifo_on_send(&mut self, src: NodeId, dst: NodeId, delivery: Delivery) -> Delivery {
         if self.has_bandwidth { delivery } else { self.enforce_fifo(src, dst, delivery) }
     }
 
-    /// Delays a message that would overtake an earlier one, if links keep the order of messages.
+    /// On FIFO links, delays a message that would overtake an earlier one.
     #[cold]
     pub fn enforce_fifo(&mut self, src: NodeId, dst: NodeId, delivery: Delivery) -> Delivery {
         match delivery {
@@ -376,7 +376,7 @@ impl Network {
         }
     }
 
-    /// Returns the arrival time of a message. If links keep the order of messages, the message does not overtake an earlier one.
+    /// Returns the arrival time of a message: `due`, but on a FIFO link no earlier than the previous arrival.
     pub(super) fn fifo_arrival(&mut self, src: NodeId, dst: NodeId, due: Time) -> Time {
         let Some(arrivals) = &mut self.fifo else { return due };
         let last = arrivals.entry((src, dst)).or_default();

@@ -12,19 +12,18 @@ use serde::Serialize;
 use crate::base::time::{Span, Time};
 use crate::workload::Phase;
 
-/// How much of the load clients have sent in a closed loop, and why the load was delayed.
+/// Statistics of a closed loop: how many requests were sent, and how far they fell behind schedule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Pace {
-    /// Number of clients that take turns.
+    /// Number of concurrent clients.
     pub clients: u32,
-    /// Duration of the load.
+    /// Duration of the load phase.
     pub lasts: Span,
-    /// Requests that clients sent during the load.
+    /// Number of requests sent in the load phase.
     pub asked: u64,
-    /// Delay of the load at its end, compared with the schedule.
+    /// Lag behind the schedule at the end of the load phase.
     pub late: Span,
-    /// The part of `late` in which all clients waited for responses. In real time there can be a rest, in which the machine
-    /// was too busy to send requests.
+    /// The part of `late` during which all clients were busy. In real time, any remainder is due to an overloaded machine.
     pub all_waited: Span,
 }
 
@@ -35,12 +34,12 @@ impl Pace {
     }
 }
 
-/// Counts the operations that have not ended, and knows when the next one begins.
+/// Tracks unfinished operations and, in a closed loop, when the next one is due.
 #[derive(Clone, Debug)]
 pub(super) struct Pacing {
     /// Number of operations that have not ended, whether or not they have begun.
     unfinished: usize,
-    /// Operations of a closed loop that have not begun, with their scheduled times, the next one last.
+    /// Closed-loop operations that have not begun, as (scheduled time, operation index), sorted latest first.
     upcoming: Vec<(Time, u32)>,
     /// Time of the next operation, or [`Time::MAX`] if there is no next operation or if it waits for a client.
     due: Time,
@@ -48,22 +47,21 @@ pub(super) struct Pacing {
     closed: Option<ClosedLoop>,
 }
 
-/// The state of a closed loop.
 #[derive(Clone, Debug)]
 struct ClosedLoop {
-    /// End of the load. If the load is late, the requests that are left are not sent.
+    /// End of the load phase. Requests that are delayed until then are never sent.
     load_end: Time,
-    /// Current delay of the upcoming operations, compared with the schedule.
+    /// Current lag behind the schedule, added to the times of upcoming operations.
     delay: Span,
     /// Time since which the next operation has been waiting for any idle client.
     blocked_since: Option<Time>,
-    /// For each worker, the operations that wait for this worker.
+    /// For each worker, the indices of the operations that wait for it.
     waiting: Vec<VecDeque<u32>>,
     /// Operations that waited for a worker that is now idle.
     ready: VecDeque<u32>,
     /// Number of operations of the load that have not ended.
     load_remaining: usize,
-    /// Operations of the final phase, the first one last. They begin after the load has ended.
+    /// Final-phase operations as (scheduled time, operation index), sorted latest first. They begin after the load phase.
     final_ops: Vec<(Time, u32)>,
     pace: Pace,
 }
@@ -77,20 +75,20 @@ pub(super) enum DueOperation {
     IfIdle(usize),
 }
 
-/// Sorts by time and then by index in the schedule, both descending.
-fn latest_first(mut operations: Vec<(Time, u32)>) -> Vec<(Time, u32)> {
+/// Sorts (time, operation index) pairs in descending order, so that `pop` returns the earliest.
+fn sort_latest_first(mut operations: Vec<(Time, u32)>) -> Vec<(Time, u32)> {
     operations.sort_unstable_by(|a, b| b.cmp(a));
     operations
 }
 
 impl Pacing {
-    /// Returns an open loop with this number of operations. The caller keeps the times of the operations.
+    /// Creates open-loop pacing, which only counts unfinished operations. The caller schedules them.
     pub(super) fn open_loop(operations: usize) -> Pacing {
         Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed: None }
     }
 
-    /// Returns a closed loop. The scheduled gap between the end of the load and the final phase is kept, but counts from the last response of the
-    /// load.
+    /// Creates closed-loop pacing from the (time, phase) of each operation and the time range of the load phase. If the load phase overruns, the
+    /// final phase is postponed by the same amount.
     pub(super) fn closed_loop(
         schedule: impl Iterator<Item = (Time, Phase)>,
         workers: usize,
@@ -99,7 +97,7 @@ impl Pacing {
         let (load, final_ops): (Vec<_>, Vec<_>) =
             schedule.zip(0..).partition(|((_, phase), _)| *phase == Phase::Storm);
         let sort_by_time = |operations: Vec<((Time, Phase), u32)>| {
-            latest_first(operations.into_iter().map(|((time, _), operation)| (time, operation)).collect())
+            sort_latest_first(operations.into_iter().map(|((time, _), operation)| (time, operation)).collect())
         };
         let (load, final_ops) = (sort_by_time(load), sort_by_time(final_ops));
         let closed = ClosedLoop {
@@ -128,7 +126,6 @@ impl Pacing {
         self.due
     }
 
-    /// Returns whether any operation has not ended.
     pub(super) fn has_unfinished(&self) -> bool {
         self.unfinished > 0
     }
@@ -142,7 +139,7 @@ impl Pacing {
         self.closed.as_ref().map(|closed| closed.pace)
     }
 
-    /// Returns the next operation of a closed loop.
+    /// Peeks at the next closed-loop operation. Operations whose worker has just become idle go first.
     pub(super) fn next(&self) -> Option<DueOperation> {
         let ready = self.closed.as_ref()?.ready.front();
         match ready {
@@ -151,7 +148,7 @@ impl Pacing {
         }
     }
 
-    /// Removes the next operation from the schedule, because it begins now.
+    /// Dequeues the operation that `next` returned, and updates the lag behind the schedule.
     pub(super) fn begin_next(&mut self, now: Time) {
         let Some(closed) = &mut self.closed else { return };
         if closed.ready.pop_front().is_none()
@@ -165,12 +162,12 @@ impl Pacing {
         self.update_due(now);
     }
 
-    /// Counts a request of the load.
+    /// Counts a load-phase request in the statistics. Does nothing in an open loop.
     pub(super) fn count_request(&mut self) {
         self.closed.iter_mut().for_each(|closed| closed.pace.asked += 1);
     }
 
-    /// Delays the next operation, and with it the whole load, until any client is idle.
+    /// Blocks the whole schedule until `mark_idle` reports an idle worker.
     pub(super) fn wait_for_any(&mut self) {
         if let Some(closed) = &mut self.closed {
             closed.blocked_since = Some(self.due);
@@ -178,7 +175,7 @@ impl Pacing {
         }
     }
 
-    /// Delays the next operation until this worker is idle. The other operations continue.
+    /// Moves the next operation to the wait queue of `worker`. Later operations are not blocked.
     pub(super) fn wait_for(&mut self, worker: usize, now: Time) {
         if let (Some(closed), Some((_, operation))) = (&mut self.closed, self.upcoming.pop()) {
             closed.waiting[worker].push_back(operation);
@@ -186,7 +183,7 @@ impl Pacing {
         }
     }
 
-    /// Marks a worker as idle.
+    /// Unblocks the schedule and the first operation that waits for `worker`, which has become idle.
     pub(super) fn mark_idle(&mut self, worker: usize, now: Time) {
         let Some(closed) = &mut self.closed else { return };
         closed.ready.extend(closed.waiting[worker].pop_front());
@@ -196,7 +193,7 @@ impl Pacing {
         self.update_due(now);
     }
 
-    /// Adds an operation. The caller keeps its time.
+    /// Counts an operation that the caller has scheduled during the run.
     pub(super) fn add_operation(&mut self) {
         self.unfinished += 1;
     }
@@ -210,18 +207,18 @@ impl Pacing {
         }
     }
 
-    /// Computes the time of the next operation.
+    /// Recomputes `self.due`. Drops load operations that are delayed past `load_end`, and starts the final phase when the load is done.
     fn update_due(&mut self, now: Time) {
         let Some(closed) = &mut self.closed else { return };
         if !closed.ready.is_empty() {
             self.due = now;
             return;
         }
-        let due = |time: Time, delay: Span| (time + delay).max(now);
+        let delayed = |time: Time, delay: Span| (time + delay).max(now);
         if let Some((time, _)) = self.upcoming.last()
             && closed.load_remaining > 0
-            && due(*time, closed.delay) > *time
-            && due(*time, closed.delay) >= closed.load_end
+            && delayed(*time, closed.delay) > *time
+            && delayed(*time, closed.delay) >= closed.load_end
         {
             // The load has ended before all its requests were sent.
             closed.pace.late = closed.load_end.since(*time);
@@ -234,7 +231,7 @@ impl Pacing {
             closed.delay = now.since(closed.load_end);
         }
         let next = self.upcoming.last().filter(|_| closed.blocked_since.is_none());
-        self.due = next.map_or(Time::MAX, |(time, _)| due(*time, closed.delay));
+        self.due = next.map_or(Time::MAX, |(time, _)| delayed(*time, closed.delay));
     }
 }
 

@@ -13,7 +13,7 @@ pub(super) struct PackedEvent {
     data: u32,
 }
 
-/// Maximum number of message slots. Greater values stand for other events.
+/// Exclusive upper bound on message slots. Tags from this value up encode the variants of `ScheduledEvent`.
 const MAX_MESSAGE_SLOTS: u32 = u32::MAX - 10;
 
 impl PackedEvent {
@@ -23,7 +23,7 @@ impl PackedEvent {
         PackedEvent { tag: slot, data: dst.0 }
     }
 
-    /// Returns the slot and the receiver of a message, or else the other event.
+    /// Decodes the event: `Ok((slot, receiver))` for a message, `Err(event)` for any other event.
     #[inline]
     pub(super) fn unpack(self) -> Result<(u32, NodeId), ScheduledEvent> {
         if self.tag < MAX_MESSAGE_SLOTS {
@@ -117,8 +117,7 @@ impl<T> Slab<T> {
         self.insert_with(|| item)
     }
 
-    /// Stores an item. The item is made after its slot is found, so it is written directly into the slot, and there is nothing to drop
-    /// if growing fails.
+    /// Stores the result of `make` and returns its slot. Allocating first lets the item be built in place, with no drop if growing panics.
     #[inline(always)]
     pub(super) fn insert_with(&mut self, make: impl FnOnce() -> T) -> u32 {
         let slot = match self.free.pop() {
@@ -145,12 +144,10 @@ impl<T> Slab<T> {
         self.slots[slot as usize].as_ref().expect("a slot is read only while it is occupied")
     }
 
-    /// Returns the number of occupied slots.
     pub(super) fn len(&self) -> usize {
         self.slots.len() - self.free.len()
     }
 
-    /// Iterates over all items.
     pub(super) fn iter(&self) -> impl Iterator<Item = &T> {
         self.slots.iter().flatten()
     }

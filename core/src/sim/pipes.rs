@@ -55,7 +55,7 @@ impl Pipes {
         self.keys.reseed(reseed, "pipes");
     }
 
-    /// Returns the delay until the next message of a node leaves the node.
+    /// Draws the delay of the node's next message in its stdout pipe. A message never leaves before the previous one.
     pub(super) fn delay(&mut self, node: NodeId, now: Time) -> Span {
         let Some(pipe) = self.nodes.get_mut(node.index()) else { return Span::ZERO };
         if pipe.now != now {

@@ -7,7 +7,7 @@ use super::Sim;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-/// Number of hosts from which on prefetching pays off. Fewer hosts fit into the cache.
+/// Minimum cluster size for prefetching. Smaller clusters fit into the CPU cache.
 const MIN_PREFETCH_HOSTS: usize = 8_192;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {

@@ -24,8 +24,7 @@ const MAX_BATCH: usize = 128;
 const MIN_BATCH: usize = 16;
 /// Maximum length of `near`, the sorted list from which events are popped.
 const MAX_NEAR: usize = 1_024;
-/// Number of events in `near` that an insertion may move. If all messages take equally long, each new event is due after all others, and would
-/// move the whole list.
+/// Maximum number of events that an insertion may shift before `near` is spilled. With constant latency, each insertion would shift them all.
 const MAX_SHIFTED: usize = 128;
 
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +38,7 @@ struct TimedItem<T> {
 pub struct Queue<T> {
     /// Time of the last popped event. No event may be pushed for an earlier time.
     now: u64,
-    /// Time to which the times of events are compared to select their level. No event in the levels is earlier.
+    /// Reference time: an event's level is given by the highest bit in which its time differs from `base`. No event in the levels is earlier.
     base: u64,
     /// Events before this time are in `near`, all others in the levels.
     near_end: u64,
@@ -51,7 +50,7 @@ pub struct Queue<T> {
     occupied: [u64; LEVELS],
     slots: Box<[[ChunkChain; SLOTS]; LEVELS]>,
     chunks: Chunks<TimedItem<T>>,
-    /// Buffers for sorting: the events, and for each one a word with its time and its position.
+    /// Scratch buffers for sorting: the events, and their keys `time offset << 8 | index in batch`.
     batch: Vec<TimedItem<T>>,
     sort_keys: Vec<u64>,
     /// Number of upcoming sorts that skip [`insertion_sort`], because it gave up.
@@ -85,7 +84,6 @@ impl<T: Copy> Queue<T> {
         }
     }
 
-    /// Returns the number of pending events.
     #[cfg(test)]
     fn len(&self) -> usize {
         self.near.len() + self.slots.as_flattened().iter().map(|chain| chain.len()).sum::<usize>()
@@ -103,6 +101,7 @@ impl<T: Copy> Queue<T> {
         if time >= self.near_end { self.push_to_levels(event) } else { self.push_near(event) }
     }
 
+    /// Inserts an event into the sorted list `near`, and spills that list into the radix levels if insertions get expensive.
     #[inline(never)]
     fn push_near(&mut self, event: TimedItem<T>) {
         let time = event.time;
@@ -141,7 +140,7 @@ impl<T: Copy> Queue<T> {
         self.near.iter().copied().chain(in_levels).map(|event| (Time::from_nanos(event.time), event.item))
     }
 
-    /// Stores an event in the levels.
+    /// Stores an event at the radix level of the highest 6-bit digit in which its time differs from `base`. That digit selects the slot.
     #[inline]
     fn push_to_levels(&mut self, event: TimedItem<T>) {
         let diff = event.time ^ self.base;
@@ -205,7 +204,7 @@ impl<T: Copy> Queue<T> {
         self.chunks.free_chain(events);
     }
 
-    /// Sorts the events of a slot into `near`, together with the next slots while there are few events.
+    /// Sorts the events of a slot into `near`. Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
     fn sort_into_near(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
         let (start, shift) = (self.base, level as u32 * BITS);
         self.batch.clear();
@@ -215,7 +214,7 @@ impl<T: Copy> Queue<T> {
             let mut rest = events;
             while let Some(range) = self.chunks.pop_chunk(&mut rest) {
                 let events = &self.chunks[range];
-                // A word holds the time and the position, because words sort faster than events.
+                // Pack time offset and index into a `u64` key, because integers sort faster than events.
                 for event in events {
                     let index = self.sort_keys.len() as u64;
                     self.sort_keys.push((event.time - start) << 8 | index);
@@ -243,10 +242,10 @@ impl<T: Copy> Queue<T> {
             self.sort_keys.sort_unstable();
             self.sort_backoff = self.sort_backoff.checked_sub(1).unwrap_or(SORT_BACKOFF);
         }
-        self.near.extend(self.sort_keys.iter().rev().map(|word| self.batch[(word & 0xFF) as usize]));
+        self.near.extend(self.sort_keys.iter().rev().map(|key| self.batch[(key & 0xFF) as usize]));
     }
 
-    /// Moves all events of `near` back into the levels, because it takes too long to keep `near` sorted. They come back in smaller portions.
+    /// Moves all events of `near` back into the radix levels, when sorted insertion has become too slow. Refills return them in smaller batches.
     fn spill(&mut self) {
         self.base = self.base.max(self.now);
         self.near_end = self.base;
@@ -257,17 +256,16 @@ impl<T: Copy> Queue<T> {
     }
 }
 
-/// Sorts words if only a few of them are out of order, as is the case with constant delays. Then this takes linear time. Returns `false` if it
-/// gives up.
-fn insertion_sort(words: &mut [u64]) -> bool {
-    let mut budget = 6 * words.len();
-    for start in 1..words.len() {
-        let (word, mut index) = (words[start], start);
-        while index > 0 && words[index - 1] > word {
-            words[index] = words[index - 1];
+/// Insertion sort for nearly sorted keys, as constant delays produce. Gives up and returns `false` after 6 moves per key on average.
+fn insertion_sort(keys: &mut [u64]) -> bool {
+    let mut budget = 6 * keys.len();
+    for start in 1..keys.len() {
+        let (key, mut index) = (keys[start], start);
+        while index > 0 && keys[index - 1] > key {
+            keys[index] = keys[index - 1];
             index -= 1;
         }
-        words[index] = word;
+        keys[index] = key;
         match budget.checked_sub(start - index) {
             Some(left) => budget = left,
             None => return false,

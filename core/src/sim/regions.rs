@@ -18,12 +18,12 @@ pub struct RegionLinks {
     /// The region of each node, indexed by node. `None` if it is in no region.
     node_regions: Vec<Option<u16>>,
     count: usize,
-    /// For each region, the links to each region.
+    /// Row-major `count` x `count` matrix, indexed by (source region, destination region).
     links: Vec<RegionLink>,
 }
 
 impl RegionLinks {
-    /// Returns the links of regions with these nodes.
+    /// Builds the table for a cluster of `nodes` nodes. `link(from, to)` is called for each pair of indices into `regions`.
     pub fn new(nodes: u32, regions: &[&NodeSet], link: impl Fn(usize, usize) -> RegionLink) -> RegionLinks {
         let mut node_regions = vec![None; nodes as usize];
         for (region, set) in (0..).zip(regions) {

@@ -26,7 +26,7 @@ pub enum RunOutcome {
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of all events so far, of everything that is in flight, and of the counters.
     pub fn digest(&self) -> Digest {
-        // The counters of clients that had to wait are left out: an explicit schedule of the same requests has no such waits.
+        // Client wait statistics are excluded, so that replaying the same requests from an explicit schedule gives the same digest.
         let parts = [self.hash_of_in_flight(), hash_of_counters(&self.counters)];
         Digest(parts.into_iter().fold(self.digest.events, fold_digest))
     }

@@ -13,7 +13,7 @@ use crate::node::{Data, Node};
 #[derive(Clone, Debug)]
 pub struct SerializationCheck {
     messages: CheckedVariants,
-    /// Number of the next message that is checked even if an earlier message of its variant was checked.
+    /// Message count at which the next spot check is due, regardless of variant.
     next_check: u64,
     pub(super) requests: CheckedVariants,
     pub(super) responses: CheckedVariants,

@@ -1,4 +1,4 @@
-//! Copies of a running cluster. Searches that repeat a run with another end continue from such a copy.
+//! Snapshots of a running cluster, from which searches resume runs that share a prefix.
 
 use super::host::Host;
 use super::{RunOutcome, Sim};
@@ -7,7 +7,7 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node, Outbox};
 use crate::workload::EventCollector;
 
-/// Clones a part of the cluster. Not inlined, so that a part of the same type is compiled only once for all node types.
+/// Non-inlined `clone`, so that the code for each `T` is shared by all node types.
 #[inline(never)]
 fn copy<T: Clone>(part: &T) -> T {
     part.clone()

@@ -3,8 +3,8 @@
 //! A connection works like one of TCP or QUIC: what a node sends arrives once and in order, or both ends learn that the connection is broken.
 //! Its acknowledgements and repetitions are ordinary messages, so they count in figures.
 //!
-//! Each end of a connection has a random number, and each frame names both. So frames of a connection that is over, for example because a node
-//! restarted, cannot be taken for frames of the present one.
+//! Each endpoint picks a random connection id, and frames carry both ids. So stale frames, for example from before a restart, cannot be mistaken for
+//! frames of the current connection.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -22,12 +22,12 @@ pub enum Frame<M> {
     Data {
         /// The ends of the connection.
         ends: Ends,
-        /// Position of the content, from 0.
+        /// Sequence number, from 0.
         number: u64,
         /// The content.
         content: M,
     },
-    /// Confirms content. Also sent from time to time on an idle connection, to show that it works.
+    /// A cumulative acknowledgement. Also sent as a keep-alive on an idle connection.
     Ack {
         /// The ends of the connection.
         ends: Ends,
@@ -41,12 +41,12 @@ pub enum Frame<M> {
     },
 }
 
-/// The random numbers of the two ends of a connection.
+/// The random connection ids of the two endpoints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Ends {
-    /// The number that the sender of the frame chose.
+    /// The id that the sender of the frame chose.
     sender: u64,
-    /// The number that the receiver chose, if the sender knows it.
+    /// The id that the receiver chose, if the sender knows it.
     receiver: Option<u64>,
 }
 
@@ -89,12 +89,12 @@ pub struct Connections<M> {
 struct Connection<M> {
     local_id: u64,
     remote_id: Option<u64>,
-    /// Number of the first message in `unacked`.
+    /// Sequence number of the first message in `unacked`.
     acked: u64,
     unacked: VecDeque<Outgoing<M>>,
-    /// Number of messages that arrived without a gap.
+    /// Next expected sequence number.
     received: u64,
-    /// Messages that arrived before an earlier one.
+    /// Reorder buffer, by sequence number.
     out_of_order: BTreeMap<u64, M>,
     /// When the last frame from the peer arrived.
     received_at: Time,
@@ -102,17 +102,15 @@ struct Connection<M> {
     sent_at: Time,
 }
 
-/// A message that the peer has not confirmed.
+/// An unacknowledged message, kept for retransmission.
 #[derive(Clone, Debug)]
 struct Outgoing<M> {
     content: M,
-    /// When it was sent for the first time.
     first_sent: Time,
-    /// When it was sent for the last time.
     last_sent: Time,
 }
 
-/// A timer fires this many times before a silent connection counts as broken.
+/// Number of retransmission ticks per connection timeout.
 const TICKS_PER_TIMEOUT: u64 = 10;
 
 impl<M: Clone> Connections<M> {
@@ -238,7 +236,7 @@ impl<M: Clone> Connections<M> {
 impl<M> Connection<M> {
     fn new(local_id: u64, remote_id: Option<u64>, now: Time) -> Connection<M> {
         Connection {
-            // JSON readers that use floats round greater numbers.
+            // Keep 53 bits, so that the id is exact in JSON parsers that use `f64`.
             local_id: local_id >> 11,
             remote_id,
             acked: 0,
@@ -260,7 +258,7 @@ impl<M> Connection<M> {
             && ends.receiver.is_none_or(|receiver| receiver == self.local_id)
     }
 
-    /// Stores a message, and returns those that are next in order.
+    /// Adds a message to the reorder buffer, and returns the messages that can now be delivered in order.
     fn reassemble(&mut self, seq: u64, content: M) -> Vec<M> {
         if seq >= self.received {
             self.out_of_order.insert(seq, content);

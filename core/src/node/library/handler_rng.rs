@@ -69,7 +69,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// ctx.lend_rng(|ctx| self.library.handle(&bytes, Adapter { ctx }))
     /// ```
     pub fn lend_rng<T>(&mut self, action: impl FnOnce(&mut Context<'a, N>) -> T) -> T {
-        /// Restores the previous numbers, also after a panic.
+        /// Guard that restores the previous generator, even after a panic.
         struct Restore(Option<Stream>);
         impl Drop for Restore {
             fn drop(&mut self) {

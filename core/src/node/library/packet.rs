@@ -71,7 +71,7 @@ impl fmt::Debug for Packet {
     }
 }
 
-/// Feeds the values, or a mark that stands for unknown values.
+/// Hashes the declared values, so that reports can find them, or a marker if the packet's contents are unknown.
 impl Hash for Packet {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);

@@ -21,6 +21,7 @@ pub(super) struct SeqKv {
 }
 
 impl SeqKv {
+    /// Serves a request from a random version that is at least as new as the caller's last one. Changes apply to the newest version.
     pub(super) fn handle(
         &mut self,
         caller: u32,

@@ -1,4 +1,4 @@
-//! A map with a history of its recent states. Each key has a list of its values, each with the number of the first state that contains it.
+//! A multi-version map. Each key has a list of (version at which it was written, value), oldest first.
 
 use indexmap::IndexMap;
 
@@ -39,7 +39,7 @@ impl VersionedMap {
         let (newest, oldest) = (self.newest, self.oldest());
         let values = self.keys.entry(key.clone()).or_default();
         values.push((newest, value));
-        // Of the values that a key got up to the oldest kept state, only the last one is still visible.
+        // Garbage-collect values that were overwritten at or before the oldest retained version.
         let obsolete = values.partition_point(|(since, _)| *since <= oldest).saturating_sub(1);
         values.drain(..obsolete);
     }

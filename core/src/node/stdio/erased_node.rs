@@ -58,7 +58,6 @@ pub(super) trait ErasedNode {
     /// Passes a service's answer to the node. `request_id` is the number that the node gave to the request.
     fn answer(&mut self, service: Service, request_id: u64, answer: Result<Answer, Rejection>, now: Time);
 
-    /// Fires the timers that are due.
     fn fire_timers(&mut self, now: Time);
 
     /// Returns when the next timer is due.
@@ -121,9 +120,8 @@ impl<N: Node> HostedNode<N> {
         outbox.effects()
     }
 
-    /// Adds an effect for the host. If a message cannot be sent as JSON without loss, the node is stopped, because a damaged message would
-    /// be worse.
-    fn effect(&mut self, effect: Result<WireEffect, NotSerializable>) {
+    /// Queues an effect for the host, or an `Abort` if its message failed the serialization round trip.
+    fn push_effect(&mut self, effect: Result<WireEffect, NotSerializable>) {
         self.effects.push(effect.unwrap_or_else(WireEffect::Abort));
     }
 
@@ -131,10 +129,10 @@ impl<N: Node> HostedNode<N> {
         for effect in effects {
             match effect {
                 Effect::Send(to, message) => {
-                    self.effect(check_round_trip(&message).map(|body| WireEffect::Send(to, body)));
+                    self.push_effect(check_round_trip(&message).map(|body| WireEffect::Send(to, body)));
                 }
                 Effect::Reply(call, response) => {
-                    self.effect(
+                    self.push_effect(
                         check_round_trip(&response).map(|body| WireEffect::Reply(call.number(), body)),
                     );
                 }
@@ -145,7 +143,7 @@ impl<N: Node> HostedNode<N> {
                 Effect::CancelTimer(timer) => self.timers.cancel(timer),
                 Effect::Emit(_) => {}
                 Effect::Ask(service, request_id, ask) => {
-                    self.effect(
+                    self.push_effect(
                         check_round_trip(&*ask).map(|body| WireEffect::Ask(service, request_id, body)),
                     );
                 }

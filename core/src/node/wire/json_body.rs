@@ -38,6 +38,7 @@ impl Hash for JsonBody {
     }
 }
 
+/// Recursively hashes each array element and each non-metadata field of `json` as a `Value`.
 fn hash_parts<H: Hasher>(json: &str, state: &mut H) {
     type RawFieldMap<'a> = indexmap::IndexMap<String, &'a RawValue, BuildWordHasher>;
     let mut hash_part = |json: &str| {

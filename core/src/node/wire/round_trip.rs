@@ -99,7 +99,7 @@ impl RoundTripCheck<'_> {
                 format!("it is serialized as {}, which cannot be parsed: {error}", abbreviate(&body))
             }
         };
-        // If the body passes without the line's own keys, a field of the payload has the name of such a key.
+        // If the round trip succeeds without the envelope, a payload field collides with an envelope key such as `msg_id`.
         let passes_alone = (self.parse)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);
         let needs_hint = passes_alone && !reason.starts_with("it rejects");
         Err(if needs_hint { RESERVED_FIELD_HINT.to_owned() } else { reason })
@@ -125,7 +125,7 @@ fn variant_path(path: &str, debug: &str) -> String {
     if is_variant { format!("{path}::{variant}") } else { path.to_owned() }
 }
 
-/// The set of variants of a type that have been checked.
+/// A bit set of the enum variants that have been checked, indexed by discriminant modulo 64.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CheckedVariants(u64);
 
@@ -146,7 +146,7 @@ impl CheckedVariants {
     }
 }
 
-/// A hasher that returns the single integer that it is given, of any width.
+/// An identity hasher, used to read the integer value of a `mem::Discriminant`.
 struct DiscriminantHasher(u64);
 
 impl Hasher for DiscriminantHasher {

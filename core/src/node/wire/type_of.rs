@@ -9,7 +9,7 @@ pub fn type_of<T: Serialize + ?Sized>(payload: &T) -> Option<&'static str> {
     payload.serialize(VariantNameFinder).err()?.0
 }
 
-/// A serializer that stops at the first call. Its error is the result.
+/// A serializer that aborts at the first call, and returns the variant name through its error type.
 struct VariantNameFinder;
 
 #[derive(Clone, Copy, Debug, thiserror::Error)]
@@ -22,7 +22,7 @@ impl ser::Error for VariantName {
     }
 }
 
-/// Methods for values that are not enums.
+/// Generates the `Serializer` methods for non-enum values, which have no variant name.
 macro_rules! other {
     ($($serialize:ident($($argument:ty),*) -> $result:ty;)*) => {
         $(fn $serialize(self, $(_: $argument),*) -> Result<$result, VariantName> { Err(VariantName(None)) })*

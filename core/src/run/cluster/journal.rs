@@ -1,4 +1,4 @@
-//! Records what a test does to its cluster, and does it again to check that the nodes are deterministic.
+//! Records the commands of a test, and replays them to check that the nodes are deterministic.
 
 use std::cell::Cell;
 
@@ -65,6 +65,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         }
     }
 
+    /// Replays the journal in a fresh simulator, and returns the digest.
     fn repeat(&self, observer: Option<&mut dyn Observer>) -> Digest {
         let mut sim = build_sim::<N>(&self.scenario);
         if let Some(observer) = observer {

@@ -8,7 +8,7 @@ use crate::scenario::regions::Regions;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Latency, LinkOverride, NetworkConfig};
 
-/// Returns the scenario with everything written out that its seed draws, and with a deterministic network.
+/// Returns the scenario with explicit operations and faults, and with a deterministic network.
 ///
 /// The network loses and duplicates no messages, and each link has a constant latency. There are no deviations yet. Nodes still draw
 /// random numbers from the seed.
@@ -22,37 +22,37 @@ pub fn base(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     explicit(protocol, &Scenario { faults, nemesis: None, ..baseline })
 }
 
-fn deterministic_network(deterministic_network: &NetworkConfig) -> NetworkConfig {
+fn deterministic_network(network: &NetworkConfig) -> NetworkConfig {
     NetworkConfig {
-        latency: constant_latency(deterministic_network.latency),
-        client_latency: constant_latency(deterministic_network.client_latency),
+        latency: constant_latency(network.latency),
+        client_latency: constant_latency(network.client_latency),
         loss: Chance::NEVER,
         duplicate: Chance::NEVER,
-        order: deterministic_network.order,
-        links: deterministic_network.links.iter().filter_map(deterministic_link).collect(),
-        bandwidth: deterministic_network.bandwidth.clone(),
+        order: network.order,
+        links: network.links.iter().filter_map(deterministic_link).collect(),
+        bandwidth: network.bandwidth.clone(),
         regions: None,
     }
 }
 
-/// Returns the override of a link without its randomness, or `None` if nothing is left.
+/// Makes the latency of a link override constant, and removes loss and duplication. Returns `None` if the override sets no latency.
 fn deterministic_link(change: &LinkOverride) -> Option<LinkOverride> {
     let latency = change.latency.map(constant_latency)?;
     Some(LinkOverride { latency: Some(latency), loss: None, duplicate: None, ..change.clone() })
 }
 
-fn deterministic_fault(deterministic_fault: Fault) -> Option<Fault> {
-    match &deterministic_fault.fault {
+fn deterministic_fault(fault: Fault) -> Option<Fault> {
+    match &fault.fault {
         FaultKind::Link(change) => {
-            Some(Fault { fault: FaultKind::Link(deterministic_link(change)?), ..deterministic_fault })
+            Some(Fault { fault: FaultKind::Link(deterministic_link(change)?), ..fault })
         }
-        _ => Some(deterministic_fault),
+        _ => Some(fault),
     }
 }
 
 /// Replaces a random latency by its mean or median.
-fn constant_latency(constant_latency: Latency) -> Latency {
-    Latency::Constant(match constant_latency {
+fn constant_latency(latency: Latency) -> Latency {
+    Latency::Constant(match latency {
         Latency::Constant(span) => span,
         Latency::Uniform { min, max } => Span::from_nanos(min.as_nanos().midpoint(max.as_nanos())),
         Latency::Exponential { mean } => mean,

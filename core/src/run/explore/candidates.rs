@@ -1,4 +1,4 @@
-//! Lists the deviations that are possible in a run, given its decisions and the bounds.
+//! Lists the deviations that are possible in a run, given its injection points and the bounds.
 
 use super::{Bounds, Candidate, Kind};
 use crate::base::id::NodeId;
@@ -10,23 +10,23 @@ use crate::sim::deviations::{
 
 const SIDES: [Side; 2] = [Side::Before, Side::After];
 
-/// Returns all deviations from these decisions that the bounds allow, in the order of the decisions.
+/// Returns all deviations that the bounds allow at these injection points, in the order of the points.
 pub(super) fn enumerate_injections(
-    decisions: &[InjectionPoint],
+    points: &[InjectionPoint],
     bounds: &Bounds,
     storm_end: Time,
 ) -> Vec<Candidate> {
-    let late_times = delayed_deliveries(decisions);
+    let late_times = delayed_deliveries(points);
     let in_bounds = |node: NodeId| bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node));
     let mut candidates = Vec::new();
-    for (decision, late_time) in decisions.iter().zip(late_times) {
-        let InjectionPointId { at, what, nth } = decision.decided;
-        let mut add = |deviation| candidates.push(Candidate { deviation, changes_state: decision.bears });
+    for (point, late_time) in points.iter().zip(late_times) {
+        let InjectionPointId { at, what, nth } = point.decided;
+        let mut add = |deviation| candidates.push(Candidate { deviation, changes_state: point.bears });
         match what {
             InjectionTarget::Message { from, to } if in_bounds(from) => {
                 let late = |until| Late { from, to, at, nth, until };
                 // Deliver the message just after all other messages that are in flight at the same time, or at the end of the storm.
-                let times = || late_time.into_iter().chain([storm_end]).filter(|until| *until > decision.due);
+                let times = || late_time.into_iter().chain([storm_end]).filter(|until| *until > point.due);
                 for kind in &bounds.kinds {
                     match kind {
                         Kind::Lose => add(Deviation::Lose(Sent { from, to, at, nth })),
@@ -59,25 +59,25 @@ pub(super) fn enumerate_injections(
 ///
 /// Messages whose times in flight overlap, directly or through further messages, form a group. The last message of a group gets `None`,
 /// because a delay would not change the order.
-fn delayed_deliveries(decisions: &[InjectionPoint]) -> Vec<Option<Time>> {
+fn delayed_deliveries(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let is_message =
-        |index: &usize| matches!(decisions[*index].decided.what, InjectionTarget::Message { .. });
-    let messages: Vec<usize> = (0..decisions.len()).filter(is_message).collect();
-    let mut late_times = vec![None; decisions.len()];
+        |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
+    let messages: Vec<usize> = (0..points.len()).filter(is_message).collect();
+    let mut late_times = vec![None; points.len()];
     let mut first = 0;
     while first < messages.len() {
         let (mut end, mut next) = (first, first);
         let mut last = messages[first];
         while next < messages.len()
-            && (next == first || decisions[messages[next]].decided.at <= decisions[last].due)
+            && (next == first || points[messages[next]].decided.at <= points[last].due)
         {
-            if decisions[messages[next]].due >= decisions[last].due {
+            if points[messages[next]].due >= points[last].due {
                 last = messages[next];
             }
             next += 1;
             end = next;
         }
-        let late_time = decisions[last].due + Span::from_nanos(1);
+        let late_time = points[last].due + Span::from_nanos(1);
         let earlier = messages[first..end].iter().filter(|index| **index != last);
         earlier.for_each(|index| late_times[*index] = Some(late_time));
         first = end;

@@ -16,8 +16,7 @@ use crate::sim::deviations::Deviation;
 const MAX_COUNTED_SETS: u64 = 300;
 /// Number of random paths for an estimate.
 const SAMPLED_PATHS: u64 = 100;
-/// 2^64 divided by the golden ratio. Multiples of it, modulo 2^64, spread the first branches of the paths evenly, whatever the number of
-/// paths.
+/// 2^64 divided by the golden ratio. Its multiples form a low-discrepancy sequence, which spreads the sampled paths evenly over the roots.
 const GOLDEN_GAMMA: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// A number of runs.
@@ -95,8 +94,8 @@ impl Explorer<'_> {
         Some(count)
     }
 
-    /// Follows one random path through the tree of deviation sets. Returns the product of the numbers of branches on the path: without the
-    /// last level, and with the last level.
+    /// Takes one sample of Knuth's tree-size estimator: the product of the branching factors along a random path. Returns the estimated numbers of
+    /// sets with `depth` and with `depth + 1` deviations.
     fn sample_path(&self, trials: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
         let pick = |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
         let mut rng = Key::new(sample, "size").stream();

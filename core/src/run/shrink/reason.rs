@@ -15,13 +15,13 @@ const MAX_EVENTS_FACTOR: u64 = 4;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
     fingerprint: String,
-    /// Whether the scenario passes without its storm.
+    /// Whether the scenario passes once faults and message loss are removed.
     needs_storm: bool,
     /// Whether any request was acknowledged. If none was, no protocol could pass.
     has_acknowledgements: bool,
     /// Whether every disk that held a lost value was wiped. That is a different reason from a bug in the protocol.
     no_disk_left: bool,
-    /// Whether all nodes can reach each other over neighbours.
+    /// Whether the topology is a connected graph.
     is_connected: bool,
     max_events: u64,
 }
@@ -68,7 +68,7 @@ impl Reason {
             && (!self.needs_storm || self.passes_without_faults(protocol, candidate))
     }
 
-    /// Returns whether the neighbours of a smaller scenario must connect all nodes.
+    /// Returns whether shrinking must keep the topology connected.
     pub fn keeps_connected(&self) -> bool {
         self.is_connected && !self.needs_storm
     }

@@ -48,6 +48,7 @@ impl ShrinkStep {
         ShrinkStep::Network
     }
 
+    /// Returns the following step: global settings come first, then each fault, each operation, and the time limit.
     pub(super) fn next(self, scenario: &Scenario) -> Option<ShrinkStep> {
         let (faults, operations) = (scenario.faults.len(), scenario.operations.as_ref().map_or(0, Vec::len));
         let fault_or = |site: fn(usize) -> ShrinkStep, i: usize, fallback: ShrinkStep| {
@@ -77,7 +78,7 @@ impl ShrinkStep {
         };
         let edit_fault = |i: usize, change: &dyn Fn(&mut Fault)| edit(&|copy| change(&mut copy.faults[i]));
         match self {
-            ShrinkStep::Network => network(&scenario.network)
+            ShrinkStep::Network => shrink_network(&scenario.network)
                 .into_iter()
                 .map(|network| edit(&|copy| copy.network = network.clone()))
                 .chain(
@@ -125,7 +126,7 @@ impl ShrinkStep {
 }
 
 /// Returns simpler networks: with default values, without randomness, or with shorter latencies.
-fn network(network: &NetworkConfig) -> Vec<NetworkConfig> {
+fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
     let mut candidates = Vec::new();
     let mut add = |candidate: NetworkConfig| candidates.extend((candidate != *network).then_some(candidate));
     add(NetworkConfig::default());
@@ -153,7 +154,7 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
     spans.into_iter().map(Latency::Constant).collect()
 }
 
-/// Returns the scenario without regions, and without what needs them.
+/// Returns the scenario without regions and without the bandwidth limit between them.
 fn without_regions(scenario: &Scenario) -> Scenario {
     let mut copy = Scenario { regions: None, ..scenario.clone() };
     if let Some(limits) = &mut copy.network.bandwidth {
@@ -162,7 +163,7 @@ fn without_regions(scenario: &Scenario) -> Scenario {
     copy
 }
 
-/// Returns scenarios with fewer unused numbers: without absent nodes at the end, and with clients numbered like the nodes that they ask.
+/// Returns candidates that each drop one thing: trailing absent nodes, edges, regions, client ids above their node's id, or `concurrency`.
 fn shrink_numbers(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
     let last = scenario.members().iter().last().map_or(0, |node| node.0);
@@ -212,6 +213,7 @@ fn earlier_times(time: Time) -> impl Iterator<Item = Time> {
     earlier.into_iter()
 }
 
+/// Rounds the times of operations and faults down to multiples of `millis`. Returns `None` if nothing changes.
 fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
     let unit = millis * 1_000_000;
     let round = |time: Time| Time::from_nanos(time.as_nanos() / unit * unit);

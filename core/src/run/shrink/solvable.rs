@@ -40,7 +40,7 @@ impl<'a> Reference<'a> {
     }
 }
 
-/// Returns whether messages can get from each node to each other one over neighbours.
+/// Returns whether the topology is a connected graph, not counting links with permanent 100% loss.
 pub(super) fn is_connected(scenario: &Scenario) -> bool {
     let members = scenario.members();
     let neighbours = match &scenario.edges {
@@ -73,7 +73,7 @@ fn unreached<'a>(members: &'a Members, reached: &'a [bool]) -> impl Iterator<Ite
     members.iter().filter(|node| !reached[node.index()])
 }
 
-/// Returns the changes that drop all messages of some links during the whole run, or from some time on.
+/// Returns the link overrides with 100% loss that never end.
 pub(super) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
     let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(crate::base::time::Span::EVER));
     let permanent = permanent.filter_map(|fault| match &fault.fault {

@@ -1,4 +1,4 @@
-//! Repeated runs on several threads. The threads stay for the whole search, so that each can keep what its runs have in common.
+//! A thread pool for reruns. Threads live for the whole search, so that each can cache its snapshots.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,14 +17,14 @@ struct Samples {
     is_closed: bool,
 }
 
-/// The threads of a search.
+/// The job queue that the worker threads share.
 #[derive(Debug, Default)]
 pub(super) struct ReplayPool {
     samples: Mutex<Samples>,
     changed: Condvar,
 }
 
-/// A run that a thread has taken. Dropping it reports the end of the run, even if the run panics.
+/// A guard for a running job, with its outcome once known. Dropping it marks the job as finished, even after a panic.
 struct ReplayGuard<'a>(&'a ReplayPool, Option<ReplayOutcome>);
 
 impl Drop for ReplayGuard<'_> {
@@ -38,7 +38,7 @@ impl Drop for ReplayGuard<'_> {
 
 impl ReplayPool {
     fn lock(&self) -> MutexGuard<'_, Samples> {
-        // A run that panics holds no lock.
+        // Poisoning can be ignored, because jobs run without the lock.
         self.samples.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -48,7 +48,7 @@ impl ReplayPool {
         Some((reseed, ReplayGuard(self, None)))
     }
 
-    /// Performs runs until the search ends.
+    /// Worker loop: runs queued jobs until the pool is closed.
     fn work(&self, mut replay: impl FnMut(Reseed) -> ReplayOutcome) {
         loop {
             let mut samples = self.lock();
@@ -97,8 +97,7 @@ impl ReplayPool {
     }
 }
 
-/// Calls `search` with threads for its runs, `jobs` including the calling one. `new_replay` is called once on each thread, and creates the function
-/// that performs a run.
+/// Calls `search` with a pool of `jobs` threads, counting the caller's. Each thread calls `new_replay` once to create its replay function.
 ///
 /// # Panics
 /// If a run panics.
@@ -110,12 +109,12 @@ pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
     let (pool, new_replay) = (ReplayPool::default(), &new_replay);
     std::thread::scope(|scope| {
         for _ in 1..jobs {
-            // Without more threads the search only takes longer.
+            // If spawning fails, continue with fewer threads.
             if Builder::new().spawn_scoped(scope, || pool.work(new_replay())).is_err() {
                 break;
             }
         }
-        // The other threads must end, or the scope would wait for them for ever.
+        // Close the pool even after a panic, or the scope would never finish joining the workers.
         let result = std::panic::catch_unwind(AssertUnwindSafe(|| search(&pool, new_replay())));
         pool.close();
         result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))

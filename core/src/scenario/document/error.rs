@@ -100,7 +100,6 @@ impl de::Error for ScenarioError {
     }
 }
 
-/// Describes the value that was found.
 fn describe_unexpected(actual: &de::Unexpected<'_>) -> String {
     match actual {
         de::Unexpected::Bool(value) => format!("{value} is not valid here"),
@@ -115,7 +114,7 @@ fn describe_unexpected(actual: &de::Unexpected<'_>) -> String {
     }
 }
 
-/// Describes the expected value in terms of JSON.
+/// Translates serde's name for an expected type into JSON terms.
 fn describe_expected(expected: &str) -> String {
     match expected {
         "u8" => "a whole number from 0 to 255".to_owned(),

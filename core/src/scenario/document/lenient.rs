@@ -5,7 +5,7 @@
 /// Typographic quotes that word processors use instead of `"`.
 const QUOTES: [char; 5] = ['“', '”', '„', '‟', '″'];
 
-/// Returns the text as plain JSON with the same length in bytes. Other errors in the text stay.
+/// Blanks out comments and trailing commas, and normalizes quotes and white space. Byte offsets are preserved.
 pub(super) fn to_strict_json(text: &str) -> String {
     let mut json = String::with_capacity(text.len());
     // Position of the last comma, if only white space or comments have followed.

@@ -13,7 +13,7 @@ pub(super) struct ItemParser<'a> {
 }
 
 impl<'a> ItemParser<'a> {
-    /// Returns the byte offset of a part of the text.
+    /// Returns the byte offset of `part`, which must be a subslice of `self.text`.
     fn offset(&self, part: &str) -> usize {
         (part.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
     }

@@ -15,12 +15,12 @@ const TO_WORDS: [&str; 6] = ["to", "target", "destination", "dest", "dst", "end"
 /// Headings of a first column that identifies the row.
 const ROW_IDS: [&str; 9] = ["", "#", "id", "index", "nr", "no", "number", "row", "link"];
 
-/// A row that is not empty and no comment, with its line number from 1.
+/// A 1-based line number, and the text of a row that is neither empty nor a comment.
 type NumberedRow<'a> = (usize, &'a str);
 
 /// What precedes the links in a table, and which columns contain the nodes.
 struct Layout {
-    /// The character between cells. If it is unknown, each row has its own.
+    /// The cell delimiter, or `None` to detect it for each row.
     delimiter: Option<char>,
     columns: [usize; 2],
     heading: Heading,
@@ -37,7 +37,7 @@ enum Heading {
     Missing,
 }
 
-/// Parses a table with two neighbours in each row. `count` is the number of nodes.
+/// Parses a CSV edge list, with one pair of neighbours in each row. `nodes` is the size of the cluster.
 ///
 /// # Errors
 /// The number of the first wrong line, from 1, and a description.
@@ -47,11 +47,11 @@ pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
         // Ignore all quotes if they are unbalanced.
         text = text.replace('"', " ");
     }
-    let rows = rows(&text);
+    let rows = split_rows(&text);
     let layout = Layout::detect(&rows);
     let (mut links, mut first_width) = (Vec::new(), None);
     for (line, row) in &rows[layout.skipped..] {
-        let cells = cells(row, layout.delimiter);
+        let cells = split_cells(row, layout.delimiter);
         // Below a heading there may be a row with units.
         if layout.columns.iter().all(|column| cells.get(*column).is_some_and(String::is_empty)) {
             continue;
@@ -80,13 +80,14 @@ pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
 }
 
 impl Layout {
+    /// Infers the delimiter, the header and the two node columns from the rows before the first data row.
     fn detect(rows: &[NumberedRow<'_>]) -> Layout {
         // Excel declares the delimiter in a first line such as `sep=;`.
         let separator = rows.first().and_then(|(_, row)| row.trim_matches('"').strip_prefix("sep="));
         let start = usize::from(separator.is_some());
         let delimiter = separator.and_then(|separator| separator.chars().next());
         let begins_with_node =
-            |row: &str| cells(row, delimiter).iter().take(2).any(|cell| is_number_or_node(cell));
+            |row: &str| split_cells(row, delimiter).iter().take(2).any(|cell| is_number_or_node(cell));
         let preamble: Vec<&str> =
             rows[start..].iter().map(|(_, row)| *row).take_while(|row| !begins_with_node(row)).collect();
         let mut last_to_first = preamble.iter().enumerate().rev();
@@ -97,23 +98,23 @@ impl Layout {
         }
         // A single cell is a title.
         let is_heading =
-            |row: &&str| cells(row, delimiter).iter().filter(|cell| !cell.is_empty()).count() > 1;
+            |row: &&str| split_cells(row, delimiter).iter().filter(|cell| !cell.is_empty()).count() > 1;
         let mut headings = preamble.iter().enumerate().filter(|(_, row)| is_heading(row));
         let (heading, column) = match headings.next() {
             Some((_, row)) => {
-                let cells = cells(row, delimiter);
+                let cells = split_cells(row, delimiter);
                 let has_row_ids = cells.len() > 2 && ROW_IDS.contains(&cells[0].to_lowercase().as_str());
                 (Heading::Unclear, usize::from(has_row_ids))
             }
             None => (Heading::Missing, 0),
         };
-        // A second heading is a link with misspelt nodes.
+        // Treat a second header-like row as data, so that its misspelt node names are reported.
         let skipped = start + headings.next().map_or(preamble.len(), |(index, _)| index);
         Layout { delimiter, columns: [column, column + 1], heading, skipped }
     }
 
-    /// Whether a row may be a list of neighbours, or may contain its two nodes in other columns. `width` is the number of its cells that
-    /// are not empty.
+    /// Returns whether a row might be an adjacency list, or have its nodes in other columns. `width` and `first_width` count the non-empty cells of
+    /// this row and of the first data row.
     fn is_ambiguous(&self, cells: &[String], width: usize, first_width: usize) -> bool {
         let names = || (0..cells.len()).filter(|column| is_node_name(&cells[*column]));
         let has_names_elsewhere = || names().any(|column| !self.columns.contains(&column));
@@ -129,9 +130,9 @@ impl Layout {
 }
 
 /// Splits a table at line breaks outside quotes, and omits empty rows and comments.
-fn rows(text: &str) -> Vec<NumberedRow<'_>> {
+fn split_rows(text: &str) -> Vec<NumberedRow<'_>> {
     let (mut rows, mut line, mut start) = (Vec::new(), 1, 0);
-    let breaks = unquoted(text).filter(|(_, c)| *c == '\n').map(|(offset, _)| offset);
+    let breaks = unquoted_chars(text).filter(|(_, c)| *c == '\n').map(|(offset, _)| offset);
     for end in breaks.chain([text.len()]) {
         let row = text[start..end].trim_matches([' ', '\n']);
         let is_empty = row.chars().all(|c| c.is_whitespace() || c == '"' || DELIMITERS.contains(&c));
@@ -154,7 +155,7 @@ fn is_comment(row: &str) -> bool {
 }
 
 /// Returns the characters outside quoted cells with their byte offsets. A quote opens a cell only at its beginning.
-fn unquoted(text: &str) -> impl Iterator<Item = (usize, char)> {
+fn unquoted_chars(text: &str) -> impl Iterator<Item = (usize, char)> {
     let (mut is_quoted, mut is_start) = (false, true);
     text.char_indices().filter(move |(_, c)| {
         match c {
@@ -167,28 +168,28 @@ fn unquoted(text: &str) -> impl Iterator<Item = (usize, char)> {
     })
 }
 
-/// Splits a row into cells without quotes and white space around them. If the row lacks the expected delimiter, it may have another one.
-fn cells(row: &str, expected: Option<char>) -> Vec<String> {
-    let detect = || unquoted(row).map(|(_, c)| c).find(|c| DELIMITERS.contains(c));
+/// Splits a row into trimmed, unquoted cells. Detects the delimiter if the `expected` one does not occur.
+fn split_cells(row: &str, expected: Option<char>) -> Vec<String> {
+    let detect = || unquoted_chars(row).map(|(_, c)| c).find(|c| DELIMITERS.contains(c));
     match expected.and_then(|delimiter| split(row, delimiter)).or_else(|| split(row, detect()?)) {
         Some(cells) => cells,
         // Some programs quote whole rows.
-        None if row.contains('"') && row.contains(DELIMITERS) => cells(&row.replace('"', ""), expected),
-        None => vec![trimmed(row)],
+        None if row.contains('"') && row.contains(DELIMITERS) => split_cells(&row.replace('"', ""), expected),
+        None => vec![trim_cell(row)],
     }
 }
 
 /// Splits a row at a delimiter outside quotes. Returns `None` if there is none.
 fn split(row: &str, delimiter: char) -> Option<Vec<String>> {
     let (mut cells, mut start) = (Vec::new(), 0);
-    for (offset, _) in unquoted(row).filter(|(_, c)| *c == delimiter) {
-        cells.push(trimmed(&row[start..offset]));
+    for (offset, _) in unquoted_chars(row).filter(|(_, c)| *c == delimiter) {
+        cells.push(trim_cell(&row[start..offset]));
         start = offset + delimiter.len_utf8();
     }
-    (!cells.is_empty()).then(|| cells.into_iter().chain([trimmed(&row[start..])]).collect())
+    (!cells.is_empty()).then(|| cells.into_iter().chain([trim_cell(&row[start..])]).collect())
 }
 
-fn trimmed(cell: &str) -> String {
+fn trim_cell(cell: &str) -> String {
     let is_padding = |c: char| c.is_whitespace() || "\"'“”„\u{feff}\u{200b},;".contains(c);
     cell.trim_matches(is_padding).to_owned()
 }

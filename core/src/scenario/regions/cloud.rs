@@ -29,17 +29,15 @@ const LOCATIONS: [(&str, LatLon); 20] = [
     ("us-west-2", (45.8, -119.7)),      // Boardman, Oregon
 ];
 
-/// Returns the coordinates of a region.
 pub(super) fn location(name: &str) -> Option<LatLon> {
     LOCATIONS.iter().find(|(other, _)| *other == name).map(|(_, location)| *location)
 }
 
-/// Returns the names of all regions.
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
     LOCATIONS.iter().map(|(name, _)| *name)
 }
 
-/// Returns the distance on the surface of the earth (haversine formula).
+/// Returns the great-circle distance (haversine formula).
 pub(super) fn kilometres((latitude, longitude): LatLon, other: LatLon) -> f64 {
     let haversine = |degrees: f64| {
         let sine = libm::sin(degrees.to_radians() / 2.0);

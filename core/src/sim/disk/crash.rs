@@ -1,4 +1,4 @@
-//! Draws what a crash leaves on a disk. Each function gets the versions that may be there, oldest first; the first one is synced.
+//! Random disk contents after a crash. In each function, `versions[0]` is the synced state, followed by unsynced states, oldest first.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ pub(super) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a
     &versions[if keeps_unsynced { 1 + stream.below(unsynced) as usize } else { 0 }]
 }
 
-/// Picks a version for each field separately. If the type cannot hold the mixture, such as two variants of an enum, the synced state stays.
+/// Treats each field as a file, and picks its surviving version independently. Falls back to the synced state if the mix is not a valid `D`.
 pub(super) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
     let to_json = |state| {
         serde_json::to_value(state)

@@ -39,7 +39,7 @@ impl<N: Node> Disk<N> {
 
     /// Returns the states that may be on disk, from the synced one to the last one written.
     fn into_versions(self, node: &N) -> Vec<N::Durable> {
-        // The handler of a blocked node has returned, but a real program would not have made the writes that follow its `fsync`.
+        // Skip the current state of a blocked node: it includes writes after the `fsync`, which a real program would not have reached yet.
         let current = (!self.blocks_node()).then(|| node.to_durable());
         let pending = self.pending.into_iter().map(|(_, sync)| sync.state);
         std::iter::once(self.synced).chain(pending).chain(current).collect()

@@ -22,7 +22,7 @@ pub struct Nemesis {
     /// one schedule, as in Maelstrom: each time, a random one of the two begins or ends.
     pub kinds: Vec<NemesisKind>,
     /// Mean time between two faults of a kind, and mean duration of a fault. Both are drawn uniformly from 0 to twice this value.
-    #[serde(default = "interval")]
+    #[serde(default = "default_interval")]
     pub interval: Span,
     /// Lengths of time for the kind "churn".
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -49,7 +49,7 @@ impl Default for Churn {
 }
 
 impl Churn {
-    /// Draws the times at which a node is away.
+    /// Draws the absences of `node` until `end`, as crash faults with Weibull-distributed uptimes and downtimes.
     fn draw(self, node: NodeId, end: Time, stream: &mut Stream) -> Vec<Fault> {
         let mut faults = Vec::new();
         let mut at = Time::ZERO + stream.weibull(self.session, self.shape);
@@ -62,7 +62,7 @@ impl Churn {
     }
 }
 
-fn interval() -> Span {
+fn default_interval() -> Span {
     Span::from_secs(10)
 }
 
@@ -100,7 +100,7 @@ pub enum NemesisKind {
 impl Default for Nemesis {
     /// Returns a [swarm](NemesisKind::Swarm).
     fn default() -> Nemesis {
-        Nemesis { kinds: vec![NemesisKind::Swarm], interval: interval(), churn: None }
+        Nemesis { kinds: vec![NemesisKind::Swarm], interval: default_interval(), churn: None }
     }
 }
 

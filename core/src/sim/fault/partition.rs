@@ -206,7 +206,7 @@ impl Fault {
                         positions.iter().map(|position| position.filter(|position| *position != 1)).collect(),
                     ));
                 }
-                // A majority of p nodes is a node and floor(p/2) others: half of them on each side, rounded up.
+                // A node needs floor(len / 2) peers for a majority, so it reaches half that many on each side, rounded up.
                 Some(Cut::Ring { place: positions, len, reach: (len / 2).div_ceil(2) })
             }
             FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {

@@ -1,4 +1,4 @@
-//! Links that faults cut, and links with other properties, in a form for fast lookups by each message.
+//! Lookup structures for cut and overridden links, queried for each message.
 
 use super::{Latency, LinkOverride};
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -23,7 +23,7 @@ impl NodeBits {
 /// The links that a fault cuts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cut {
-    /// All links between nodes of different groups. A node in no group keeps its links.
+    /// All links between different groups. Holds the group index of each node; a node with `None` keeps its links.
     Groups(Vec<Option<u32>>),
     /// All links from the first set of nodes to the second set, in one direction.
     OneWay(NodeBits, NodeBits),

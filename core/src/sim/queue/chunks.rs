@@ -1,4 +1,4 @@
-//! Many lists of unknown length in one vector. Each list is a chain of chunks, and freed chunks are reused.
+//! An arena of unrolled linked lists: each list is a chain of fixed-size chunks in one vector, and freed chunks are reused.
 //!
 //! A slot of the event queue holds between zero and thousands of events. A vector for each slot would allocate often and would scatter the
 //! events over the memory.
@@ -50,7 +50,6 @@ impl<T: Copy> Chunks<T> {
         }
     }
 
-    /// Appends an item to a chain.
     #[inline]
     pub(super) fn push(&mut self, chain: &mut ChunkChain, item: T) {
         let offset = chain.len() % CHUNK_LEN;
@@ -95,7 +94,6 @@ impl<T: Copy> Chunks<T> {
         Some(start..start + count)
     }
 
-    /// Returns the items of a chain.
     pub(super) fn iter(&self, mut chain: ChunkChain) -> impl Iterator<Item = T> {
         std::iter::from_fn(move || self.pop_chunk(&mut chain))
             .flat_map(|range| self.items[range].iter().copied())
@@ -109,7 +107,6 @@ impl<T: Copy> Chunks<T> {
     }
 }
 
-/// Returns the items at these positions.
 impl<T, I: SliceIndex<[T]>> Index<I> for Chunks<T> {
     type Output = I::Output;
     #[inline]
