@@ -33,7 +33,7 @@ pub(super) struct Args {
     cluster: protocols::ClusterArgs,
     /// Exit with 1 if a figure got worse by more than PERCENT, and the difference is statistically significant. New failures exit
     /// with 1, too, unless they may be chance.
-    #[arg(long, value_name = "PERCENT", default_value_t = 0.0, value_parser = load::percent)]
+    #[arg(long, value_name = "PERCENT", default_value_t = 0.0, value_parser = load::parse_percent)]
     worse_than: f64,
     /// Figures to compare (default: the standard figures of the workload, and the figures that the scenario has bounds for).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = super::OUTPUT)]
@@ -149,7 +149,7 @@ struct ComparisonReport<'a> {
 #[derive(Clone, Copy, PartialEq)]
 enum Trend {
     Same,
-    /// The difference may be chance.
+    /// The difference is not statistically significant.
     Unclear,
     Better,
     /// Worse, but within the tolerance.
@@ -251,7 +251,7 @@ impl ComparisonReport<'_> {
             head.insert(0, "at");
         }
         let head = head.into_iter().map(str::to_owned).collect();
-        // If there are many changes, those that may be chance are left out.
+        // If there are many changes, only the statistically significant ones are listed.
         let is_listed = |change: &&Change| {
             comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_beyond_chance(change)
         };

@@ -129,8 +129,7 @@ fn sorted(value: &Value) -> Value {
     }
 }
 
-/// Returns the pairs of scalars that differ between two values of the same structure, or the values themselves if the structure
-/// differs.
+/// Diffs two JSON values recursively, and returns the pairs of leaves that differ. Subtrees of different shape count as leaves.
 fn diff_leaves<'a>(a: &'a Value, b: &'a Value) -> Vec<(&'a Value, &'a Value)> {
     match (a, b) {
         _ if a == b => Vec::new(),

@@ -1,4 +1,4 @@
-//! What others need to check an experiment: the command that repeats it, and the option `--export-all`.
+//! Reproducing an experiment: the command line that repeats it, and the option `--export-all`.
 
 use std::path::{Path, PathBuf};
 
@@ -46,7 +46,7 @@ impl ExportAll {
     }
 }
 
-/// Returns the command of this process without its threads and output files, so that pictures do not depend on them.
+/// Returns this process's command line without `--jobs` and the output paths. Pictures quote it, and must not depend on those options.
 pub(super) fn repeat_command() -> String {
     let dropped =
         ["--jobs", "--out", "--html", "--svg", "--export-csv", "--export-json", "--export-markdown", OPTION];

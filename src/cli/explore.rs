@@ -70,13 +70,13 @@ pub(super) struct Args {
     first: SearchOrder,
     /// Explore the scenario with each of these seeds (A..B excludes B), and count how many deviations break the
     /// protocol.
-    #[arg(long, value_name = "A..B", value_parser = load::seeds, conflicts_with_all = ["seed", "out", "shard", "html"])]
+    #[arg(long, value_name = "A..B", value_parser = load::parse_seeds, conflicts_with_all = ["seed", "out", "shard", "html"])]
     seeds: Option<Range<u64>>,
     /// Stop after this time, and print how many runs are missing.
     #[arg(long, value_name = "LENGTH", default_value = "60s")]
     budget: Span,
     /// Number of threads (default: number of cores). The output does not depend on it.
-    #[arg(long, value_name = "N", value_parser = load::jobs)]
+    #[arg(long, value_name = "N", value_parser = load::parse_jobs)]
     jobs: Option<usize>,
     /// Run only the I-th of N shards, counted from 1. `merge` combines their results.
     #[arg(long, value_name = "I/N", requires = "out")]
@@ -200,7 +200,7 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     }
 }
 
-/// A limit on real time, which also expires on a signal.
+/// A wall-clock deadline that also expires on SIGINT or SIGTERM.
 struct TimeBudget {
     started_at: Instant,
     duration: Duration,

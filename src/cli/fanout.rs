@@ -28,16 +28,16 @@ Example:
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// Number of nodes, including the source of the rumour.
-    #[arg(short, long, value_name = "N", value_parser = probability_format::nodes, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "N", value_parser = probability_format::parse_nodes, allow_hyphen_values = true)]
     nodes: u64,
     /// Number of rounds. Push-once ignores this number, and ends when no node has anything left to send.
-    #[arg(short, long, value_name = "R", value_parser = probability_format::rounds, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "R", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
     rounds: u32,
     /// Probability with which the rumour must reach a node, or all nodes; up to 1.
-    #[arg(short, long, value_name = "CHANCE", value_parser = probability_format::target, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "CHANCE", value_parser = probability_format::parse_target, allow_hyphen_values = true)]
     target: f64,
     /// Probability that a message is lost.
-    #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = probability_format::chance, allow_hyphen_values = true)]
+    #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = probability_format::parse_chance, allow_hyphen_values = true)]
     loss: Chance,
     /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of scenario files. The fanout
     /// is then found by random simulations.
@@ -187,7 +187,7 @@ impl FanoutReport {
             format!("{name:<9}  {k:>5}  {missed:>13}  {below:>10}  {messages:>8}\n")
         };
         let head = |missed: &str| row("", ["K", missed, "with K - 1", "messages"].map(str::to_owned));
-        // A fanout of K - 1 is not enough, so it can miss nodes. The probability of this is never shown as 0, even if it was rounded to 0.
+        // With K - 1 the true miss probability is positive, so never print it as 0, even if it was rounded to 0.
         let below = |missed: Option<f64>| five_digits(missed.map(|missed| missed.max(f64::MIN_POSITIVE)));
         let messages =
             |count: Option<f64>| count.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));

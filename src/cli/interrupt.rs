@@ -17,7 +17,7 @@ use super::progress::now;
 use super::{Exit, Failure};
 use crate::run::cancellation;
 
-/// A flag that the first signal sets.
+/// A cancellation flag, set by SIGINT or SIGTERM.
 #[derive(Clone, Debug)]
 pub(super) struct Interrupt {
     stop: Arc<AtomicBool>,
@@ -28,12 +28,12 @@ pub(super) struct Interrupt {
 /// Time between two checks of the flag while the worker thread sends no text.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time after the first signal in which further signals are ignored.
-const SIGNAL_GROUP_TIME: Duration = Duration::from_millis(500);
-/// Time after a signal in which the last lines of the interrupted work are still accepted.
+const SIGNAL_DEBOUNCE: Duration = Duration::from_millis(500);
+/// How long to wait for more output from the worker thread after a signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
-/// Size of the chunks of text that are sent between threads. Each one wakes the writing thread, which takes as long as writing a hundred lines.
+/// Batch size of the worker's output, in bytes. Waking the receiving thread costs as much as writing a hundred lines.
 const CHUNK_BYTES: usize = 1 << 18;
-/// Stack size of the thread that does the work, in bytes. This is the usual size of a main thread, since handlers of nodes may recurse.
+/// Stack size of the worker thread, in bytes. It matches a typical main thread, because node handlers may recurse deeply.
 pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
@@ -45,9 +45,9 @@ pub(super) fn ignore_file_size_signal() {
     let _ = flag::register(SIGXFSZ, Arc::new(AtomicBool::new(false)));
 }
 
-/// Returns a flag that is set [`SIGNAL_GROUP_TIME`] after the first signal. From then on another signal ends the process.
+/// Returns a flag that is set [`SIGNAL_DEBOUNCE`] after the first signal. From then on another signal ends the process.
 #[cfg(unix)]
-fn later_signal_flag() -> io::Result<Arc<AtomicBool>> {
+fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     use std::io::Read as _;
     use std::os::unix::net::UnixStream;
     let (mut signals, sender) = UnixStream::pair()?;
@@ -58,7 +58,7 @@ fn later_signal_flag() -> io::Result<Arc<AtomicBool>> {
     let thread_flag = Arc::clone(&is_armed);
     let thread = std::thread::Builder::new().stack_size(1 << 16).spawn(move || {
         if signals.read_exact(&mut [0]).is_ok() {
-            std::thread::sleep(SIGNAL_GROUP_TIME);
+            std::thread::sleep(SIGNAL_DEBOUNCE);
             thread_flag.store(true, Ordering::Relaxed);
         }
     });
@@ -69,12 +69,12 @@ fn later_signal_flag() -> io::Result<Arc<AtomicBool>> {
 
 /// Returns a flag that is always set, so that any second signal ends the process.
 #[cfg(not(unix))]
-fn later_signal_flag() -> io::Result<Arc<AtomicBool>> {
+fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     Ok(Arc::new(AtomicBool::new(true)))
 }
 
 impl Interrupt {
-    /// Creates a flag that no signal sets.
+    /// Creates an unset flag without installing signal handlers.
     pub(super) fn new() -> Interrupt {
         Interrupt { stop: Arc::new(AtomicBool::new(false)), started_at: now() }
     }
@@ -87,8 +87,8 @@ impl Interrupt {
         interrupt
     }
 
-    /// Creates a flag that the first signal sets. A later signal ends the process immediately. Signals within [`SIGNAL_GROUP_TIME`]
-    /// count as one signal, since `timeout` and schedulers signal the process, and then its group as well.
+    /// Installs handlers for SIGINT and SIGTERM: the first signal sets the flag, and a second one exits the process. Signals within
+    /// [`SIGNAL_DEBOUNCE`] count as one, because `timeout` and job schedulers signal both the process and its process group.
     pub(super) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
@@ -96,7 +96,7 @@ impl Interrupt {
         for signal in [SIGINT, SIGTERM] {
             flag::register(signal, Arc::clone(&interrupt.stop)).map_err(to_failure)?;
         }
-        let is_armed = later_signal_flag().map_err(to_failure)?;
+        let is_armed = forced_exit_flag().map_err(to_failure)?;
         for signal in [SIGINT, SIGTERM] {
             let code = Exit::Interrupted as i32;
             flag::register_conditional_shutdown(signal, code, Arc::clone(&is_armed)).map_err(to_failure)?;
@@ -104,8 +104,7 @@ impl Interrupt {
         Ok(interrupt)
     }
 
-    /// Creates a flag that signals set without ever ending the process, so that the command can stop its nodes. This includes SIGHUP,
-    /// which is sent when the terminal is closed.
+    /// Installs handlers for SIGINT, SIGTERM and SIGHUP that only set the flag and never exit, so that the command can stop its nodes.
     #[cfg(unix)]
     pub(super) fn without_forced_exit() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt::new();
@@ -116,7 +115,6 @@ impl Interrupt {
         Ok(interrupt)
     }
 
-    /// Returns the flag.
     pub(super) fn flag(&self) -> &AtomicBool {
         &self.stop
     }
@@ -131,8 +129,7 @@ impl Interrupt {
         format!("{:.1} s", (now() - self.started_at).as_secs_f64())
     }
 
-    /// Runs work that cannot be stopped on another thread. Returns `None` if a signal came before its end. The thread then continues
-    /// until the process ends, and its result is ignored.
+    /// Runs `work` on a worker thread and waits for it. If a signal arrives first, returns `None` and detaches the thread.
     pub(super) fn run_interruptible<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -148,6 +145,7 @@ impl Interrupt {
         work: impl FnOnce(LineSender) -> T + Send + 'static,
     ) -> Result<WorkerOutput<T>, Failure> {
         let (sender, chunks) = sync_channel::<Vec<u8>>(4);
+        // Keeps the channel open until `work` returns, even if it drops its writer early. So `Disconnected` means that it has finished.
         let keep_alive = sender.clone();
         let lines = LineSender { chunk: Vec::new(), sender, interrupt: self.clone() };
         let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
@@ -188,7 +186,7 @@ pub(super) struct WorkerOutput<T> {
     pub(super) write_result: io::Result<()>,
 }
 
-/// The writer for work on another thread. After a signal it discards all text.
+/// A buffered writer that sends whole lines from the worker thread over a channel. After a signal it discards new text.
 #[derive(Debug)]
 pub(super) struct LineSender {
     chunk: Vec<u8>,

@@ -29,7 +29,7 @@ use crate::watch::trace_reader::is_trace;
 #[derive(Default, Clone, Debug, clap::Args)]
 pub(super) struct Overrides {
     /// Use this seed instead of the scenario's.
-    #[arg(long, value_name = "N", value_parser = seed, allow_hyphen_values = true, help_heading = super::CHANGES)]
+    #[arg(long, value_name = "N", value_parser = parse_seed, allow_hyphen_values = true, help_heading = super::CHANGES)]
     pub(super) seed: Option<u64>,
     /// Change a key of the scenario, such as protocol.gossip.fanout=3. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", help_heading = super::CHANGES)]
@@ -43,28 +43,27 @@ pub(super) struct Overrides {
 pub(super) const MAX_JOBS: usize = 1_024;
 
 /// Parses a number of threads.
-pub(super) fn jobs(text: &str) -> Result<usize, String> {
+pub(super) fn parse_jobs(text: &str) -> Result<usize, String> {
     let jobs = text.parse().ok().filter(|jobs| (1..=MAX_JOBS).contains(jobs));
     jobs.ok_or_else(|| format!("write a number from 1 to {MAX_JOBS}"))
 }
 
-/// Parses a seed.
-pub(super) fn seed(text: &str) -> Result<u64, String> {
+pub(super) fn parse_seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u64::MAX))
 }
 
 /// Parses a finite number.
-pub(super) fn number(text: &str) -> Result<f64, String> {
+pub(super) fn parse_number(text: &str) -> Result<f64, String> {
     text.parse::<f64>().ok().filter(|number| number.is_finite()).ok_or_else(|| "write a number".to_owned())
 }
 
 /// Parses a duration, and returns it in seconds: "20s", or "20" as in Maelstrom.
-pub(super) fn seconds(text: &str) -> Result<f64, String> {
+pub(super) fn parse_seconds(text: &str) -> Result<f64, String> {
     parse_duration(text, Span::from_secs(1), "20s, or 20 for seconds")
 }
 
 /// Parses a duration, and returns it in milliseconds: "100ms", or "100" as in Maelstrom.
-pub(super) fn millis(text: &str) -> Result<f64, String> {
+pub(super) fn parse_millis(text: &str) -> Result<f64, String> {
     parse_duration(text, Span::from_millis(1), "100ms, or 100 for milliseconds")
 }
 
@@ -78,13 +77,13 @@ fn parse_duration(text: &str, unit: Span, example: &str) -> Result<f64, String> 
 }
 
 /// Parses a percentage of 0 or more.
-pub(super) fn percent(text: &str) -> Result<f64, String> {
-    let percent = number(text).ok().filter(|percent| *percent >= 0.0);
+pub(super) fn parse_percent(text: &str) -> Result<f64, String> {
+    let percent = parse_number(text).ok().filter(|percent| *percent >= 0.0);
     percent.ok_or_else(|| "write a number that is not negative, such as 5".to_owned())
 }
 
 /// Parses a range of seeds. The end of the returned range is exclusive.
-pub(super) fn seeds(text: &str) -> Result<Range<u64>, String> {
+pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
     let usage = || "write A..B (without B) or A..=B (with it), such as 0..1000".to_owned();
     let (first, last) = text.split_once("..").ok_or_else(usage)?;
     let first: u64 = first.parse().map_err(|_| usage())?;
@@ -157,7 +156,7 @@ pub(super) fn stored_columns(
     }
 }
 
-/// Like [`stored_columns`], but the default figures end with bytes if the scenario measures them.
+/// Like [`stored_columns`], but appends the byte counts to the default columns if the scenario measures bytes.
 pub(super) fn table_columns(
     requested: &[String],
     loaded: &Loaded<'_>,
@@ -174,7 +173,7 @@ pub(super) fn table_columns(
     Ok(shown)
 }
 
-/// Makes the options for scenarios and for arguments of a program accept every file name. Code that opens the file calls [`to_path`].
+/// Lets scenario paths and program arguments be invalid UTF-8, by encoding them with [`from_os`]. [`to_path`] decodes them.
 pub(super) fn with_file_names(command: clap::Command) -> clap::Command {
     let parser = || OsStringValueParser::new().map(|parser| from_os(&parser));
     let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
@@ -190,6 +189,7 @@ pub(super) fn program_path() -> String {
     shell_word(&from_os(&path))
 }
 
+/// Reads and validates a scenario, with `overrides` applied. `name` is a file path or the name of a built-in scenario.
 pub(super) fn load<'a>(
     protocols: &'a Protocols,
     name: &str,
@@ -221,7 +221,7 @@ pub(super) fn load_document<'a>(
                 document.set(assignment).expect_err("an assignment without a key or without `=` is an error");
             return Err(Failure::usage(error.to_string()));
         }
-        check_choice(&document, assignment)?;
+        check_protocol_or_workload_name(&document, assignment)?;
         assign(&mut document, assignment)?;
     }
     if overrides.bytes {
@@ -230,7 +230,7 @@ pub(super) fn load_document<'a>(
     if let Some(seed) = overrides.seed {
         document.set(&format!("seed={seed}")).map_err(Failure::bad_scenario)?;
     }
-    read_links(name, &mut document)?;
+    inline_edges_csv(name, &mut document)?;
     let scenario = Scenario::read(&document).map_err(|error| {
         let hint =
             overrides.set.iter().find_map(|assignment| suggest_full_key(protocols, &document, assignment));
@@ -252,7 +252,7 @@ pub(super) fn load_document<'a>(
     Ok(Loaded { named, scenario, document, overridden, arguments })
 }
 
-/// Applies one `--set`. A protocol may be in short form.
+/// Applies one `--set KEY=VALUE`. The value of `protocol` may be in the short form `gossip:fanout=3`.
 pub(super) fn assign(document: &mut Document, assignment: &str) -> Result<(), Failure> {
     let Some(protocol) = assignment.strip_prefix("protocol=") else {
         return document.set(assignment).map_err(Failure::bad_scenario);
@@ -263,16 +263,17 @@ pub(super) fn assign(document: &mut Document, assignment: &str) -> Result<(), Fa
 }
 
 /// If `edges` names a CSV file, replaces it by the node pairs in that file. The path is relative to the scenario's folder.
-fn read_links(scenario: &str, document: &mut Document) -> Result<(), Failure> {
+fn inline_edges_csv(scenario: &str, document: &mut Document) -> Result<(), Failure> {
     let Some(Ok(file)) = document.get::<String>("edges") else { return Ok(()) };
-    // Without a valid number of nodes, the scenario has a problem, which is reported when it is parsed.
+    // An invalid `nodes` is reported later, when the scenario is parsed.
     let Some(Ok(count)) = document.get::<u32>("nodes") else { return Ok(()) };
     let scenario = to_path(scenario);
     let folder = scenario.parent().filter(|_| scenario.is_file());
     let path = folder.map_or_else(|| PathBuf::from(&file), |folder| folder.join(&file));
     let name = path.display().to_string();
-    // Excel also writes other encodings than UTF-8. Names of nodes are the same in all of them.
+    // Excel may use a legacy encoding. Lossy decoding is safe, because node names are ASCII.
     let text = to_utf8(read_bytes(&name, &path)?);
+    // "PK" is the magic number of ZIP files, which include .xlsx workbooks.
     if text.starts_with(b"PK") {
         return Err(Failure::bad_scenario(format!("{name}: this is a workbook; save its table as CSV")));
     }
@@ -315,9 +316,8 @@ pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioErr
     error
 }
 
-/// Checks that an assignment below `protocol` or `workload` uses the name that the scenario has there. A scenario has
-/// only one protocol and one workload, so another name is a mistake.
-fn check_choice(document: &Document, assignment: &str) -> Result<(), Failure> {
+/// Rejects `--set protocol.NAME...` or `--set workload.NAME...` if NAME is not the scenario's protocol or workload.
+fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Result<(), Failure> {
     let path = assignment.split('=').next().unwrap_or_default();
     let mut keys = path.split('.');
     let (Some(choice @ ("protocol" | "workload")), Some(name)) = (keys.next(), keys.next()) else {
@@ -389,7 +389,7 @@ const MAX_SCENARIO_BYTES: u64 = 256 << 20;
 
 /// Reads a file of at most [`MAX_SCENARIO_BYTES`].
 fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
-    // Opening a named pipe blocks until a writer opens it, too. The pipes of <(...) have no name, and the shell starts their writer.
+    // Opening a FIFO blocks until it has a writer. Process substitution, `<(...)`, is allowed: its pipe has no canonical path.
     if path.canonicalize().is_ok_and(|path| is_pipe(&path)) {
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");
         return Err(Failure { exit: Exit::Io, text });

@@ -295,8 +295,7 @@ fn run_args(
 /// Commands that take a scenario as their first argument, and after `--` the arguments of the program in `--bin`.
 const COMMANDS_WITH_BIN: [&str; 7] = ["run", "replay", "view", "why", "sweep", "shrink", "explore"];
 
-/// Rewrites `run -- FILE` to `run FILE`, which other programs accept, too. With `--bin` the arguments after `--` belong to that
-/// program and stay as they are.
+/// Rewrites `run -- FILE` to `run FILE`. With `--bin` nothing changes, because the arguments after `--` belong to that program.
 fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
     let Some(dashes) = args.iter().position(|arg| arg == "--") else { return args };
     let (before, after) = args.split_at(dashes);
@@ -340,7 +339,7 @@ fn supports_ansi(stream: &impl IsTerminal) -> bool {
     stream.is_terminal() && !is_dumb
 }
 
-/// Writes to stdout. Characters that reorder the text on a terminal are escaped. A closed pipe does not change the exit code.
+/// Writes to stdout. Bidirectional control characters are escaped. A closed pipe does not change the exit code.
 fn print(out: &mut dyn Write, text: &str) -> Result<(), Failure> {
     ignore_closed_pipe(out.write_all(escape_invisible(text).as_bytes()))
         .map_err(|error| Failure::stdout(&error))

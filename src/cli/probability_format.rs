@@ -8,30 +8,28 @@ use crate::epidemic::{Answer, Method};
 /// Maximum cluster size.
 const MAX_CALCULATED_NODES: u64 = 1_000_000_000_000;
 
-/// Parses a number of nodes.
-pub(super) fn nodes(text: &str) -> Result<u64, String> {
+pub(super) fn parse_nodes(text: &str) -> Result<u64, String> {
     let nodes = text.parse().ok().filter(|nodes| *nodes <= MAX_CALCULATED_NODES);
     nodes.ok_or_else(|| format!("write a whole number from 0 to {MAX_CALCULATED_NODES}"))
 }
 
 /// Parses a fanout or a number of trials.
-pub(super) fn count(text: &str) -> Result<u64, String> {
+pub(super) fn parse_count(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u64::MAX))
 }
 
-/// Parses a number of rounds.
-pub(super) fn rounds(text: &str) -> Result<u32, String> {
+pub(super) fn parse_rounds(text: &str) -> Result<u32, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u32::MAX))
 }
 
 /// Parses a probability.
-pub(super) fn chance(text: &str) -> Result<Chance, String> {
+pub(super) fn parse_chance(text: &str) -> Result<Chance, String> {
     let chance = text.parse::<f64>().ok().and_then(Chance::new);
     chance.ok_or_else(|| "write a number from 0 to 1".to_owned())
 }
 
-/// Parses a target probability. It may be negative, which any fanout satisfies.
-pub(super) fn target(text: &str) -> Result<f64, String> {
+/// Parses a target probability of at most 1. Negative targets are accepted; every fanout meets them.
+pub(super) fn parse_target(text: &str) -> Result<f64, String> {
     let target = text.parse::<f64>().ok().filter(|target| *target <= 1.0 && target.is_finite());
     target.ok_or_else(|| "write a number up to 1, such as 0.99".to_owned())
 }
@@ -60,9 +58,8 @@ pub(super) fn format_method(method: &str, bound: f64) -> String {
     }
 }
 
-/// Formats a probability from an answer. A probability of 0 is "0" only if the answer is exact. Otherwise it is an upper bound, such as
-/// "<1e-22".
-pub(super) fn probability(probability: f64, answer: &Answer) -> String {
+/// Formats a probability from `answer`. Zero is printed as "0" only if the answer has no rounding error, and otherwise as "<1e-22".
+pub(super) fn format_probability(probability: f64, answer: &Answer) -> String {
     match (probability, answer.method) {
         (0.0, Method::Exact { error_bound: 0.0 }) => "0".to_owned(),
         (0.0, _) => format!("<{MIN_PROBABILITY:.0e}"),
@@ -78,7 +75,7 @@ pub(super) fn five_digits(probability: Option<f64>) -> String {
         Some(0.0) => "0".to_owned(),
         Some(small) if small < 1e-4 => format!("{small:.2e}"),
         Some(number) => {
-            // The number of decimal places that gives five significant digits.
+            // The position of the first nonzero decimal digit, plus 4, gives five significant digits.
             let places = (1..9).find(|places| number * 10_f64.powi(*places) >= 1.0).unwrap_or(0) + 4;
             let text = format!("{number:.*}", places.min(8) as usize);
             text.trim_end_matches('0').trim_end_matches('.').to_owned()
@@ -118,12 +115,12 @@ mod tests {
 
     #[test]
     fn valid_numbers_parse_and_invalid_ones_fail() {
-        assert_eq!((nodes("25"), nodes("0")), (Ok(25), Ok(0)));
-        assert!(nodes("1000000000001").is_err() && nodes("-1").is_err() && nodes("2.5").is_err());
-        assert_eq!((target("-3"), target("1")), (Ok(-3.0), Ok(1.0)));
-        assert!(target("1.01").is_err() && target("nan").is_err() && target("-inf").is_err());
+        assert_eq!((parse_nodes("25"), parse_nodes("0")), (Ok(25), Ok(0)));
+        assert!(parse_nodes("1000000000001").is_err() && parse_nodes("-1").is_err() && parse_nodes("2.5").is_err());
+        assert_eq!((parse_target("-3"), parse_target("1")), (Ok(-3.0), Ok(1.0)));
+        assert!(parse_target("1.01").is_err() && parse_target("nan").is_err() && parse_target("-inf").is_err());
         assert_eq!(target_chance(-3.0), Chance::NEVER);
-        assert!(chance("nan").is_err() && chance("-0.1").is_err() && chance("1.1").is_err());
-        assert!(rounds("4294967296").is_err() && count("1e3").is_err());
+        assert!(parse_chance("nan").is_err() && parse_chance("-0.1").is_err() && parse_chance("1.1").is_err());
+        assert!(parse_rounds("4294967296").is_err() && parse_count("1e3").is_err());
     }
 }

@@ -114,7 +114,7 @@ pub(super) fn replace_protocols(
     let pool = start(program, arguments).map_err(|error| match error {
         Unfit::NotStarted(error) => cannot_start(&path, &error),
         Unfit::Unready(reason) => {
-            // In real time, too, a node that ends fails the run.
+            // A node that exits is a test failure rather than a usage error, as in real time.
             let exit = if reason.starts_with("ended") { Exit::NodeFails } else { Exit::Usage };
             Failure { exit, text: format!("--virtual: {} {reason}", path.display()) }
         }
@@ -125,7 +125,7 @@ pub(super) fn replace_protocols(
     Ok(protocols.clone().played_by(pool))
 }
 
-/// The path and the processes of the program that runs in virtual time, for [`shortage`].
+/// The path and the processes of the program that runs in virtual time, for [`resource_failure`].
 #[cfg(unix)]
 static VIRTUAL_PROGRAM: OnceLock<(PathBuf, &ProgramPool)> = OnceLock::new();
 
@@ -138,7 +138,7 @@ pub(super) fn resource_failure() -> Option<Failure> {
 }
 
 #[cfg(unix)]
-/// Returns an error if the path names a folder, or a script that the system would start in a misleading way.
+/// Returns an error if the path names a folder, or a script whose shebang line ends with CRLF.
 pub(super) fn check_program(path: &Path) -> Result<(), Failure> {
     // A name without a folder is looked up in PATH.
     let problem = if path.components().count() > 1 { program_problem(path) } else { None };

@@ -43,7 +43,7 @@ pub(super) fn save_failing_scenario(
 
 fn explicit_json(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String, Failure> {
     let mut explicit = explicit(protocol, scenario);
-    explicit.about = tested_program::describe(&scenario.about, protocol, scenario);
+    explicit.about = tested_program::about_with_program(&scenario.about, protocol, scenario);
     let json = serde_json::to_string(&explicit).map_err(|error| Failure::internal(error.to_string()))?;
     let document =
         Document::parse("the scenario", &json).map_err(|error| Failure::internal(error.to_string()))?;

@@ -26,7 +26,7 @@ pub(super) struct Args {
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
     /// Seed for all random numbers of the node, for tests (default: a random one).
-    #[arg(long, value_name = "N", value_parser = super::load::seed, allow_hyphen_values = true)]
+    #[arg(long, value_name = "N", value_parser = super::load::parse_seed, allow_hyphen_values = true)]
     seed: Option<u64>,
 }
 

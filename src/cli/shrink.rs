@@ -39,7 +39,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = super::EFFORT)]
     budget: Span,
     /// Number of threads (default: number of cores). The output does not depend on it.
-    #[arg(long, value_name = "N", value_parser = super::load::jobs, help_heading = super::EFFORT)]
+    #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
     /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json).
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
@@ -154,7 +154,7 @@ impl Shrunk {
         };
         let reason = reason.fingerprint().to_owned();
         let smallest = annotate(protocol, shrinker.smallest(), &failing, &reason);
-        // A signal cancels the run that is under way, but no later one.
+        // A signal cancels only the run in progress, so retry the verification once after an interrupt.
         let verify = || run_twice(protocol, smallest.clone(), &reason);
         let (smallest, after) =
             verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
@@ -178,7 +178,6 @@ impl Shrunk {
         })
     }
 
-    /// Writes the scenario.
     pub(super) fn write(&self, path: &Path) -> Result<(), Failure> {
         atomic_file::write(path, self.after.0.concise().as_bytes())
             .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error))
@@ -268,13 +267,13 @@ fn annotate(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, re
         failing.name, failing.seed
     );
     Scenario {
-        about: tested_program::describe(&about, protocol, failing),
+        about: tested_program::about_with_program(&about, protocol, failing),
         expect: Expect { bounds, ..Expect::default() },
         ..smallest.clone()
     }
 }
 
-/// Runs the scenario twice from its text, and adds the verdict and the digest of the runs to its expectations.
+/// Serializes the scenario, then parses and runs it twice to check that it is deterministic. Pins the verdict and digest in `expect`.
 fn run_twice(
     protocol: &dyn Protocol,
     smallest: Scenario,

@@ -32,38 +32,38 @@ Example:
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// Number of nodes, including the source of the rumour.
-    #[arg(short, long, value_name = "N", value_parser = probability_format::nodes, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "N", value_parser = probability_format::parse_nodes, allow_hyphen_values = true)]
     nodes: u64,
     /// Number of different peers that a node contacts in a round, K.
-    #[arg(short = 'k', long, value_name = "K", value_parser = probability_format::count, allow_hyphen_values = true)]
+    #[arg(short = 'k', long, value_name = "K", value_parser = probability_format::parse_count, allow_hyphen_values = true)]
     fanout: u64,
     /// Number of rounds. Optional in the modes push-once and limited, in which nodes stop sending by themselves.
-    #[arg(short, long, value_name = "R", value_parser = probability_format::rounds, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "R", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
     rounds: Option<u32>,
     /// Which nodes send, and when.
     #[arg(short, long, value_enum, default_value_t = ModeName::Push)]
     mode: ModeName,
     /// Probability that a message is lost: a push, a pull request, or the response to it.
-    #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = probability_format::chance, allow_hyphen_values = true)]
+    #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = probability_format::parse_chance, allow_hyphen_values = true)]
     loss: Chance,
     /// With push-once: a node never sends the rumour back to the peer from which it first got the rumour.
     #[arg(long)]
     not_back_to_sender: bool,
     /// With limited: memberlist's RetransmitMult (default: 4). A node sends this many copies for each decimal digit of N.
-    #[arg(long, value_name = "N", value_parser = probability_format::rounds, allow_hyphen_values = true)]
+    #[arg(long, value_name = "N", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
     retransmit_mult: Option<u32>,
     /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of scenario files. There is
     /// no exact result then, so 10,000 random simulations are run, or as many as --trials says.
     #[arg(long, value_name = "SHAPE", value_parser = super::topology::parse, default_value = "total")]
     topology: Topology,
     /// Also run this many random simulations.
-    #[arg(long, value_name = "T", value_parser = probability_format::count, allow_hyphen_values = true, help_heading = "Trials")]
+    #[arg(long, value_name = "T", value_parser = probability_format::parse_count, allow_hyphen_values = true, help_heading = "Trials")]
     trials: Option<u64>,
     /// Seed of the trials.
-    #[arg(long, value_name = "N", default_value_t = 0, requires = "trials", value_parser = super::load::seed, allow_hyphen_values = true, help_heading = "Trials")]
+    #[arg(long, value_name = "N", default_value_t = 0, requires = "trials", value_parser = super::load::parse_seed, allow_hyphen_values = true, help_heading = "Trials")]
     seed: u64,
     /// Number of threads that run the trials (default: number of cores). The output does not depend on it.
-    #[arg(long, value_name = "N", requires = "trials", value_parser = super::load::jobs, help_heading = "Trials")]
+    #[arg(long, value_name = "N", requires = "trials", value_parser = super::load::parse_jobs, help_heading = "Trials")]
     jobs: Option<usize>,
     /// Write a chart to FILE that shows the share of informed nodes in each round.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
@@ -234,7 +234,7 @@ impl SpreadReport<'_> {
         }
     }
 
-    /// Returns the results of the trials, with their distance from the computed values in standard errors (z).
+    /// Returns the results of the trials, with their z-scores against the exact values.
     fn simulated(&self, trials: &Trials) -> SimulatedJson {
         let answer = self.exact.as_ref().ok();
         let z = |estimate: Estimate, exact: Option<f64>| exact.and_then(|exact| estimate.z(exact));
@@ -322,7 +322,7 @@ impl SpreadReport<'_> {
         for (round, state) in answer.rounds.iter().enumerate().take(lines) {
             let bar = "█".repeat((state.share_informed * WIDTH).round() as usize);
             let (share, not_all) =
-                (percent(state.share_informed), probability_format::probability(state.p_not_all, answer));
+                (percent(state.share_informed), probability_format::format_probability(state.p_not_all, answer));
             _ = writeln!(text, "{round:>5} {share:>9} {not_all:>10}  {bar}");
         }
         let omitted = answer.rounds.len() - lines;
@@ -374,8 +374,8 @@ impl SpreadReport<'_> {
 fn format_figures(answer: &Answer) -> String {
     let mut text = String::new();
     let mut row = |label: &str, value: String| _ = writeln!(text, "{label:<18} {value}");
-    row("a node is missed", probability_format::probability(answer.per_node_miss, answer));
-    row("not all reached", probability_format::probability(answer.p_not_all, answer));
+    row("a node is missed", probability_format::format_probability(answer.per_node_miss, answer));
+    row("not all reached", probability_format::format_probability(answer.p_not_all, answer));
     row(
         "informed",
         format!(
@@ -402,7 +402,7 @@ fn format_figures(answer: &Answer) -> String {
     match (answer.rounds_to_all.as_ref(), reached) {
         (Some(all), reached) => {
             rounds_row(all, "rounds to all", "");
-            // Trials with a limited number of rounds only measure the mean of the trials that reach all nodes in time, so it is shown, too.
+            // Also show the mean conditional on reaching all nodes within the round limit, because that is what the trials measure.
             let in_time = reached.filter(|reached| (reached.mean - all.mean).abs() >= 5e-4);
             in_time.into_iter().for_each(|in_time| rounds_row(in_time, "", " (if reached in time)"));
         }

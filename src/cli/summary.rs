@@ -152,7 +152,7 @@ pub(super) struct FinishedSweep<'a> {
 }
 
 impl FinishedSweep<'_> {
-    /// Returns the findings of the sweep. `kept` is the saved scenario of the first failure.
+    /// Returns the findings of the sweep. `saved` is the saved scenario of the first failure.
     pub(super) fn findings(&self, saved: Option<Kept>, within: Option<Span>) -> Findings<'_> {
         let FinishedSweep { base, manifest, points, summary, file } = self;
         let command = file.map_or(String::new(), |file| {

@@ -34,10 +34,10 @@ pub(super) struct Args {
     #[arg(value_name = "SCENARIO")]
     scenario: String,
     /// Seeds to run: A..B excludes B, A..=B includes it.
-    #[arg(long, value_name = "A..B", value_parser = load::seeds)]
+    #[arg(long, value_name = "A..B", value_parser = load::parse_seeds)]
     seeds: Range<u64>,
     /// Number of threads (default: number of cores). The output does not depend on it.
-    #[arg(long, value_name = "N", value_parser = super::load::jobs, help_heading = super::EFFORT)]
+    #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
     /// Change a key of the scenario, such as protocol.gossip.fanout=3. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", help_heading = super::CHANGES)]
@@ -116,7 +116,7 @@ impl Args {
     }
 }
 
-/// Runs and prints a sweep of a scenario. `file` is the name under which commands find it.
+/// Runs and prints a sweep of a scenario. `file` is its path or built-in name, for the replay commands.
 pub(super) fn sweep_loaded(
     protocols: &Protocols,
     args: &Args,
@@ -194,7 +194,7 @@ fn run_remaining(
     let interrupt = Interrupt::install()?;
     let columns = summary.columns.clone();
     let empty = summary.clone();
-    // Stored runs to repeat as a check: numbers 1, 2, 4, 8 and so on, and the last one.
+    // `samples` collects the stored runs 1, 2, 4, 8, ... and the last one. Rerunning them detects a changed program.
     let (mut count, mut samples) = (0_u64, Vec::new());
     let opened = match &args.out {
         None => None,
@@ -336,7 +336,7 @@ enum RerunOutcome {
 /// Repeats a stored run, to find out whether this build of the program makes the same runs as the one that began the sweep.
 fn repeat_run(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest: &Manifest) -> RerunOutcome {
     let rerun = run_seed(loaded, point, stored.seed, &[]);
-    // Figures with a limit in their names are only present if they were requested.
+    // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
         |(key, value): (&String, &Option<f64>)| rerun.figures.get(key).is_none_or(|rerun| rerun == value);
     if (&rerun.digest, &rerun.fingerprint) == (&stored.digest, &stored.fingerprint)

@@ -56,17 +56,17 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000), help_heading = NETWORK)]
     node_count: Option<u32>,
     /// Maximum number of requests per second from all clients together; 0 for none. The report shows the rate that was reached.
-    #[arg(long, value_name = "HZ", default_value_t = 5.0, value_parser = load::number, allow_hyphen_values = true, help_heading = CLIENTS)]
+    #[arg(long, value_name = "HZ", default_value_t = 5.0, value_parser = load::parse_number, allow_hyphen_values = true, help_heading = CLIENTS)]
     rate: f64,
     /// How long clients send requests: 20 or 20s.
-    #[arg(long, value_name = "TIME", default_value_t = 60.0, value_parser = load::seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
+    #[arg(long, value_name = "TIME", default_value_t = 60.0, value_parser = load::parse_seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
     time_limit: f64,
     /// Number of clients: a number, or "4n" for four times the number of nodes. In the profile maelstrom a client waits for each
     /// response before its next request, so slow nodes can keep the rate below --rate.
     #[arg(long, value_name = "N", default_value = "1n", help_heading = CLIENTS)]
     concurrency: String,
     /// Mean latency between nodes: 100 or 100ms.
-    #[arg(long, value_name = "TIME", default_value_t = 0.0, value_parser = load::millis, allow_hyphen_values = true, help_heading = NETWORK)]
+    #[arg(long, value_name = "TIME", default_value_t = 0.0, value_parser = load::parse_millis, allow_hyphen_values = true, help_heading = NETWORK)]
     latency: f64,
     /// Distribution of the latency: constant, uniform (from 0 to twice the mean) or exponential.
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = options::Distribution::Constant, help_heading = NETWORK)]
@@ -80,7 +80,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "KINDS", value_delimiter = ',', help_heading = FAULTS)]
     nemesis: Vec<String>,
     /// Mean time until a fault begins, and mean time until it ends: 10 or 10s.
-    #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::seconds, allow_hyphen_values = true, help_heading = FAULTS)]
+    #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::parse_seconds, allow_hyphen_values = true, help_heading = FAULTS)]
     nemesis_interval: f64,
     /// Share of the operations that must succeed: a number from 0 to 1, or "total" for all.
     #[arg(long, value_name = "SHARE", value_parser = options::parse_share, allow_hyphen_values = true, help_heading = CLIENTS)]
@@ -98,25 +98,25 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", help_heading = TRANSACTIONS)]
     max_writes_per_key: Option<u32>,
     /// Run a single seed (default: 0).
-    #[arg(long, value_name = "N", value_parser = load::seed, allow_hyphen_values = true, conflicts_with = "seeds", help_heading = SEEDS)]
+    #[arg(long, value_name = "N", value_parser = load::parse_seed, allow_hyphen_values = true, conflicts_with = "seeds", help_heading = SEEDS)]
     seed: Option<u64>,
     /// Run many seeds: A..B excludes B, A..=B includes it.
-    #[arg(long, value_name = "A..B", value_parser = load::seeds, help_heading = SEEDS)]
+    #[arg(long, value_name = "A..B", value_parser = load::parse_seeds, help_heading = SEEDS)]
     seeds: Option<std::ops::Range<u64>>,
     /// Run this many seeds, starting with --seed. With real processes the seeds run one after the other, until one fails.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "seeds", help_heading = SEEDS)]
     test_count: Option<u64>,
     /// Probability that a message between nodes is lost.
-    #[arg(long, value_name = "CHANCE", default_value_t = 0.0, value_parser = load::number, allow_hyphen_values = true, help_heading = NETWORK)]
+    #[arg(long, value_name = "CHANCE", default_value_t = 0.0, value_parser = load::parse_number, allow_hyphen_values = true, help_heading = NETWORK)]
     loss: f64,
     /// Probability that a message between nodes arrives twice.
-    #[arg(long, value_name = "CHANCE", default_value_t = 0.0, value_parser = load::number, allow_hyphen_values = true, help_heading = NETWORK)]
+    #[arg(long, value_name = "CHANCE", default_value_t = 0.0, value_parser = load::parse_number, allow_hyphen_values = true, help_heading = NETWORK)]
     duplicate: f64,
     /// Time without faults and requests before the final reads: 10 or 10s.
-    #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
+    #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::parse_seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
     settle: f64,
     /// How long a client waits for a response: 5 or 5s (default: 5s; for lin-kv ten times --latency, and at least 1s).
-    #[arg(long, value_name = "TIME", value_parser = load::seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
+    #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
     timeout: Option<f64>,
     /// Change a key of the scenario, such as protocol.gossip.fanout=3. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", help_heading = super::CHANGES)]
@@ -125,7 +125,7 @@ pub(super) struct Args {
     #[arg(long, help_heading = super::CHANGES)]
     bytes: bool,
     /// Number of threads that run the seeds (default: number of cores). The output does not depend on it.
-    #[arg(long, value_name = "N", value_parser = super::load::jobs, help_heading = SEEDS)]
+    #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = SEEDS)]
     jobs: Option<usize>,
     /// How messages and requests are scheduled. "maelstrom": as in Maelstrom, a node receives one message after the other, and a
     /// client sends a request only after its last one has ended. "ideal": every message arrives, and every request is sent, at the
@@ -181,7 +181,6 @@ impl Args {
         return false;
     }
 
-    /// Returns the number of nodes.
     fn nodes(&self) -> u32 {
         #[cfg(unix)]
         return self.bin.nodes(self.node_count).len() as u32;

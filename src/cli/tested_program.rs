@@ -1,4 +1,4 @@
-//! Scenarios that were saved from a run of an external program: the commands that run a scenario ask for this program.
+//! A scenario saved from a `--bin` run names that program in its `about` text. Commands that run it again require `--bin`.
 
 use super::load::{Loaded, Overrides, load};
 use super::program::ExternalProgramArgs;
@@ -49,7 +49,7 @@ pub(super) fn load_to_run<'a>(
     Ok(loaded)
 }
 
-/// Returns an error if the scenario was saved from a run of a program, unless the command gives a program or overrides `protocol`.
+/// Rejects a scenario saved from a `--bin` run, unless `--bin` is given again or `changed_keys` includes `protocol`.
 pub(super) fn check_program_given<'a>(
     loaded: &Loaded<'_>,
     mut changed_keys: impl Iterator<Item = &'a str>,
@@ -70,16 +70,16 @@ pub(super) fn check_program_given<'a>(
     )))
 }
 
-/// Returns the description for a scenario that is saved from a run: it names the program, if the nodes were one.
-pub(super) fn describe(about: &str, protocol: &dyn Protocol, scenario: &Scenario) -> String {
+/// Returns `about` with a note that names the scenario's external program. Without a program, removes any such note.
+pub(super) fn about_with_program(about: &str, protocol: &dyn Protocol, scenario: &Scenario) -> String {
     match &scenario.program {
         Some(name) => TestedProgram { name, arguments: arguments(protocol, scenario) }.add_to(about),
         None => TestedProgram::remove(about).to_owned(),
     }
 }
 
-/// Returns the arguments that run a scenario with the program that was tested; empty if the nodes are a built-in protocol. A stored sweep
-/// names its program, but does not run it.
+/// Returns the `--bin ...` arguments that rerun the scenario; empty for a built-in protocol. If this command has no `--bin`, as in `merge`,
+/// they are taken from the scenario's `about` text.
 pub(super) fn arguments<'a>(protocol: &'a dyn Protocol, scenario: &'a Scenario) -> &'a str {
     match protocol.arguments().trim() {
         "" if scenario.program.is_some() => {
@@ -89,14 +89,14 @@ pub(super) fn arguments<'a>(protocol: &'a dyn Protocol, scenario: &'a Scenario) 
     }
 }
 
-/// Returns the name of the program that made a stored run, if this command cannot run it.
-pub(super) fn unavailable<'a>(protocol: &dyn Protocol, scenario: &'a Scenario) -> Option<&'a str> {
+/// Returns the name of the scenario's external program if this command has no `--bin` to run it with.
+pub(super) fn unavailable_program<'a>(protocol: &dyn Protocol, scenario: &'a Scenario) -> Option<&'a str> {
     scenario.program.as_deref().filter(|_| protocol.arguments().is_empty())
 }
 
-/// Returns an error if the clients' requests depend on the responses of a program that this command cannot run.
+/// Fails if the client requests cannot be drawn from the seed alone, because they depend on responses of an unavailable program.
 pub(super) fn check_requests_known(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), Failure> {
-    let Some(name) = unavailable(protocol, scenario) else { return Ok(()) };
+    let Some(name) = unavailable_program(protocol, scenario) else { return Ok(()) };
     match protocol.drawn(scenario).when_busy {
         WhenBusy::NextFree | WhenBusy::AnyFree => Err(Failure::usage(format!(
             "the requests depend on the answers of the program {name}; to save the scenario, repeat the run: run FILE --seed {} {}",
@@ -107,10 +107,10 @@ pub(super) fn check_requests_known(protocol: &dyn Protocol, scenario: &Scenario)
     }
 }
 
-/// Returns the scenario for the manifest of a sweep. Its description names the program, if the nodes are one.
+/// Returns the scenario document to store in a sweep's manifest, with the external program, if any, named in `about`.
 pub(super) fn stored_document(loaded: &Loaded<'_>) -> Document {
     let Loaded { named, scenario, document, .. } = loaded;
-    let about = describe(&scenario.about, named.protocol, scenario);
+    let about = about_with_program(&scenario.about, named.protocol, scenario);
     let mut document = document.clone();
     if about != scenario.about {
         let about = serde_json::to_string(&about).expect("a string can be written as JSON");

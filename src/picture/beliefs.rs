@@ -20,9 +20,9 @@ const MAX_BELIEF_ROWS: usize = 60;
 /// Height of a row, and of the space for the names of faults, in pixels.
 const ROW_HEIGHT: u32 = 12;
 const HEADER_HEIGHT: u32 = 16;
-/// Maximum number of crosses.
+/// Maximum number of crosses, which mark false removals of live members.
 const MAX_BELIEF_CROSSES: usize = 200;
-/// Maximum number of crosses that get a name.
+/// Crosses are labelled only if there are at most this many.
 const MAX_LABELLED_CROSSES: usize = 8;
 /// Classes for the share of nodes that have removed a member: up to a third, up to two thirds, more.
 const REMOVED: [&str; 3] = ["removed1", "removed2", "removed3"];
@@ -41,7 +41,7 @@ pub(super) struct BeliefCount {
     pub(super) removed: u32,
 }
 
-/// Returns the counts over time for each member about which a belief changed.
+/// Returns a time series for each member: how many nodes suspect it or have removed it, after each change.
 pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCount)>> {
     let mut beliefs: BTreeMap<(NodeId, NodeId), Belief> = BTreeMap::new();
     let mut counts: BTreeMap<NodeId, Vec<(Time, BeliefCount)>> = BTreeMap::new();
@@ -99,7 +99,7 @@ pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCo
     counts
 }
 
-/// Returns when each node left the cluster: when a client asked it to, and it agreed.
+/// Returns the invocation time and the node of each successful `leave` request.
 pub(super) fn leaves<'a>(view: &'a RunView<'_>) -> impl Iterator<Item = (Time, NodeId)> + 'a {
     let leave = view.run.functions.iter().position(|function| function == "leave");
     let operations = view.run.operations.iter().filter(move |operation| {
@@ -139,7 +139,7 @@ pub(super) fn downtimes(
     down
 }
 
-/// Draws the rows, or returns `None` if no node reported beliefs.
+/// Draws a timeline for each member that was suspected, removed or down. Returns `None` if the run has no membership events.
 pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     if view.run.beliefs.is_empty() {
         return None;

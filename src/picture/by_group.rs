@@ -17,19 +17,19 @@ use crate::watch::recording::{Lifecycle, UpdateKind};
 const HEIGHT: u32 = 140;
 /// Number of points of a curve.
 const POINTS: u64 = 400;
-/// Classes of the curves. More groups share the last one, and only these have names.
+/// CSS classes of the curves. The fifth and later groups share the last class, and get no label.
 const CLASSES: [&str; 5] = ["first", "second", "third", "fourth", "each"];
 
-/// A part of the cluster.
+/// The replication progress of a group of nodes: a region, or one side of a partition.
 struct GroupCurve {
     name: String,
     nodes: u32,
-    /// Number of copies of old values that its nodes have, and that they should have, after each change.
+    /// Time series of the (node, value) pairs that the group has and should have, counting only values past their grace period.
     actual: Vec<(Time, i64)>,
     expected: Vec<(Time, i64)>,
 }
 
-/// Returns the parts of the cluster, and the part of each node.
+/// Returns an empty curve for each region or partition side, and each node's index into these curves.
 fn group_nodes(view: &RunView<'_>) -> (Vec<GroupCurve>, Vec<Option<usize>>) {
     let mut group_of = vec![None; view.members.id_count() as usize];
     let mut names: Vec<String> = Vec::new();
@@ -66,7 +66,7 @@ fn group_nodes(view: &RunView<'_>) -> (Vec<GroupCurve>, Vec<Option<usize>>) {
     (names.into_iter().enumerate().map(group).collect(), group_of)
 }
 
-/// Counts the copies of old values in each part of the cluster.
+/// Computes for each group of nodes how many replicas it has and should have over time, of the values past their grace period.
 fn count_copies(view: &RunView<'_>) -> Vec<GroupCurve> {
     let (mut groups, group_of) = group_nodes(view);
     let values = &view.spread.values;
@@ -80,6 +80,7 @@ fn count_copies(view: &RunView<'_>) -> Vec<GroupCurve> {
         groups.iter_mut().for_each(|group| group.expected.push((*time, i64::from(group.nodes))));
     }
     let mut wipes = view.run.lives.iter().filter(|(.., event)| *event == Lifecycle::IsWiped).peekable();
+    // For each value, a bitset of the nodes that have it.
     let mut holders = vec![vec![0_u64; group_of.len().div_ceil(64)]; values.len()];
     let mut set_holder =
         |holders: &mut Vec<Vec<u64>>, time: Time, value: usize, node: NodeId, has_value: bool| {
@@ -103,6 +104,7 @@ fn count_copies(view: &RunView<'_>) -> Vec<GroupCurve> {
     for (time, node, _) in wipes {
         (0..values.len()).for_each(|value| set_holder(&mut holders, *time, value, *node, false));
     }
+    // Turn the deltas into running totals.
     for group in &mut groups {
         for steps in [&mut group.actual, &mut group.expected] {
             steps.sort_by_key(|(time, _)| *time);
@@ -116,7 +118,7 @@ fn count_copies(view: &RunView<'_>) -> Vec<GroupCurve> {
     groups
 }
 
-/// Draws the curves.
+/// Draws a curve for each group of nodes: the share of its expected replicas that it has over time.
 pub(super) fn completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let groups = count_copies(view);
     let from = view.stretch.from.as_nanos();

@@ -91,7 +91,7 @@ fn scale(column: &Column, values: impl Iterator<Item = f64> + Clone) -> Scale {
     }
 }
 
-/// Shortens a name to the space on the left of a row.
+/// Truncates a row label to the available width.
 fn shorten(name: &str) -> String {
     crate::base::text::cut_short(name, 42).into_owned()
 }
@@ -117,7 +117,7 @@ pub(super) fn heat_map(
     misses_bound: impl Fn(f64) -> bool,
 ) -> Drawing {
     const CELL_HEIGHT: u32 = 36;
-    // For shares the distance from 100 % counts, so 98 % and 99.9 % differ as much as 1 s and 50 ms.
+    // Shares are shaded by their distance from 100 %, on a logarithmic scale.
     let is_share = matches!(column.unit, Unit::Share | Unit::Within);
     let badness = |value: f64| if is_share { (1.0 - value).max(1e-4) } else { value };
     let values = || cells.iter().flatten().map(|x| badness(x.p50)).filter(|x| x.is_finite());

@@ -21,8 +21,7 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Adds a column of numbers. The lowest bytes of all numbers come first, then the next ones, because similar bytes next to each other
-    /// compress better.
+    /// Adds a column of numbers as byte planes (byte 0 of every number, then byte 1, and so on), which compress better.
     pub(super) fn numbers(&mut self, name: &'static str, numbers: impl Iterator<Item = u64>) {
         let numbers: Vec<u64> = numbers.collect();
         let max = numbers.iter().copied().max().unwrap_or(0);

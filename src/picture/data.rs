@@ -104,14 +104,14 @@ const MAX_LINKED_NODES: u32 = 400;
 /// Maximum size of the texts of all requests, and of all responses, in bytes.
 const MAX_BODY_BYTES: usize = 1 << 19;
 
-/// Converts times to time units, and to differences between successive times.
+/// Converts times to the page's time unit, and delta-encodes them.
 pub(super) struct TimeEncoder {
     unit: u64,
     last: u64,
 }
 
 impl TimeEncoder {
-    /// Creates a clock with a time unit of `unit` nanoseconds. The first difference is the time since 0.
+    /// Creates an encoder with a time unit of `unit` nanoseconds. The first delta is relative to time 0.
     pub(super) fn new(unit: u64) -> TimeEncoder {
         TimeEncoder { unit, last: 0 }
     }
@@ -227,6 +227,7 @@ fn band(view: &RunView<'_>, index: usize, fault: &RecordedFault, units: impl Fn(
     }
 }
 
+/// Adds the `m_*` columns of docs/page-data.md. `m_what` packs the drop cause (low 4 bits) and the message type.
 fn add_messages(columns: &mut Columns, run: &Recording, clock: &impl Fn() -> TimeEncoder) {
     let messages = || run.messages.iter();
     let mut encoder = clock();
@@ -253,6 +254,7 @@ fn add_messages(columns: &mut Columns, run: &Recording, clock: &impl Fn() -> Tim
     columns.numbers("m_cut", messages().filter_map(cut));
 }
 
+/// Adds the columns of docs/page-data.md for values that reached a node (`n_*`, `own_*`) or were in a dropped message (`d_*`).
 fn add_updates(columns: &mut Columns, run: &Recording, clock: &impl Fn() -> TimeEncoder) {
     let code = |update: &ValueUpdate| match update.how {
         UpdateKind::New => 0,
@@ -338,6 +340,7 @@ fn add_operations(columns: &mut Columns, run: &Recording, clock: &impl Fn() -> T
     columns.numbers("o_lacks", ops().map(|op| op.lacks.into()));
 }
 
+/// Adds the `v_*` columns of docs/page-data.md. An optional time is stored as 0 for `None`, or else as the time plus 1.
 fn add_values(columns: &mut Columns, view: &RunView<'_>, clock: &TimeEncoder) {
     let values = || view.spread.values.iter();
     let time = |time: Option<Time>| time.map_or(0, |time| clock.at(time) + 1);

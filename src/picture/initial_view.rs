@@ -13,7 +13,7 @@ use crate::watch::recording::spread::ValueSpread;
 pub(super) struct InitialView {
     #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<usize>,
-    /// Without it, the page shows the value at its worst moment.
+    /// The cursor time. If `None`, the page chooses the selected value's worst moment.
     #[serde(skip_serializing_if = "Option::is_none")]
     at: Option<u64>,
     from: u64,
@@ -45,7 +45,7 @@ impl InitialView {
     }
 }
 
-/// Returns the time after which little happens, if that is much earlier than the end of the run.
+/// Returns the time of the last activity plus a margin, or the end of the run if that would trim no more than an eighth.
 fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
     let run = view.run;
     let is_lost =
@@ -67,7 +67,7 @@ fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
     }
 }
 
-/// Returns whether a few values reach most nodes so fast that their lines would look vertical.
+/// Returns whether the run has 1 to 3 values, each reaching 90 % of the nodes in under `until` / 7, so that their curves look vertical.
 fn is_steep(view: &RunView<'_>, until: Time) -> bool {
     let threshold = view.members.present() - view.members.present() / 10;
     let is_fast = |value: &ValueSpread| {

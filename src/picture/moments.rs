@@ -53,7 +53,7 @@ pub(super) fn without_index(fault: &str) -> &str {
     }
 }
 
-/// Returns the last time of a period that the page can distinguish from its end.
+/// Returns 1 µs (the page's coarsest time unit) before `until`, but no earlier than `from`.
 fn just_before(until: Time, from: Time) -> Time {
     Time::from_nanos(until.as_nanos().saturating_sub(1_000)).max(from)
 }
@@ -64,18 +64,18 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let mut steps: Vec<(Time, i32)> =
         stale().flat_map(|period| [(period.from, 1), (period.until, -1)]).collect();
     steps.sort_unstable();
-    let (mut count, mut worst) = (0, (Time::ZERO, 0));
+    let (mut count, mut peak_time, mut peak_count) = (0, Time::ZERO, 0);
     for (time, delta) in steps {
         count += delta;
-        if count > worst.1 {
-            worst = (time, count);
+        if count > peak_count {
+            (peak_time, peak_count) = (time, count);
         }
     }
     let nodes = view.members.present();
     let mut moments = Vec::new();
-    if worst.1 > 0 {
-        let text = format!("{} of {nodes} nodes lack old values", worst.1);
-        moments.push(Moment { time: worst.0, text, is_worst: true });
+    if peak_count > 0 {
+        let text = format!("{peak_count} of {nodes} nodes lack old values");
+        moments.push(Moment { time: peak_time, text, is_worst: true });
         if let Some(last) = stale().map(|period| period.until).max().filter(|last| *last < view.run.ended) {
             let text = "All nodes have all old values from now on".to_owned();
             moments.push(Moment { time: last, text, is_worst: false });

@@ -8,8 +8,7 @@ use crate::base::sort;
 use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
 
-/// Returns the group of each node during a partition. Nodes that keep all their links have `None`. Returns `None` for faults that cut no
-/// links.
+/// Returns each node's side of a partition, by node index (`None` if it keeps all links). Returns `None` if the fault cuts no links.
 pub(super) fn groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Option<u32>>> {
     match fault.fault.cut(members)? {
         Cut::Groups(groups) => Some(groups),

@@ -59,8 +59,7 @@ impl Page<'_> {
     }
 }
 
-/// Removes indentation, blank lines and comment lines from a script. This would break string literals that span several lines, so scripts
-/// must not contain such strings.
+/// Removes indentation, blank lines and comment lines from a script, which therefore must have no multi-line string literals.
 fn strip_comments(script: &str) -> String {
     let lines =
         script.lines().map(str::trim_start).filter(|line| !line.is_empty() && !line.starts_with("//"));

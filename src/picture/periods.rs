@@ -8,7 +8,7 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::watch::recording::Lifecycle;
 
-/// What was wrong. The scripts of the page know the numbers.
+/// The state of a node during a period. The page's scripts depend on these discriminants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum PeriodKind {
     /// The node lacked old values.

@@ -146,7 +146,7 @@ fn subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
     if are_values && !run.values.is_empty() { Subject::Values } else { Subject::Requests }
 }
 
-/// Draws a run as if it had no values, because its values do not spread.
+/// Calls `draw` with a view from which all value tracking is removed, for workloads that do not broadcast values.
 fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -> T {
     let mut run = Cow::Borrowed(view.run);
     // The copy can have millions of messages, so it is made only if something changes.
@@ -312,7 +312,7 @@ fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
     body.push_str("</header>\n");
 }
 
-/// Returns whether a text leaves room for the drawings.
+/// Returns whether a note is short enough to go above the drawings.
 fn is_short(note: &str) -> bool {
     note.lines().count() <= 3
 }

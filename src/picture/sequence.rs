@@ -23,7 +23,7 @@ const MAX_SEQUENCE_EVENTS: usize = 32;
 /// Height of a message, and of any other event, in pixels.
 const MESSAGE_HEIGHT: u32 = 30;
 const NOTE_HEIGHT: u32 = 18;
-/// Time without events that is worth a line of its own.
+/// Minimum idle time that gets a "... s later" row.
 const MIN_GAP: Span = Span::from_millis(500);
 /// Maximum length of a line of text, in characters. It fits the width of a phone.
 const MAX_EVENT_CHARS: usize = 54;
@@ -46,7 +46,6 @@ enum RowKind {
     Gap,
     /// Something at a node: its state changes, or a client talks to it.
     Node(NodeId),
-    /// A message.
     Message { src: NodeId, dst: NodeId, arrives: bool },
 }
 
@@ -93,7 +92,7 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
     let functions: Vec<&str> = run.functions.iter().collect();
     let name = value.map(|value| cut_short(&run.values[value as usize], 16).into_owned());
 
-    // The messages that carry the value, and the next message back, which may be an acknowledgement.
+    // Maps the index of each message to draw to whether it carries the value. The next message back, often an ack, is drawn too.
     let mut carriers: BTreeMap<usize, bool> = BTreeMap::new();
     match value {
         None if run.messages.len() > 4 * MAX_SEQUENCE_EVENTS => return None,

@@ -43,7 +43,6 @@ enum SvgElement {
     },
 }
 
-/// A text.
 #[derive(Clone, Debug)]
 struct Label {
     x: u32,
@@ -124,7 +123,7 @@ impl Drawing {
         self.height
     }
 
-    /// Returns the markup at the end of the drawing, to be continued.
+    /// Returns the trailing markup buffer to append to, and starts one if the last element is not markup.
     fn markup(&mut self) -> &mut String {
         if !matches!(self.parts.last(), Some(SvgElement::Markup(_))) {
             self.parts.push(SvgElement::Markup(String::new()));

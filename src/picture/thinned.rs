@@ -1,6 +1,6 @@
-//! Leaves messages and timers out of a page if there are too many of them: an hour of a failure detector has millions that say nothing new.
+//! Downsamples the messages and timers of a page. An hour of a failure detector has millions of repetitive ones.
 //!
-//! All that is near a fault or another change stays, and so does each message that brought a value to a node.
+//! Events near a fault or a node's state change are kept, as are all messages that carry a value.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -79,7 +79,7 @@ fn indices_in(run: &Recording, window: &Range<Time>) -> (Range<usize>, Range<usi
     (message(window.start)..message(window.end), timer(window.start)..timer(window.end))
 }
 
-/// Returns the parts of the run that are shown in full, in order. They are as long as possible, and do not overlap.
+/// Returns sorted, disjoint time windows around faults and node events, halving their length until they hold at most `limit` events.
 fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec<Range<Time>> {
     let run = view.run;
     let faults = run.faults.values().flat_map(|fault| [Some(fault.from), fault.until]).flatten();

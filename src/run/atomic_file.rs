@@ -55,6 +55,7 @@ impl Draft {
         }
     }
 
+    /// Creates a hidden temporary file next to `path`. `permissions` are those of the existing target, if there is one.
     fn with_temp_file(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
         let create = |number: u32| {
             let name = format!(".rumormill-{}-{number}.part", std::process::id());
@@ -112,8 +113,7 @@ impl Drop for Draft {
     }
 }
 
-/// Returns this process's stdout or stderr if the path leads to the same file, as /dev/stdout does. Replacing that file would
-/// lose what is printed.
+/// Returns stdout or stderr if `target` is the same file (device and inode), as for /dev/stdout. Replacing it would lose printed output.
 #[cfg(unix)]
 fn stdout_or_stderr(target: &Metadata) -> Option<File> {
     use std::os::fd::AsFd as _;

@@ -1,11 +1,11 @@
-//! Ends runs of external programs at the first signal. They may take minutes, while built-in protocols are left to finish their runs.
+//! Cancels runs of external programs on SIGINT or SIGTERM, since they may take minutes. Runs of built-in protocols are not cancelled.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
 
 use crate::workload::Problem;
 
-/// The flag that a signal sets.
+/// Set by the handler of SIGINT and SIGTERM.
 pub(crate) static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 static HAS_CANCELLED: AtomicBool = AtomicBool::new(false);
@@ -15,20 +15,20 @@ pub(crate) fn has_cancelled() -> bool {
     HAS_CANCELLED.load(Ordering::SeqCst)
 }
 
-/// A run's view of the signal.
+/// The cancellation token of one run.
 pub(crate) struct Cancellation {
-    /// Runs that begin after the signal are needed to print what has been found, and go on.
-    began_before: bool,
+    /// Only runs that began before the signal are cancelled. Later runs are needed to print the partial results.
+    began_before_signal: bool,
 }
 
 impl Cancellation {
     pub(crate) fn watch() -> Cancellation {
-        Cancellation { began_before: !IS_REQUESTED.load(Ordering::SeqCst) }
+        Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }
 
-    /// Returns the problem with which the run ends, if it has to.
+    /// Returns an "interrupted" problem if a signal has arrived since this run began.
     pub(crate) fn check(&self) -> Option<Problem> {
-        (self.began_before && IS_REQUESTED.load(Ordering::SeqCst)).then(|| {
+        (self.began_before_signal && IS_REQUESTED.load(Ordering::SeqCst)).then(|| {
             HAS_CANCELLED.store(true, Ordering::SeqCst);
             Problem::new("interrupted", "a signal ended the run".to_owned())
         })

@@ -99,7 +99,7 @@ impl<'a> Report<'a> {
         Report { scenario, summary, replay, unmet, storm_unmet, notes }
     }
 
-    /// Returns the expectations that the run does not meet, one sentence each, without those of the storm.
+    /// Returns a sentence for each unmet expectation, except those in `expect.storm`.
     pub fn unmet(&self) -> &[String] {
         &self.unmet
     }
@@ -160,7 +160,7 @@ impl<'a> Report<'a> {
     }
 
     fn write_header(&self, text: &mut String, paint: Paint) {
-        // The word agrees with the exit code, except for a run that passes although a failure was expected.
+        // A run that passes but misses an expectation is shown as FAIL, unless the scenario expected another verdict.
         let verdict = match (self.exit_code(), self.summary.verdict) {
             (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
             (_, verdict) => verdict,
@@ -173,8 +173,7 @@ impl<'a> Report<'a> {
             (Paint::Colour, Verdict::Fail) => format!("\x1b[1;31m{word}\x1b[0m"),
         };
         let Scenario { name, workload, protocol, .. } = self.scenario;
-        // The name is left out if it only repeats the workload and the protocol, which this line names anyway. Scenarios of `test` have
-        // such names.
+        // Omit a generated name ("WORKLOAD-PROTOCOL", from `test`), because the header already shows both parts.
         let generated =
             [&protocol.name, self.scenario.nodes_are()].map(|nodes| format!("{}-{nodes}", workload.name));
         let name = if generated.contains(name) { String::new() } else { format!("{name}: ") };
@@ -210,7 +209,7 @@ impl<'a> Report<'a> {
         format!("{} under {}, {nodes}, seed {seed}", self.scenario.nodes_are(), workload.name)
     }
 
-    /// Returns a sentence with the strict verdict, and the one that Maelstrom would have given if it has the workload.
+    /// Describes our (strict) verdict and, if Maelstrom has this workload, the verdict that Maelstrom would give.
     fn describe_verdicts(&self) -> String {
         let verdict = self.summary.verdict;
         if !self.summary.is_in_maelstrom {
@@ -301,7 +300,7 @@ impl<'a> Report<'a> {
             sent => {
                 format!(
                     "{sent} between {parties}, {per_value}{per_op:.2} per operation; {}",
-                    message_outcomes(counters)
+                    describe_message_outcomes(counters)
                 )
             }
         };
@@ -324,7 +323,6 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// Writes the workload's figures.
     fn write_workload_rows(&self, text: &mut String) {
         for (label, row) in &self.summary.rows {
             self.write_row(text, label, row);
@@ -334,7 +332,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// For each time limit that the scenario bounds in `expect`, writes the share of the workload's durations within this limit.
+    /// Writes a row such as "99.500 % within 400ms" for each time limit in the scenario's `expect`.
     fn write_shares_within(&self, text: &mut String) {
         let Some(times) = self.summary.times.first().filter(|times| times.count() > 0) else { return };
         let bounds = valid_bounds(&self.scenario.expect.bounds);
@@ -350,13 +348,13 @@ impl<'a> Report<'a> {
         }
     }
 
-    fn write_row(&self, text: &mut String, label: &str, write_row: &str) {
-        write_line(text, &wrapped(&format!("{label:<15} {}", printable(write_row)), 16));
+    fn write_row(&self, text: &mut String, label: &str, value: &str) {
+        write_line(text, &wrapped(&format!("{label:<15} {}", printable(value)), 16));
     }
 }
 
-fn write_line(text: &mut String, write_line: &str) {
-    text.push_str(write_line.trim_end());
+fn write_line(text: &mut String, line: &str) {
+    text.push_str(line.trim_end());
     text.push('\n');
 }
 
@@ -424,7 +422,7 @@ impl std::fmt::Display for SpacedBound<'_> {
     }
 }
 
-fn message_outcomes(counters: &Counters) -> String {
+fn describe_message_outcomes(counters: &Counters) -> String {
     let mut text = String::new();
     for (count, label) in [
         (counters.lost - counters.overflows, "lost"),

@@ -32,11 +32,10 @@ pub mod vary;
 
 pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, Tally};
 
-/// Maximum distance, in seeds, between the newest seed started and the oldest unfinished one. Bounds the memory for results that wait for
-/// their turn.
+/// Maximum number of seeds that workers may run ahead of the oldest unfinished seed. This bounds the reorder buffer.
 const MAX_SEEDS_AHEAD: u64 = 4_096;
 
-/// Runs every seed on up to `jobs` threads and passes the outcomes to `each`, in the order of the seeds.
+/// Runs every seed on up to `jobs` threads and passes the outcomes to `on_outcome`, in the order of the seeds.
 ///
 /// If the system refuses to create threads, the sweep runs on the threads that it got, or on the calling thread. After an error no further
 /// outcome is passed on. Once `stop` is set, no new seed is started; the outcomes of the seeds that were already started are still passed
@@ -54,7 +53,7 @@ pub fn sweep<T: Send, E: Send>(
     let queue = SeedQueue::new(seeds.end.saturating_sub(seeds.start));
     let (sender, receiver) = sync_channel(4 * jobs.max(1));
     std::thread::scope(|scope| {
-        // On every way out, including errors and panics, wakes up the threads that wait for their next seed.
+        // Wakes blocked workers when this scope exits, including on an error or a panic.
         let _guard = CloseOnDrop(&queue);
         let spawn_worker = |_| {
             let (sender, queue, run) = (sender.clone(), &queue, &run);
@@ -90,8 +89,8 @@ pub fn sweep<T: Send, E: Send>(
     })
 }
 
-/// Hands out seeds to threads as offsets from the first seed. Each offset is handed out once, at most [`MAX_SEEDS_AHEAD`] past the oldest
-/// unfinished one.
+/// The work queue of a sweep. It yields each seed once, as an offset from the first seed, and blocks workers that are [`MAX_SEEDS_AHEAD`] ahead
+/// of the oldest unfinished seed.
 struct SeedQueue {
     count: u64,
     state: Mutex<SeedProgress>,
@@ -130,8 +129,8 @@ impl SeedQueue {
         Some(state.next - 1)
     }
 
-    fn set_done(&self, set_done: u64) {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).done = set_done;
+    fn set_done(&self, done: u64) {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).done = done;
         self.changed.notify_all();
     }
 }

@@ -28,10 +28,10 @@ pub(super) struct ClusterArgs {
     #[arg(long, value_name = "LENGTH", default_value = "20ms")]
     latency: Span,
     /// Probability that a message is lost.
-    #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = crate::cli::probability_format::chance)]
+    #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = crate::cli::probability_format::parse_chance)]
     loss: Chance,
     /// Requests per second from all clients together. For broadcast, half of them are new values.
-    #[arg(long, value_name = "HZ", default_value_t = 10.0, value_parser = load::number)]
+    #[arg(long, value_name = "HZ", default_value_t = 10.0, value_parser = load::parse_number)]
     rate: f64,
     /// How long clients send requests.
     #[arg(long, value_name = "LENGTH", default_value = "20s")]
@@ -40,13 +40,13 @@ pub(super) struct ClusterArgs {
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
     /// Seeds to run with each protocol.
-    #[arg(long, value_name = "A..B", default_value = "0..10", value_parser = load::seeds)]
+    #[arg(long, value_name = "A..B", default_value = "0..10", value_parser = load::parse_seeds)]
     seeds: Range<u64>,
     /// Find the protocol with the fewest messages at which 99 % of the values reach all nodes within this time in every run.
     #[arg(long, value_name = "LENGTH")]
     within: Option<Span>,
     /// Number of threads (default: number of cores). The output does not depend on it.
-    #[arg(long, value_name = "N", value_parser = load::jobs)]
+    #[arg(long, value_name = "N", value_parser = load::parse_jobs)]
     jobs: Option<usize>,
 }
 

@@ -47,7 +47,7 @@ pub(super) fn print_report(
         save_breaking_run(scope, Scenario { name, deviations: group.first.clone(), ..scope.base.clone() })
     });
     let protocol = scope.loaded.named.protocol;
-    let is_runnable = tested_program::unavailable(protocol, &scope.base).is_none();
+    let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
     let missing = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
     let text = format_text(
         scope,
@@ -96,7 +96,7 @@ fn missing_program_error(scope: &ExploreScope<'_>) -> String {
 /// Repeats a run to record its digest and its messages, and saves the scenario.
 fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> BreakingRun {
     let protocol = scope.loaded.named.protocol;
-    if tested_program::unavailable(protocol, &scenario).is_some() {
+    if tested_program::unavailable_program(protocol, &scenario).is_some() {
         return BreakingRun {
             scenario,
             explanation: String::new(),

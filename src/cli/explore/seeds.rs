@@ -23,7 +23,7 @@ pub(super) struct SeedCounts {
     seeds: Range<u64>,
     /// Maximum number of deviations in a run.
     max_deviations: u32,
-    /// For each smallest number of deviations: the number of seeds, and the first of them. `None` if no run breaks the protocol.
+    /// Maps the minimum number of deviations that breaks the protocol (`None`: it never broke) to (number of seeds, first seed).
     by_fewest: BTreeMap<Option<u32>, (u64, u64)>,
     /// Number of seeds with a result.
     decided: u64,

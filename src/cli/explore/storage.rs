@@ -36,7 +36,7 @@ struct ExploreSettings {
 /// Returns the manifest of this exploration, and its points: one for each number of deviations.
 pub(super) fn manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
     let ExploreScope { loaded, base, bounds, shard, .. } = scope;
-    let about = tested_program::describe(&base.about, loaded.named.protocol, base);
+    let about = tested_program::about_with_program(&base.about, loaded.named.protocol, base);
     let json = |text: serde_json::Result<String>| {
         Raw(text.expect("the settings of an exploration can be written as JSON"))
     };

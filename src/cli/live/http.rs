@@ -67,6 +67,7 @@ impl Server {
 
     /// Answers requests until the process ends. Each connection has a thread, since browsers open some that they do not use.
     pub(super) fn serve(&self, handler: &Handler<'_>) {
+        // The reference count serves as a semaphore: each open connection holds a clone.
         let connections = Arc::new(());
         std::thread::scope(|scope| {
             for stream in self.listener.incoming().flatten() {
@@ -86,7 +87,7 @@ impl Server {
         stream.set_write_timeout(Some(TIMEOUT))?;
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(DeadlineReader { stream, deadline: now() + TIMEOUT });
-        // An unused connection gets no response: the browser would take it for that of its next request.
+        // Do not answer an idle (preconnected) socket: the browser would treat that as the response to its next request.
         if reader.fill_buf()?.is_empty() {
             return Ok(());
         }

@@ -102,13 +102,13 @@ impl Job {
             let mut observer =
                 CancellableRecorder { recorder: Recorder::new(Window::ALL), events: 0, check: &check };
             let summary = run_with_stories(settings.protocol, scenario, Some(&mut observer));
-            // The simulator takes a cancellation for the panic of a node, and returns a summary.
+            // The simulator catches the unwind of a cancellation as if a node had panicked, so check again.
             check()?;
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
             }
             let mut report = Report::new(scenario, &summary, Overridden::Yes, "").told();
-            // A live page does not even have the default expectation of a pass.
+            // Live pages show no expectations, not even the default one that the run passes.
             report.unmet.clear();
             let recording = observer.recorder.finish();
             let controls = Controls::new(&settings.sliders, &scenario.faults);

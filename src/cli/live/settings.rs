@@ -45,7 +45,7 @@ impl Settings {
         let mut settings =
             Settings { protocol, sliders: Vec::new(), base: to_document(scenario), max_faults };
         settings.add("seed", "seed", number_steps(scenario.seed, 0..=100));
-        // Regions and edges list their nodes.
+        // `regions` and `edges` name specific nodes, so the cluster size is fixed if either is set.
         if scenario.regions.is_none() && scenario.edges.is_none() {
             let max = if scenario.program.is_some() { 25 } else { 500 };
             settings.add("nodes", "nodes", number_steps(scenario.nodes.into(), round_numbers(1, max)));
@@ -95,7 +95,7 @@ impl Settings {
     /// Returns the name and the text of a scenario's file, and the command that runs it.
     pub(super) fn saved(&self, scenario: &Scenario) -> Json {
         let about = format!("Saved from the live page of {}.", scenario.name);
-        let about = tested_program::describe(&about, self.protocol, scenario);
+        let about = tested_program::about_with_program(&about, self.protocol, scenario);
         let text = to_document(&Scenario { about, ..scenario.clone() }).root().pretty();
         // Browsers rename a download if its name is taken. With the hash, the command still runs the right scenario.
         let name = format!("{}-{:06x}.json", file_name(&scenario.name), hash_of(&text) >> 40);
@@ -139,7 +139,7 @@ impl Settings {
                 Ok(span) => duration_steps(span),
                 Err(_) => return,
             },
-            // A setting that is off has no value that shows its type.
+            // A disabled setting is `null`, so infer its type by trying a duration and then a number.
             Json::Null if accepts("1s") => (duration_steps(Span::from_secs(1)).0, "null".to_owned()),
             Json::Null if accepts("3") => (number_steps(3, round_numbers(1, 100)).0, "null".to_owned()),
             Json::Null | Json::Array(_) => return,

@@ -40,7 +40,7 @@ pub(super) struct Bin {
     logs: Option<PathBuf>,
     /// Accept the loss of values that a node acknowledged less than this time before a crash or wipe, since it may not have sent
     /// them to another node yet (default: 1s).
-    #[arg(long, value_name = "TIME", value_parser = crate::cli::load::seconds, allow_hyphen_values = true, help_heading = crate::cli::PROGRAM)]
+    #[arg(long, value_name = "TIME", value_parser = crate::cli::load::parse_seconds, allow_hyphen_values = true, help_heading = crate::cli::PROGRAM)]
     grace: Option<f64>,
     /// Arguments for --bin PROGRAM.
     #[arg(value_name = "ARGUMENTS", help_heading = crate::cli::PROGRAM)]
@@ -50,7 +50,6 @@ pub(super) struct Bin {
 /// Default of `--grace`, in seconds.
 const DEFAULT_GRACE: f64 = 1.0;
 
-/// Default number of nodes.
 const DEFAULT_NODES: u32 = 5;
 
 fn parse_node_name(text: &str) -> Result<NodeId, String> {
@@ -90,8 +89,7 @@ impl Bin {
         self.bin.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// Returns the program with its settings. `log_seed` is the seed if several seeds are run: each of them
-    /// logs to its own folder.
+    /// Returns the program with its settings. With a `log_seed`, its logs go to the subfolder `seed-N` of `--logs`.
     pub(super) fn program(&self, log_seed: Option<u64>) -> Result<Program, Failure> {
         let logs = match (&self.logs, log_seed) {
             (Some(folder), seed) => {

@@ -50,7 +50,7 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
             ScenarioError::word("workload", &args.workload, &workloads).standing("--workload").to_string(),
         )
     })?;
-    let quote = |quote: &str| serde_json::to_string(quote).expect("a string can be written as JSON");
+    let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
     let seconds = |seconds: f64| quote(&format!("{}ns", (seconds * 1e9).round()));
     let millis = |millis: f64| quote(&format!("{}ns", (millis * 1e6).round()));
     let latency = match args.latency_dist {
@@ -157,7 +157,7 @@ fn transaction_settings(args: &Args) -> String {
 
 /// Parses a share of operations: "total", or a number from 0 to 1.
 pub(super) fn parse_share(text: &str) -> Result<String, String> {
-    let is_share = text.parse::<f64>().is_ok_and(|is_share| (0.0..=1.0).contains(&is_share));
+    let is_share = text.parse::<f64>().is_ok_and(|share| (0.0..=1.0).contains(&share));
     let error = || "write \"total\", or a number from 0 to 1, such as 0.99".to_owned();
     (is_share || text == "total").then(|| text.to_owned()).ok_or_else(error)
 }

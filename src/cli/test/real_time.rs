@@ -37,7 +37,6 @@ struct RealTimeTest<'a> {
     interrupt: &'a AtomicBool,
 }
 
-/// The result of a finished run.
 struct RecordedRun {
     summary: Summary,
     recording: Recording,
@@ -72,7 +71,7 @@ pub(super) fn test(
     if args.seeds.is_some() {
         return test.test_many_seeds(seeds, &interrupt, out);
     }
-    // The range is empty for the largest seed, because it cannot end after that seed.
+    // For the seed `u64::MAX` the range is empty, because its exclusive end saturates.
     if seeds.end - seeds.start <= 1 {
         return test.test_one_seed(seeds.start, None, paint, out);
     }
@@ -98,7 +97,7 @@ impl RealTimeTest<'_> {
         Scenario { name, seed, nodes, absent, protocol, ..base.clone() }
     }
 
-    /// Runs a seed; `None` if it was interrupted.
+    /// Runs the node processes with one seed, and judges the history. Returns `None` if a signal interrupted the run.
     fn run(
         &self,
         seed: u64,
@@ -124,11 +123,11 @@ impl RealTimeTest<'_> {
         }
         let recording = recorder.map(Recorder::finish).unwrap_or_default();
         seen.observations = Observations::of(&recording);
-        // A busy machine only explains slow nodes. Other problems would occur on any machine.
-        let is_slow = |problem: &Problem| ["does not read", "late"].contains(&&*problem.kind);
-        let too_busy = too_busy.filter(|_| problems.iter().all(is_slow));
+        // An overloaded host turns a failure into an unknown verdict, but only if slowness explains every problem of the processes.
+        let is_caused_by_slowness = |problem: &Problem| ["does not read", "late"].contains(&&*problem.kind);
+        let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
         let mut judged = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
-        if let Some(text) = too_busy.filter(|_| judged.verdict == Verdict::Fail) {
+        if let Some(text) = overload_reason.filter(|_| judged.verdict == Verdict::Fail) {
             judged.verdict = Verdict::Unknown;
             judged.problems.insert(0, Problem { kind: "too busy".into(), text, value: None });
         }
@@ -136,13 +135,13 @@ impl RealTimeTest<'_> {
         let summary = Summary { storm_end, settled, warnings, stories, ..judged };
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
-        let since = summary.idle.map_or(Time::MAX, |idle| idle.since);
+        let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);
         let summary =
-            summary.check_endless_messages(|| has_endless_chain(&recording, since, members.present()));
+            summary.check_endless_messages(|| has_endless_chain(&recording, idle_since, members.present()));
         Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording }))
     }
 
-    /// Runs one seed, and prints the full report.
+    /// Runs one seed, and prints the full report. With a `log_seed`, the nodes log to the subfolder `seed-N` of `--logs`.
     fn test_one_seed(
         &self,
         seed: u64,

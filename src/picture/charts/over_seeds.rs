@@ -41,7 +41,7 @@ impl SeedValues {
         SeedValues { is_baseline: true, ..self }
     }
 
-    /// Returns values at evenly spaced ranks, including both extremes. Each has an offset from 0 to 10 that keeps its dot off its neighbours.
+    /// Samples values at evenly spaced ranks, including both extremes. Each comes with a jitter from 0 to 10, so that dots overlap less.
     fn dots(&self) -> impl Iterator<Item = (f64, u32)> {
         let (count, last) = (self.sorted.len().min(MAX_DOTS), self.sorted.len() - 1);
         (0..count)
@@ -63,7 +63,7 @@ impl SeedValues {
     }
 }
 
-/// Returns the narrowest symmetric pair of ranks that encloses the true median with at least 95 % confidence, as values. That needs 6 runs.
+/// Returns a distribution-free 95 % confidence interval of the median, from order statistics. `None` for fewer than 6 values.
 fn median_interval(sorted: &[f64]) -> Option<[f64; 2]> {
     let count = sorted.len();
     let ranks: Vec<usize> = (0..count / 2).collect();
@@ -72,7 +72,7 @@ fn median_interval(sorted: &[f64]) -> Option<[f64; 2]> {
     Some([sorted[rank], sorted[count - 1 - rank]])
 }
 
-/// Returns a caption that explains the marks which these settings get, and no others.
+/// Returns a caption that explains only the marks that are drawn for these settings.
 pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
     let Some(largest) = settings.iter().max_by_key(|setting| setting.sorted.len()) else {
         return String::new();

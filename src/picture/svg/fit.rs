@@ -33,7 +33,7 @@ impl Rect {
     }
 }
 
-/// Where a label goes, relative to its own position, or `None` if there is no room.
+/// The shift (dx, dy) of a label in pixels, or `None` if the label is hidden for lack of room.
 type LabelOffset = Option<(f64, i32)>;
 
 /// Returns the markup of the parts. With a width in pixels, labels that do not fit are left out.
@@ -95,13 +95,14 @@ fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
     Rect { left, right: left + length, top: baseline - height, bottom: baseline + 3.0 }
 }
 
-/// Returns the importance of a label, the highest first.
+/// Returns the placement priority for a label's CSS classes; 0 is the highest.
 fn rank(class: &str) -> usize {
     let ranks = ["large", "title", "strong", "bad", "name", "", "quiet"];
     let words: Vec<&str> = class.split(' ').collect();
     ranks.iter().position(|rank| words.contains(rank)).unwrap_or(5)
 }
 
+/// Places the labels greedily by priority, each at its first shift without an overlap. Returns the offsets in the order of `labels`.
 fn place_labels(labels: &[(&Label, Rect)], dots: &[Rect], [width, height]: [u32; 2]) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
     sort::by_key(&mut order, |i| rank(&labels[*i].0.class));

@@ -62,7 +62,6 @@ pub(super) fn pretty(json: &str) -> String {
 
 /// An EDN form.
 enum Edn {
-    /// A scalar.
     Scalar(String),
     /// A collection: the opening delimiter, the elements (with keys in a map), and the closing delimiter.
     Collection(&'static str, Vec<(Option<Edn>, Edn)>, &'static str),
@@ -78,9 +77,9 @@ impl Edn {
         }
         if let Ok(fields) = serde_json::from_str::<ResultFields<'_>>(json) {
             let fields = fields.into_iter().filter(|(key, _)| !OMITTED_KEYS.contains(&key.as_str()));
-            // The keys of quantiles are numbers. Their values have the unit of the key that holds the quantiles.
+            // In a map of quantiles the keys are numbers, so the unit comes from the parent key, such as `latencies_ns`.
             let child_key = |name: &str| if is_number(name) { key.to_owned() } else { name.to_owned() };
-            // Keys of clients can have names that become the same keyword.
+            // Two JSON keys can map to the same keyword (`a_b`, `a-b`). The second one is then written as a string.
             let mut used_keys: IndexSet<String, BuildWordHasher> = IndexSet::default();
             let fields = fields.map(|(name, value)| {
                 let key = Some(keyword(&name)).filter(|key| used_keys.insert(key.clone()));
@@ -125,7 +124,7 @@ impl Edn {
         }
     }
 
-    /// Creates a map. Of several equal keys, which EDN does not allow, the last one counts.
+    /// Creates a map. EDN forbids duplicate keys, so the last value wins.
     fn map(fields: Vec<(Option<Edn>, Edn)>) -> Edn {
         let mut parts: IndexMap<String, (Option<Edn>, Edn), BuildWordHasher> = IndexMap::default();
         for (key, value) in fields {
@@ -148,6 +147,7 @@ impl Edn {
         }
     }
 
+    /// Pretty-prints this form, starting at `column`: on one line if it fits, or else with one element per line.
     fn write(&self, column: usize, text: &mut String) {
         let line = self.to_line();
         let Edn::Collection(open, parts, close) = self else { return text.push_str(&line) };

@@ -72,7 +72,7 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
     }
 }
 
-/// Returns the main clause of the sentence for a passing run.
+/// Returns the main clause for a passing run. `number` looks up a figure by its key; `time` also formats it as a duration.
 fn describe_pass(
     number: &dyn Fn(&str) -> Option<f64>,
     time: &dyn Fn(&str) -> Option<String>,
@@ -117,7 +117,7 @@ fn describe_detection(false_alarms: Option<f64>, slowest: Option<String>) -> Str
     alarms + &slowest.map_or_else(String::new, |time| format!(" All knew of a failure within {time}."))
 }
 
-/// Returns a problem without its full stop. A long one ends after a clause, if possible.
+/// Removes the final full stop from a problem's text, and truncates a long text, at a clause boundary if possible.
 fn shorten_problem(text: &str) -> String {
     let short = cut_short(text, MAX_PROBLEM_CHARS);
     if short == text {
@@ -139,7 +139,7 @@ fn after_clause(faults: &str) -> String {
     if faults.is_empty() { String::new() } else { format!(", after {faults}") }
 }
 
-/// Describes the faults: each, if they are few, or else how many there were of each kind.
+/// Describes up to [`MAX_DESCRIBED_FAULTS`] faults individually. Any more are counted by kind: "2 crashes and a partition".
 fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let is_plural = |name: &str| name.ends_with("links") || name.ends_with("messages");
     let article = |name: &str| match name {

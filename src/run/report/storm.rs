@@ -12,7 +12,7 @@ use crate::watch::descriptions;
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;
 
-/// Returns the summary of the storm in one line.
+/// Returns one line that counts the faults and deviations by kind, then their effects: "2 x crash; node crashes: 2".
 pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], counters: &Counters) -> String {
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
@@ -51,19 +51,19 @@ fn count_by_kind<'a>(names: impl Iterator<Item = &'a str>) -> String {
 
 /// Returns a line for each fault: its time, its kind, its nodes, and the number of messages that it dropped at cut links.
 pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
-    let Summary { faults, cut_by, storm_end, .. } = summary;
-    let describe = |(index, (fault, cut)): (usize, (&Fault, &u64))| {
+    let Summary { faults, cut_by: drops_per_fault, storm_end, .. } = summary;
+    let describe = |(index, (fault, drop_count)): (usize, (&Fault, &u64))| {
         let (begin, end) = fault.period(*storm_end);
         let end = if end == Time::MAX { "the end".to_owned() } else { format_time(end) };
         let dropped = match fault.is_cut() {
             false => String::new(),
-            true if *cut == 1 => ": 1 message dropped".to_owned(),
-            true => format!(": {cut} messages dropped"),
+            true if *drop_count == 1 => ": 1 message dropped".to_owned(),
+            true => format!(": {drop_count} messages dropped"),
         };
         format!("{} to {}, {}{dropped}", format_time(begin), end, descriptions::fault(index, fault))
     };
     let mut lines: Vec<String> =
-        faults.iter().zip(cut_by).enumerate().take(MAX_LISTED_FAULTS).map(describe).collect();
+        faults.iter().zip(drops_per_fault).enumerate().take(MAX_LISTED_FAULTS).map(describe).collect();
     if faults.len() > MAX_LISTED_FAULTS {
         lines.push(format!("and {} more (--json lists them)", faults.len() - MAX_LISTED_FAULTS));
     }

@@ -22,7 +22,7 @@ pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
     kinds.into_values().take(MAX_KINDS).map(describe).chain(rest).collect()
 }
 
-/// Returns the text that all warnings of a kind share: without the index and, for a deviation, without its description at the end.
+/// Returns the key that groups similar warnings: the text without its `[index]` and, for a deviation, without the trailing ` (...)`.
 fn kind(warning: &str) -> String {
     let Some((list, rest)) = warning.split_once('[') else { return warning.to_owned() };
     let rest = rest.split_once(']').map_or(rest, |(_, rest)| rest);

@@ -1,4 +1,4 @@
-//! The answer of a sweep: the cheapest setting, and what is known about it.
+//! The conclusion of a sweep: which setting is the cheapest, and with what confidence.
 
 use std::collections::BTreeMap;
 
@@ -32,10 +32,10 @@ fn list_alternatives(names: &[String]) -> String {
     }
 }
 
-/// Returns the sentence for runs that all passed.
+/// Returns a sentence that says that no run failed. For several runs it includes the upper confidence bound on the failure rate.
 pub(crate) fn describe_no_failure(runs: u64) -> String {
     let percent = 100.0 * Rate::of(0, runs).high;
-    // Many runs give a small bound, which must not be rounded to zero.
+    // Use enough decimal places for two significant digits, so that a small bound is not printed as 0.
     let digits = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;
     match runs {
         1 => "The only run passed.".to_owned(),
@@ -46,22 +46,21 @@ pub(crate) fn describe_no_failure(runs: u64) -> String {
 }
 
 impl Findings<'_> {
-    /// Returns whether the sweep varies something that users can choose, and not only the environment.
+    /// Returns whether the sweep varies the protocol or the topology, as opposed to only environment settings such as message loss.
     pub(crate) fn has_choices(&self) -> bool {
         self.points.iter().any(|point| point.given() != *point)
     }
 
-    /// Returns the index of the good point with the lowest cost, and this cost.
+    /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies [`Self::is_good`].
     ///
-    /// A point counts only if the upper bound on its failure rate is at most twice the lowest one: 5 runs without a failure prove less than 40 runs
-    /// with one.
+    /// Points with too few runs are skipped: the upper confidence bound on a point's failure rate must be at most twice the lowest such bound
+    /// in this environment.
     pub fn best(&self, environment: &Point) -> Option<(usize, f64)> {
         let in_environment = |index: &usize| self.points[*index].given() == *environment;
         self.best_by(COST, &(0..self.points.len()).filter(in_environment).collect::<Vec<_>>())
     }
 
-    /// Returns the index of the good point at which the median of a figure is lowest, and this median. `indices` are the points of one
-    /// environment.
+    /// Like [`Self::best`], but minimizes the median of `figure` over the grid points at `indices`.
     pub(super) fn best_by(&self, figure: &str, indices: &[usize]) -> Option<(usize, f64)> {
         let rows = || indices.iter().map(|index| (*index, &self.survey.points[*index]));
         let min_upper_bound = rows().map(|(_, row)| row.rate().high).fold(1.0, f64::min);
@@ -70,7 +69,7 @@ impl Findings<'_> {
         costs.min_by(|(_, a), (_, b)| a.total_cmp(b))
     }
 
-    /// Returns the environments in which settings were tried, each with the indices of its points, in the order of the grid.
+    /// Groups the indices of the grid points by environment (all settings except protocol and topology), in grid order.
     pub(super) fn environments(&self) -> Vec<(Point, Vec<usize>)> {
         let (mut environments, mut positions) = (Vec::<(Point, Vec<usize>)>::new(), BTreeMap::new());
         for (index, point) in self.points.iter().enumerate() {
@@ -85,7 +84,7 @@ impl Findings<'_> {
         environments
     }
 
-    /// Returns the answer for a sweep without a good point, or whose workload does not count messages per value.
+    /// Says which settings pass and which fail, without ranking them by cost. `condition` is a clause such as "with which no run fails".
     fn answer_without_cost(&self, condition: &str) -> String {
         let Findings { points, survey, .. } = self;
         let names = |is_good: bool| {
@@ -111,7 +110,7 @@ impl Findings<'_> {
         }
     }
 
-    /// Returns the answer for a sweep that tries settings in several environments.
+    /// Names the cheapest setting for each environment. `condition` is a clause such as "with which no run fails".
     fn answer_by_environment(&self, condition: &str) -> String {
         // Each cheapest setting, with the environments in which it is the cheapest.
         let mut winners: Vec<(String, Vec<String>)> = Vec::new();
@@ -147,7 +146,7 @@ impl Findings<'_> {
         format!("The cheapest setting {condition} is {cheapest}.{rest}")
     }
 
-    /// Returns a sentence, after a space, that compares the latency at the first and the last point where it is finite.
+    /// Compares the first and the last finite median latency of the grid, in a sentence with a leading space.
     fn describe_latency_trend(&self) -> Option<String> {
         let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
             let median = self.quantiles(row, LATENCY)?.p50;
@@ -159,7 +158,7 @@ impl Findings<'_> {
         ))
     }
 
-    /// Returns one sentence that answers what the sweep asked, for readers who know nothing else about it.
+    /// Returns the conclusion of the sweep in plain English: the number of failures or, if settings are varied, the cheapest one that passes.
     pub fn answer(&self) -> String {
         let Findings { manifest, points, survey, within, .. } = self;
         let (runs, failures) = (survey.runs(), survey.failures());
@@ -211,7 +210,7 @@ impl Findings<'_> {
                 bytes / 1e3
             );
         }
-        // A cheaper setting that failed rarely may be as good.
+        // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the failure rates overlap.
         let is_contender = |(_, other): &(&Point, &Row)| {
             let is_in_time = within.is_none_or(|limit| {
                 self.quantiles(other, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)

@@ -5,7 +5,7 @@
 use crate::base::hash::hash_of;
 pub use crate::former_names::checksum::*;
 
-/// Text between the other fields of an object and the 16 hex digits of its checksum, and the text after them.
+/// A line consists of the object's other fields, `PREFIX`, the checksum as 16 hex digits, and `SUFFIX`.
 const PREFIX: &str = ",\"sum\":\"";
 const SUFFIX: &str = "\"}\n";
 

@@ -1,7 +1,6 @@
 //! Selection of the figures shown for many runs, and their distribution over the runs.
 //!
-//! By default these are the figures that the scenario bounds in `expect`, followed by the headline figures of the workload and of every
-//! run.
+//! The defaults are the figures with a bound in `expect`, then the workload's headline figures, then the general headline figures.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +16,7 @@ use crate::scenario::expect::valid_bounds;
 /// Number of figures shown by default for a workload without headline figures.
 const FALLBACK_COLUMNS: usize = 3;
 
-/// A figure shown for many runs.
+/// A figure (a named metric) that is a column in the table of a sweep.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Column {
     /// Name, as used in `expect`.
@@ -90,7 +89,7 @@ pub fn columns(
 /// Headline figures of earlier versions. Tables use them for stored runs that lack the current ones.
 const FORMER_HEADLINES: [&str; 3] = ["spread_to_95", "spread_to_100", "msgs_per_op"];
 
-/// Returns the default columns, limited to figures that were stored under one of these keys.
+/// Returns the default columns whose JSON keys are in `keys`. If any is missing, adds the former headline figures that are in `keys`.
 pub fn default_columns_of_stored(
     scenario: &Scenario,
     workload: &[Figure],
@@ -108,6 +107,7 @@ pub fn default_columns_of_stored(
     columns
 }
 
+/// Returns the figures with a bound in `expect`, then the headline figures, without duplicates.
 fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
     let headlines = || workload.iter().filter(|figure| figure.place == Prominence::Headline);
     let workload_figures: Vec<&Figure> = match headlines().next() {
@@ -129,16 +129,16 @@ fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
     columns
 }
 
-/// Distribution of a figure over many runs. Each quantile is a value that this share of the runs reaches or beats.
+/// Distribution of a figure over many runs. Percentiles use the nearest rank, with the runs sorted from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Quantiles {
     /// Number of runs that have this figure. Runs without it are left out.
     pub runs: u64,
-    /// Value that 50 % of the runs reach or beat.
+    /// Median.
     pub p50: f64,
-    /// Value that 95 % of the runs reach or beat.
+    /// 95th percentile: 95 % of the runs are at least this good.
     pub p95: f64,
-    /// Value that 99 % of the runs reach or beat.
+    /// 99th percentile: 99 % of the runs are at least this good.
     pub p99: f64,
     /// Worst value of any run.
     pub worst: f64,
@@ -159,9 +159,9 @@ impl Quantiles {
         let percentile = |percent: usize| values[(values.len() * percent).div_ceil(100) - 1];
         let count = values.len() as f64;
         let mean = values.iter().sum::<f64>() / count;
-        let squares: f64 = values.iter().map(|value| (value - mean) * (value - mean)).sum();
+        let squared_deviations: f64 = values.iter().map(|value| (value - mean) * (value - mean)).sum();
         // If a run has an infinite value, mean and standard deviation are infinite, too.
-        let sd = if mean.is_finite() { libm::sqrt(squares / (count - 1.0)) } else { mean };
+        let sd = if mean.is_finite() { libm::sqrt(squared_deviations / (count - 1.0)) } else { mean };
         (!values.is_empty()).then(|| Quantiles {
             runs: values.len() as u64,
             p50: percentile(50),
@@ -188,13 +188,13 @@ impl Quantiles {
 /// Converts a distribution to JSON. Infinite values become the string [`NEVER`].
 pub fn in_json(quantiles: Option<Quantiles>) -> Value {
     let Some(quantiles) = quantiles else { return Value::Null };
-    let to_json = |to_json: f64| if to_json.is_infinite() { NEVER.into() } else { to_json.into() };
+    let to_json = |value: f64| if value.is_infinite() { NEVER.into() } else { value.into() };
     let named = quantiles.for_programs().map(|(name, number)| (name.to_owned(), to_json(number)));
     let runs = ("runs".to_owned(), quantiles.runs.into());
     Value::Object(std::iter::once(runs).chain(named).collect())
 }
 
-/// Formats a table with one row per figure and one column per quantile.
+/// Formats a table with one row per figure and one column per quantile. `values[i]` holds the value of `columns[i]` in each run.
 pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> String {
     let quantiles = columns
         .iter()

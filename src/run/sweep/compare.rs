@@ -76,7 +76,7 @@ pub struct Comparison {
     pub mended: u64,
 }
 
-/// Significance level, divided by the number of changes that are tested (Bonferroni correction).
+/// Significance level (alpha). For figures it is divided by the number of changes tested (Bonferroni correction).
 const SIGNIFICANCE_LEVEL: f64 = 0.05;
 
 impl Comparison {
@@ -142,6 +142,7 @@ impl Change {
     }
 }
 
+/// Runs a sign test on one figure. `pairs` holds its (before, after) values for each seed, and `index` is the index of `column`.
 fn compare_column(point: &str, index: usize, column: &Column, pairs: &[(f64, f64)]) -> Option<Change> {
     let (before, after): (Vec<f64>, Vec<f64>) = pairs.iter().copied().unzip();
     let (less, more) = (

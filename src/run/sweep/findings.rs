@@ -19,7 +19,7 @@ use crate::sim::ENGINE;
 
 /// Format version of the JSON summary.
 pub const FORMAT: u32 = 2;
-/// Figure by which the cheapest point of the grid is chosen, among the points without failed runs.
+/// Name of the figure that measures cost. The cheapest grid point is the one that minimizes it without a failed run.
 pub const COST: &str = "msgs_per_value";
 /// Like [`COST`], but in bytes. Only used if bytes were measured.
 pub(super) const BYTES_COST: &str = "bytes_per_value";
@@ -95,7 +95,7 @@ impl Findings<'_> {
         );
         let answer = printable(&self.answer());
         let line = |word: &str, text: &str| wrapped(&format!("{word:<4}  {text}"), 6);
-        // A search among settings is expected to find some that fail, so its verdict is not its answer.
+        // With varied settings some failures are expected, so the conclusion comes first and the verdict second.
         let mut text = match self.manifest.vary.is_empty() {
             true => format!("{}\n{}\n\n", line(verdict, &answer), line("", &totals)),
             false => format!("{}\n\n{}\n\n", wrapped(&answer, 0), line(verdict, &totals)),
@@ -124,7 +124,7 @@ impl Findings<'_> {
             );
         }
         row("failure rate", &survey.rate().to_string());
-        self.write_kinds(&mut row);
+        self.write_failure_kinds(&mut row);
         if let Some(first) = &survey.first {
             let settings = self.settings_suffix(first.point);
             row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
@@ -160,7 +160,7 @@ impl Findings<'_> {
             let (space, label) = if index == 0 { ("\n", "cheapest") } else { ("", "") };
             _ = writeln!(text, "{space}{}", wrapped(&format!("{label:<15} {}", printable(cheapest)), 16));
         }
-        if let Some(fewest) = self.fewest_bytes() {
+        if let Some(fewest) = self.describe_fewest_bytes() {
             _ = writeln!(text, "{}", wrapped(&format!("{:<15} {}", "fewest bytes", printable(&fewest)), 16));
         }
         text
@@ -181,7 +181,7 @@ impl Findings<'_> {
         row.runs > 0 && row.failures == 0 && self.within.is_none_or(in_time)
     }
 
-    /// Returns sentences that name the cheapest good point: the one with the fewest messages per value.
+    /// Describes the grid point with the fewest messages per value, among the points that satisfy [`Self::is_good`].
     ///
     /// There is one sentence for each combination of environment settings, such as message loss, because users cannot choose these.
     pub fn cheapest(&self) -> Vec<String> {
@@ -193,8 +193,8 @@ impl Findings<'_> {
         self.environments().iter().filter_map(cheapest).collect()
     }
 
-    /// Returns the point without a failed run that needs the fewest bytes, if bytes were measured in one environment.
-    fn fewest_bytes(&self) -> Option<String> {
+    /// Describes the passing grid point with the fewest bytes per value. Needs a complete sweep with a single environment.
+    fn describe_fewest_bytes(&self) -> Option<String> {
         if self.manifest.vary.is_empty() || self.survey.runs() < self.all() {
             return None;
         }
@@ -204,7 +204,7 @@ impl Findings<'_> {
         Some(format!("{}: {bytes:.0} {BYTES_COST}", self.points[index]))
     }
 
-    /// Returns the sentence for one environment. `indices` are its points.
+    /// Describes the cheapest passing grid point of `environment`, or says that none passes. `indices` index into `self.points`.
     fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
         let is_none_good = !indices.iter().any(|index| self.is_good(&survey.points[*index]));
@@ -231,6 +231,7 @@ impl Findings<'_> {
         (shard_seeds.end - shard_seeds.start).saturating_mul(self.points.len() as u64)
     }
 
+    /// Returns a text such as "0..50, shard 1/2 of 0..100 at 3 points", plus the number of missing runs, if any.
     fn describe_seeds(&self) -> String {
         let Manifest { seeds, shard, .. } = self.manifest;
         let shard_seeds = self.manifest.share();
@@ -247,7 +248,8 @@ impl Findings<'_> {
         format!("{}{part}{points}{missing}", format_seeds(&shard_seeds))
     }
 
-    fn write_kinds(&self, row: &mut impl FnMut(&str, &str)) {
+    /// Calls `row(label, text)` for each of the most frequent kinds of failure.
+    fn write_failure_kinds(&self, row: &mut impl FnMut(&str, &str)) {
         let kinds = self.survey.kinds();
         for (index, (fingerprint, kind)) in kinds.iter().take(MAX_PRINTED_KINDS).enumerate() {
             let settings = self.settings_suffix(kind.point);
@@ -274,7 +276,7 @@ impl Findings<'_> {
         if self.manifest.vary.is_empty() { String::new() } else { format!(" with {}", self.points[point]) }
     }
 
-    /// Returns the column headings of the varied keys: the last part of each key, or the whole key if two keys end alike.
+    /// Returns the column headings of the varied keys: the last part of each key, or the whole key if that part is ambiguous.
     fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
         let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
@@ -285,7 +287,7 @@ impl Findings<'_> {
         keys().map(head).collect()
     }
 
-    /// Builds the table for people, with one row per point and the median and the worst value of each figure.
+    /// Builds the human-readable table, with one row per point and the median and the worst value of each figure.
     pub fn table(&self) -> Table {
         let mut head = self.key_headings();
         head.extend(["runs", "failed", "rate %", "95 % interval"].map(str::to_owned));
@@ -407,6 +409,6 @@ fn settings_json(point: &Point) -> Value {
     Value::Object(point.0.iter().map(field).collect())
 }
 
-fn rate_json(rate_json: super::Rate) -> Value {
-    json!({ "estimate": rate_json.estimate, "low": rate_json.low, "high": rate_json.high })
+fn rate_json(rate: super::Rate) -> Value {
+    json!({ "estimate": rate.estimate, "low": rate.low, "high": rate.high })
 }

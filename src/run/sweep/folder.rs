@@ -228,8 +228,7 @@ impl Folder {
             _ => self.path.join(format!("runs.engine-{engine}-{number}.jsonl")),
         };
         let backup = (1..).map(name).find(|path| !path.exists()).expect("an unused file name exists");
-        // Copy first, and then empty the original, so that a crash never loses runs. The original file must stay, because it carries the
-        // lock.
+        // Copy before truncating, so that a crash never loses runs. Renaming is not an option, because the lock is on the original file.
         let result = std::fs::copy(&part, &backup).and_then(|_| File::open(&backup)?.sync_all());
         result.map_err(io_error(format!("{}: cannot be written", backup.display())))?;
         sync_folder(&self.path);
@@ -302,8 +301,7 @@ impl Folder {
     }
 }
 
-/// Converts a file back to UTF-8 without a byte-order mark if an editor saved it in another encoding, because new lines are appended as
-/// UTF-8.
+/// Converts a file to UTF-8 without a BOM, in case an editor changed its encoding. New lines are appended as UTF-8.
 fn convert_to_utf8(path: &Path) -> std::io::Result<()> {
     let mut start = Vec::new();
     match File::open(path) {

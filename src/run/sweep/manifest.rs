@@ -23,13 +23,12 @@ pub const FORMAT: u32 = 2;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
-    /// Format version of the folder: 2, or 1 if an early version of the program wrote it. Lines in format 1 are converted when they are
-    /// read.
+    /// Format version of the folder: 2, or 1 for early releases. Lines in format 1 are converted when read.
     pub format: u32,
     /// Version of the program that started the sweep.
     pub version: String,
     /// The [engines](crate::sim::ENGINE) that made the runs. There are several if another version of the program continued the sweep, or
-    /// if merged parts differ. If the field is missing, the engine has the number of the format.
+    /// if merged parts differ. If the field is missing, the engine number defaults to `format`.
     #[serde(default)]
     pub engines: Vec<u32>,
     /// The [`id`] of the scenario.
@@ -224,6 +223,7 @@ fn parse(raw: &Raw) -> serde_json::Value {
     serde_json::from_str(&raw.0).unwrap_or(serde_json::Value::Null)
 }
 
+/// Diffs two JSON values recursively, and adds a line for each difference. `path` is their dotted key; `None` is a missing key.
 fn compare(
     path: &str,
     stored: Option<&serde_json::Value>,

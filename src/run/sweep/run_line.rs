@@ -26,7 +26,7 @@ pub struct RunLine {
     pub seed: u64,
     /// The stored line of JSON, including its line end.
     pub line: String,
-    /// Why the run failed, in words shared by all failures of the same kind. `None` if it passed.
+    /// A short text that identifies the kind of failure, for grouping. `None` if the run passed.
     pub fingerprint: Option<String>,
     /// Why the run failed, in a sentence with details.
     pub reason: Option<String>,

@@ -36,7 +36,7 @@ pub struct Row {
     pub runs: u64,
     /// Number of failing runs.
     pub failures: u64,
-    /// Values for each column. Runs without a value are left out.
+    /// `values[i]` holds the value of column `i` in each run that has one.
     pub values: Vec<Vec<f64>>,
 }
 
@@ -58,7 +58,7 @@ pub struct First {
     pub point: usize,
     /// Seed of the run.
     pub seed: u64,
-    /// Why the run failed, in words shared by all failures of the same kind.
+    /// A short text that identifies the kind of failure, for grouping.
     pub fingerprint: String,
     /// Why the run failed, in a sentence with details.
     pub reason: String,

@@ -41,6 +41,7 @@ impl Cell {
 }
 
 impl Table {
+    /// Returns the width of each column in characters. The first column of a group is widened until the group's heading fits.
     fn widths(&self) -> Vec<usize> {
         let width = |text: &str| text.chars().count();
         let mut widths: Vec<usize> = self.head.iter().map(|head| width(head)).collect();

@@ -1,6 +1,6 @@
 //! Statistics over the seeds of `rumormill test`: failures, fault events, and the distribution of figures.
 //!
-//! Of single seeds it only keeps the first failure, the first unknown verdict and the first warning.
+//! Details are kept only for the first failure, the first unknown verdict and the first warning.
 
 use std::fmt;
 
@@ -27,7 +27,7 @@ pub struct SeedOutcome {
     pub figures: Vec<Option<f64>>,
 }
 
-/// Events that should happen in some runs, each with the figure that counts it. If none of them happens, a pass proves little.
+/// Effects of faults, as (description, name of the figure that counts it). A passing test in which none occurs proves little.
 pub const FAULT_EVENTS: [(&str, &str); 8] = [
     ("a message was lost", "dropped_by_loss"),
     ("a cut link dropped a message", "dropped_by_cut"),
@@ -80,7 +80,7 @@ pub struct Tally {
     pub acted: [u64; FAULT_EVENTS.len()],
     /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and the number of seeds in which they did.
     pub reached: Vec<(&'static str, u64)>,
-    /// Values for each column. Runs without a value are left out.
+    /// `values[i]` holds the value of column `i` in each run that has one.
     pub values: Vec<Vec<f64>>,
 }
 
@@ -97,8 +97,9 @@ impl Tally {
             first.get_or_insert_with(|| (outcome.seed, reason.clone()));
         }
         if let Some(warning) = &outcome.warning {
-            self.warned.0 += 1;
-            self.warned.1.get_or_insert_with(|| warning.clone());
+            let (count, first_warning) = &mut self.warned;
+            *count += 1;
+            first_warning.get_or_insert_with(|| warning.clone());
         }
         for (count, has_occurred) in self.acted.iter_mut().zip(outcome.acted) {
             *count += u64::from(has_occurred);
@@ -142,8 +143,9 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Computes the proportion of `failures` in `runs` with the Wilson score interval (1927), which also holds for few failures or none.
+    /// Computes the proportion of `failures` in `runs` with the Wilson score interval (1927), which stays accurate near zero.
     pub fn of(failures: u64, runs: u64) -> Rate {
+        /// The 97.5th percentile of the standard normal distribution, for a two-sided 95 % interval.
         const Z: f64 = 1.959_963_984_540_054;
         let n = runs.max(1) as f64;
         let p = failures as f64 / n;

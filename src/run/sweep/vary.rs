@@ -83,7 +83,7 @@ impl FromStr for Vary {
 }
 
 impl Vary {
-    /// Returns the first value that an earlier one equals.
+    /// Returns the first duplicate value, comparing values as canonical JSON.
     pub fn repeated(&self) -> Option<&Raw> {
         let mut earlier = BTreeSet::new();
         self.values.iter().find(|value| !earlier.insert(normal_form(&value.0)))
@@ -96,13 +96,12 @@ impl Vary {
     }
 }
 
-/// Returns a JSON text in normal form, which is the same for equal values: without white space, with sorted keys, and with one notation for
-/// each number. A text that is not JSON stays as it is.
+/// Canonicalizes JSON: removes whitespace, sorts keys, and writes `1.0` as `1`. Invalid JSON is returned unchanged.
 fn normal_form(json: &str) -> String {
     fn write(value: &serde_json::Value, text: &mut String) {
         match value {
             serde_json::Value::Number(number) => match number.as_f64() {
-                // Up to this limit, each whole number is exact as a floating-point number.
+                // An `f64` represents every integer up to 2^53 (about 9e15) exactly.
                 Some(float) if float.fract() == 0.0 && float.abs() < 9e15 => {
                     text.push_str(&(float as i64).to_string());
                 }
@@ -159,8 +158,8 @@ fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     Ok(Some((i128::from(first)..end).map(|value| Raw(value.to_string())).collect()))
 }
 
-/// Parses values separated by commas: either all as JSON, whose objects and lists may contain commas, or each value by itself as JSON or
-/// a string.
+/// Parses a comma-separated list as the contents of a JSON array. If that fails, splits at every comma and treats each item that is not valid
+/// JSON as a string.
 fn parse_list(text: &str) -> Vec<Raw> {
     // Replace line ends inside JSON, because each run is stored on one line.
     let json = |raw: &RawValue| Raw(raw.get().replace(['\n', '\r'], " "));
@@ -195,7 +194,7 @@ impl Point {
         values.collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns only the environment settings: all keys except those of the protocol and the topology, which a user can choose.
+    /// Returns the environment of this point: its settings without `protocol` and `topology`, the two that an operator can choose.
     pub fn given(&self) -> Point {
         let is_environment =
             |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
@@ -208,7 +207,7 @@ impl Point {
         Point(self.0.iter().map(|(key, value)| (key.clone(), Raw(normal_form(&value.0)))).collect())
     }
 
-    /// Returns whether a stored run, whose line has these settings, belongs to this point.
+    /// Returns whether `set`, the settings field of a stored run, equals this point as canonical JSON.
     pub fn is_stored_as(&self, set: Option<&RawValue>) -> bool {
         match (self.json(), set.map(RawValue::get)) {
             (Some(own), Some(stored)) => own.0 == stored || normal_form(&own.0) == normal_form(stored),
@@ -232,12 +231,12 @@ impl fmt::Display for Point {
     }
 }
 
-/// Formats a value for people: strings without quotes.
+/// Formats a JSON value for display, without quotes if it is a string.
 pub fn format_unquoted(value: &Raw) -> String {
     serde_json::from_str::<String>(&value.0).unwrap_or_else(|_| value.0.clone())
 }
 
-/// Formats a value for people. A protocol is written as `compare` reads it, such as gossip:fanout=3.
+/// Formats a JSON value for display. `{"gossip":{"fanout":3}}` becomes the short form `gossip:fanout=3`.
 pub fn label(value: &Raw) -> String {
     let choice = serde_json::from_str::<serde_json::Map<String, serde_json::Value>>(&value.0);
     let only_entry =
@@ -250,7 +249,7 @@ pub fn label(value: &Raw) -> String {
     if settings.is_empty() { name } else { format!("{name}:{}", settings.join(",")) }
 }
 
-/// Returns all points of the grid. The values of the last key change fastest. If nothing is varied, there is one empty point.
+/// Returns the Cartesian product of the values; the last key changes fastest. If nothing is varied, there is one empty point.
 ///
 /// # Errors
 /// Fails if a key is varied twice or the grid has too many points.

@@ -61,7 +61,6 @@ impl JsonToEdn<'_> {
         }
     }
 
-    /// Returns the next character that is no white space.
     fn next_non_space(&mut self) -> Option<char> {
         while self.0.next_if(|c| c.is_ascii_whitespace()).is_some() {}
         self.0.next()
@@ -97,7 +96,7 @@ impl JsonToEdn<'_> {
         edn
     }
 
-    /// Converts an escaped UTF-16 code unit, together with the next one if both are one character.
+    /// Converts the digits of a `\uXXXX` escape. After a high surrogate it also consumes the following escape.
     fn unicode_escape(&mut self, edn: &mut String) {
         let mut units = vec![self.code_unit()];
         let mut rest = self.0.clone();
