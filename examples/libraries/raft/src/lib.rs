@@ -1,0 +1,157 @@
+//! tikv's `raft` crate, unchanged, as a linearizable key-value store. Reads go through the log, too.
+
+mod disk;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use kv_store::{Bug, Config, Store};
+use protobuf::Message as _;
+use raft::eraftpb::{Entry, Message};
+use raft::{RawNode, StateRole};
+use rumormill::NodeId;
+use rumormill::library::Packet;
+use rumormill::node::{Call, Context, Durability, Invariants, Node};
+use rumormill::rand::RngExt as _;
+use rumormill::time::Span;
+use rumormill::workload::lin_kv::{LinKv, Request};
+
+pub use disk::Disk;
+
+const TICK: Span = Span::from_millis(50);
+const ELECTION_TICKS: Range<usize> = 5..10;
+
+/// A member of a Raft group.
+pub struct RaftNode {
+    /// The result of all entries that this node has applied.
+    pub store: Store,
+    raw: RawNode<Disk>,
+    election_ticks: usize,
+}
+
+impl Node for RaftNode {
+    type Workload = LinKv;
+    type Config = Config;
+    type Message = Packet;
+    type Timer = ();
+    type Durable = Disk;
+    const DURABILITY: Durability = Durability::OnSync;
+
+    fn start(_: &Config, mut disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
+        disk.voters = ctx.nodes().iter().map(to_raft_id).collect();
+        let config = raft::Config {
+            id: to_raft_id(ctx.me()),
+            election_tick: ELECTION_TICKS.start,
+            max_election_tick: ELECTION_TICKS.end,
+            heartbeat_tick: 2,
+            max_size_per_msg: raft::NO_LIMIT,
+            pre_vote: true,
+            ..Default::default()
+        };
+        let logger = slog::Logger::root(slog::Discard, slog::o!());
+        let raw = RawNode::new(&config, disk, &logger).expect("the configuration is valid");
+        ctx.set_timer((), TICK);
+        RaftNode { store: Store::default(), raw, election_ticks: ELECTION_TICKS.start }
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        let is_read = matches!(request, Request::Read { .. });
+        if ctx.config().bug == Some(Bug::StaleRead) && is_read && self.is_leader() {
+            return self.store.answer(request, call, ctx);
+        }
+        self.store.propose(request, call, ctx, |command| {
+            self.raw.propose(Vec::new(), serde_json::to_vec(&command).expect("commands serialize"))
+        });
+        self.handle_ready(ctx);
+    }
+
+    fn on_message(&mut self, _: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
+        let message = Message::parse_from_bytes(packet.bytes()).expect("packets arrive intact");
+        match self.raw.step(message) {
+            // The client of a dropped proposal times out.
+            Ok(()) | Err(raft::Error::ProposalDropped) => self.handle_ready(ctx),
+            Err(error) => panic!("raft rejected a message: {error}"),
+        }
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        ctx.set_timer((), TICK);
+        // raft draws its election timeout from `thread_rng`. A draw from the seed replaces it, so that runs repeat.
+        if self.raw.raft.election_elapsed == 0 {
+            self.election_ticks = ctx.rng().random_range(ELECTION_TICKS);
+        }
+        self.raw.raft.set_randomized_election_timeout(self.election_ticks);
+        self.raw.tick();
+        self.handle_ready(ctx);
+    }
+
+    fn durable(&self) -> &Disk {
+        self.raw.store()
+    }
+
+    fn invariants() -> Invariants<Self> {
+        let mut leaders = BTreeMap::new();
+        Invariants::<Self>::new()
+            .always("at most one leader per term", move |view| {
+                for (id, node) in view.nodes().filter(|(_, node)| node.is_leader()) {
+                    let term = node.raw.raft.term;
+                    let first = *leaders.entry(term).or_insert(id);
+                    if first != id {
+                        return Err(format!("{first} and {id} lead term {term}"));
+                    }
+                }
+                Ok(())
+            })
+            .eventually("a leader exists", |view| view.nodes().any(|(_, node)| node.is_leader()))
+    }
+}
+
+impl RaftNode {
+    /// Returns whether this node considers itself the leader.
+    pub fn is_leader(&self) -> bool {
+        self.raw.raft.state == StateRole::Leader
+    }
+
+    /// Turns the outputs of raft into effects.
+    fn handle_ready(&mut self, ctx: &mut Context<'_, Self>) {
+        while self.raw.has_ready() {
+            let mut ready = self.raw.ready();
+            // A leader may replicate entries while it writes them.
+            send(ready.take_messages(), ctx);
+            self.apply(ready.take_committed_entries(), ctx);
+
+            self.raw.mut_store().write(&ready);
+            if ctx.config().bug == Some(Bug::SendBeforeSync) {
+                send(ready.take_persisted_messages(), ctx);
+            }
+            if ready.must_sync() {
+                ctx.sync(self.raw.store());
+            }
+            send(ready.take_persisted_messages(), ctx);
+
+            let mut rest = self.raw.advance(ready);
+            send(rest.take_messages(), ctx);
+            self.apply(rest.take_committed_entries(), ctx);
+            self.raw.advance_apply();
+        }
+    }
+
+    fn apply(&mut self, entries: Vec<Entry>, ctx: &mut Context<'_, Self>) {
+        // Each new leader appends an empty entry.
+        for entry in entries.iter().filter(|entry| !entry.data.is_empty()) {
+            self.store.apply(serde_json::from_slice(&entry.data).expect("entries are commands"), ctx);
+        }
+    }
+}
+
+fn send(messages: Vec<Message>, ctx: &mut Context<'_, RaftNode>) {
+    for message in messages {
+        let packet = Packet::new(message.write_to_bytes().expect("messages serialize"));
+        ctx.send(NodeId(message.to as u32 - 1), packet.with_text(format!("{:?}", message.msg_type)));
+    }
+}
+
+/// Shifts an id by one, because raft reserves 0.
+fn to_raft_id(node: NodeId) -> u64 {
+    u64::from(node.0) + 1
+}
