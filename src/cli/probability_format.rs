@@ -116,11 +116,19 @@ mod tests {
     #[test]
     fn valid_numbers_parse_and_invalid_ones_fail() {
         assert_eq!((parse_nodes("25"), parse_nodes("0")), (Ok(25), Ok(0)));
-        assert!(parse_nodes("1000000000001").is_err() && parse_nodes("-1").is_err() && parse_nodes("2.5").is_err());
+        assert!(
+            parse_nodes("1000000000001").is_err()
+                && parse_nodes("-1").is_err()
+                && parse_nodes("2.5").is_err()
+        );
         assert_eq!((parse_target("-3"), parse_target("1")), (Ok(-3.0), Ok(1.0)));
-        assert!(parse_target("1.01").is_err() && parse_target("nan").is_err() && parse_target("-inf").is_err());
+        assert!(
+            parse_target("1.01").is_err() && parse_target("nan").is_err() && parse_target("-inf").is_err()
+        );
         assert_eq!(target_chance(-3.0), Chance::NEVER);
-        assert!(parse_chance("nan").is_err() && parse_chance("-0.1").is_err() && parse_chance("1.1").is_err());
+        assert!(
+            parse_chance("nan").is_err() && parse_chance("-0.1").is_err() && parse_chance("1.1").is_err()
+        );
         assert!(parse_rounds("4294967296").is_err() && parse_count("1e3").is_err());
     }
 }

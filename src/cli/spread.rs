@@ -321,8 +321,10 @@ impl SpreadReport<'_> {
         let mut text = format!("{:>5} {:>9} {:>10}\n", "round", "informed", "not all");
         for (round, state) in answer.rounds.iter().enumerate().take(lines) {
             let bar = "█".repeat((state.share_informed * WIDTH).round() as usize);
-            let (share, not_all) =
-                (percent(state.share_informed), probability_format::format_probability(state.p_not_all, answer));
+            let (share, not_all) = (
+                percent(state.share_informed),
+                probability_format::format_probability(state.p_not_all, answer),
+            );
             _ = writeln!(text, "{round:>5} {share:>9} {not_all:>10}  {bar}");
         }
         let omitted = answer.rounds.len() - lines;

@@ -46,7 +46,11 @@ enum RowKind {
     Gap,
     /// Something at a node: its state changes, or a client talks to it.
     Node(NodeId),
-    Message { src: NodeId, dst: NodeId, arrives: bool },
+    Message {
+        src: NodeId,
+        dst: NodeId,
+        arrives: bool,
+    },
 }
 
 /// Draws the run, or returns `None` if it is too large for a sequence diagram. `value` is the index of the value to follow.

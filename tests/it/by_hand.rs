@@ -138,5 +138,5 @@ fn nodes_that_are_not_deterministic_fail_the_test() {
 #[expect(deprecated, reason = "older nodes use it for quorums and for tables")]
 fn a_majority_counts_only_nodes_that_are_present() {
     let members = Members::all(7).without(&NodeSet::of([1, 4, 5, 6].map(NodeId)));
-    assert_eq!((members.majority(), members.present(), members.id_count(), members.id_count()), (2, 3, 4, 7));
+    assert_eq!((members.majority(), members.present(), members.count(), members.id_count()), (2, 3, 4, 7));
 }

@@ -12,6 +12,7 @@ fn sources(folder: &str) -> BTreeMap<String, String> {
         for entry in std::fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
             match path.is_dir() {
+                true if path.ends_with("target") || path.ends_with("__pycache__") => {}
                 true => walk(&path, found),
                 false => found.push(path),
             }

@@ -23,7 +23,7 @@ pub fn printable(text: &str) -> String {
     text.chars().map(escape).collect()
 }
 
-/// Replaces bidirectional and zero-width characters with JSON-compatible `\uXXXX` escapes. Keeps line breaks and ANSI colours.
+/// Replaces bidirectional and zero-width characters with JSON-compatible `\u` escapes. Keeps line breaks and ANSI colours.
 #[cfg(feature = "cli")]
 pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_deceptive) {

@@ -42,6 +42,7 @@ pub mod service;
 pub mod solo;
 #[doc(hidden)]
 pub mod stdio;
+pub(crate) mod torn_writes;
 #[doc(hidden)]
 pub mod wire;
 

@@ -473,10 +473,7 @@ mod tests {
         assert_eq!(summary.problems[0].kind, "invariant: all nodes have the same number of values");
         assert!(summary.ended >= summary.settled, "{}", summary.problems[0].text);
         let empty = run(&scenario(0.0, 0.0));
-        assert_eq!(
-            (empty.verdict, &*empty.reached),
-            (Verdict::Unknown, &[("a node has 2 values", false)][..])
-        );
+        assert_eq!((empty.verdict, &*empty.reached), (Verdict::Pass, &[("a node has 2 values", false)][..]));
     }
 
     #[test]

@@ -20,6 +20,14 @@ struct LoadEstimate {
     problem: Option<(&'static str, String)>,
 }
 
+impl Raw {
+    /// Serializes settings. `()` becomes an empty object, as in files, but `None` stays null.
+    pub(crate) fn of_config<T: serde::Serialize>(config: &T) -> Raw {
+        let json = serde_json::to_string(config).expect("settings can be written as JSON");
+        Raw(if json == "null" && size_of::<T>() == 0 { "{}".to_owned() } else { json })
+    }
+}
+
 impl Scenario {
     /// Checks everything that depends on the types of the protocol and the workload, and returns the scenario with all their settings
     /// written out. The result can be run.
@@ -40,14 +48,9 @@ impl Scenario {
             let path = format!("operations.{index}.request");
             check_request::<N::Workload>(&path, document).map_err(|error| document.find_place(error))?;
         }
-        let choice = |name: &str, json: serde_json::Result<String>| {
-            let json = json.expect("settings can be written as JSON");
-            // Write missing settings as an empty object, as in a file.
-            Choice { name: name.to_owned(), config: Raw(if json == "null" { "{}".to_owned() } else { json }) }
-        };
         Ok(Scenario {
-            protocol: choice(name, serde_json::to_string(&config)),
-            workload: choice(&self.workload.name, serde_json::to_string(&load)),
+            protocol: Choice { name: name.clone(), config: Raw::of_config(&config) },
+            workload: Choice { name: self.workload.name.clone(), config: Raw::of_config(&load) },
             ..self.clone()
         })
     }

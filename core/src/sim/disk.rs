@@ -1,6 +1,6 @@
 //! The disks of nodes that [sync](crate::node::Context::sync): their settings, their faults, and how long a sync takes.
 //!
-//! `syncs` runs the syncs of a node, and `crash` draws what a crash leaves. Nodes that never sync use neither.
+//! `syncs` runs the syncs of a node, and `node::torn_writes` draws what a crash leaves. Nodes that never sync use neither.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,6 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{DomainKeys, Key, Reseed};
 use crate::base::time::{Span, Time};
 
-mod crash;
 mod syncs;
 
 pub(super) use syncs::Disk;

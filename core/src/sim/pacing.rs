@@ -97,7 +97,9 @@ impl Pacing {
         let (load, final_ops): (Vec<_>, Vec<_>) =
             schedule.zip(0..).partition(|((_, phase), _)| *phase == Phase::Storm);
         let sort_by_time = |operations: Vec<((Time, Phase), u32)>| {
-            sort_latest_first(operations.into_iter().map(|((time, _), operation)| (time, operation)).collect())
+            sort_latest_first(
+                operations.into_iter().map(|((time, _), operation)| (time, operation)).collect(),
+            )
         };
         let (load, final_ops) = (sort_by_time(load), sort_by_time(final_ops));
         let closed = ClosedLoop {

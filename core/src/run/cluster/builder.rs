@@ -107,8 +107,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Sets the settings of the protocol.
     pub fn config(mut self, config: &N::Config) -> Self {
-        let json = serde_json::to_string(config).expect("settings can be written as JSON");
-        self.scenario.protocol.config = Raw(if json == "null" { "{}".to_owned() } else { json });
+        self.scenario.protocol.config = Raw::of_config(config);
         self
     }
 

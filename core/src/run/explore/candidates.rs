@@ -60,8 +60,7 @@ pub(super) fn enumerate_injections(
 /// Messages whose times in flight overlap, directly or through further messages, form a group. The last message of a group gets `None`,
 /// because a delay would not change the order.
 fn delayed_deliveries(points: &[InjectionPoint]) -> Vec<Option<Time>> {
-    let is_message =
-        |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
+    let is_message = |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
     let messages: Vec<usize> = (0..points.len()).filter(is_message).collect();
     let mut late_times = vec![None; points.len()];
     let mut first = 0;

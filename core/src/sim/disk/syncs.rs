@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 
 use super::DataLoss;
-use super::crash::{mix_files, pick_version};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::node::torn_writes::{mix_files, pick_version};
 use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
 use crate::sim::pending::ScheduledEvent;
 use crate::sim::{Sim, TraceEvent};

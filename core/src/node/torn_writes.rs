@@ -8,14 +8,14 @@ use crate::base::rng::Stream;
 use crate::node::Data;
 
 /// Picks the synced version in half of all cases, because that reveals the most bugs, and otherwise a later one.
-pub(super) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a T {
+pub(crate) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a T {
     let unsynced = versions.len() as u64 - 1;
     let keeps_unsynced = unsynced > 0 && stream.below(2) == 1;
     &versions[if keeps_unsynced { 1 + stream.below(unsynced) as usize } else { 0 }]
 }
 
 /// Treats each field as a file, and picks its surviving version independently. Falls back to the synced state if the mix is not a valid `D`.
-pub(super) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
+pub(crate) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
     let to_json = |state| {
         serde_json::to_value(state)
             .expect("with `FilesOnSync`, the durable state must be serializable as JSON")
