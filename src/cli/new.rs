@@ -10,21 +10,28 @@ use crate::protocol::Protocols;
 
 mod own_crate;
 
+use own_crate::Example;
+
 const EXAMPLES: &str = "\
 Examples:
   rumormill new my-scenario
   rumormill new my-cluster --regions 2
-  rumormill new --crate my-node";
+  rumormill new --crate my-node
+  rumormill new --crate my-store --example consensus";
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// Name of the scenario. The file is NAME.json in the current folder.
+    /// Name of the scenario. The file is NAME.json in the current folder. With --crate, the name of the crate.
     #[arg(value_name = "NAME")]
     name: String,
-    /// Create a Rust crate instead of a scenario: a folder NAME with a node of your own, a scenario for it, and tests.
+    /// Create a Rust crate instead of a scenario: a folder NAME with a node of your own, a scenario for it, and tests. A node is a
+    /// state machine without I/O, and the tests run clusters of them.
     #[arg(long = "crate")]
     own_crate: bool,
+    /// The node that the crate starts with. The default is gossip.
+    #[arg(long, value_name = "NODE", requires = "own_crate", conflicts_with = "regions")]
+    example: Option<Example>,
     /// Divide the cluster into this many regions, such as data centres. The file then has the time that a message takes between them.
     #[arg(long, value_name = "N", conflicts_with = "own_crate", value_parser = clap::value_parser!(u32).range(2..=20))]
     regions: Option<u32>,
@@ -32,8 +39,9 @@ pub(super) struct Args {
 
 pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     if args.own_crate {
-        own_crate::write(protocols, &args.name)?;
-        print(out, &next_steps(&args.name))?;
+        let example = args.example.unwrap_or(Example::Gossip);
+        own_crate::write(protocols, &args.name, example)?;
+        print(out, &next_steps(&args.name, example))?;
         return Ok(0);
     }
     let name = args.name.strip_suffix(".json").unwrap_or(&args.name);
@@ -87,13 +95,17 @@ fn template_with_regions(regions: u32) -> String {
         .replace("REGIONS", &nodes.join(", "))
 }
 
-fn next_steps(name: &str) -> String {
+fn next_steps(name: &str, example: Example) -> String {
+    let (workload, nemesis) = match example {
+        Example::Gossip => ("broadcast", "partition,crash,pause"),
+        Example::Consensus => ("lin-kv", "swarm"),
+    };
     format!(
         "{name}/ is written: a node (src/lib.rs), a scenario (storm.json) and tests (tests/node.rs). Next steps:\n\n  \
          cd {name}\n  \
          cargo test\n  \
          cargo run --release -- run storm.json\n  \
-         cargo run --release -- test -w broadcast -p {name} --nemesis partition,crash,pause --seeds 0..100\n"
+         cargo run --release -- test -w {workload} -p {name} --nemesis {nemesis} --seeds 0..100\n"
     )
 }
 

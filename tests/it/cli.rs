@@ -832,6 +832,31 @@ fn new_crate_writes_all_files_and_never_overwrites() {
 }
 
 #[test]
+fn new_crate_writes_the_consensus_example() {
+    let workspace = Workspace::new();
+    let output = workspace.run(["new", "--crate", "my-store", "--example", "consensus"]);
+    assert!(output.code == 0 && output.contains("-w lin-kv -p my-store --nemesis swarm"), "{output:?}");
+    for (file, expected) in [
+        ("src/lib.rs", "ctx.sync("),
+        ("src/main.rs", "my_store::MyStore"),
+        ("tests/node.rs", "Cluster::<MyStore>::new(3);"),
+        ("storm.json", "swarm"),
+    ] {
+        let text = workspace.read(&format!("my-store/{file}"));
+        assert!(text.contains(expected) && !text.contains("my-node"), "{file}: {text}");
+    }
+
+    // The example has a type `Store`, so the node cannot have this name.
+    assert_eq!(workspace.run(["new", "--crate", "store", "--example", "consensus"]).code, 0);
+    assert!(workspace.read("store/tests/node.rs").contains("<MyNode>::new(3).protocol_name(\"store\")"));
+
+    for (example, why) in [("consensus", "--crate"), ("raft", "gossip, consensus")] {
+        let output = workspace.run(["new", "other", "--example", example]);
+        assert!(output.code == 64 && output.stderr.contains(why), "{output:?}");
+    }
+}
+
+#[test]
 fn an_output_that_is_not_written_is_reported() {
     let workspace = small_workspace();
     for line in [

@@ -13,16 +13,46 @@ macro_rules! template {
     };
 }
 
-/// The path and the text of each file. In the template the crate is called my-node.
-const FILES: &[(&str, &str)] = template![
+/// The path and the text of each file that all examples share. In the template the crate is called my-node.
+const SHARED_FILES: &[(&str, &str)] = template![
     // Cargo leaves out folders with a Cargo.toml when it packages a crate, so this file has another name in the template.
     "Cargo.toml" from "manifest.toml",
-    "src/lib.rs" from "src/lib.rs",
     "src/main.rs" from "src/main.rs",
-    "tests/node.rs" from "tests/node.rs",
-    "storm.json" from "storm.json",
     ".gitignore" from "gitignore",
 ];
+
+/// The node that a new crate starts with.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub(super) enum Example {
+    /// Spreads values to all nodes (workload broadcast).
+    Gossip,
+    /// A replicated register with majorities, disk syncs and an invariant (workload lin-kv).
+    Consensus,
+}
+
+impl Example {
+    fn files(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Example::Gossip => template![
+                "src/lib.rs" from "src/lib.rs",
+                "tests/node.rs" from "tests/node.rs",
+                "storm.json" from "storm.json",
+            ],
+            Example::Consensus => template![
+                "src/lib.rs" from "consensus/src/lib.rs",
+                "tests/node.rs" from "consensus/tests/node.rs",
+                "storm.json" from "consensus/storm.json",
+            ],
+        }
+    }
+
+    /// Returns whether a word occurs in the example outside of comments.
+    fn has_identifier(self, identifier: &str) -> bool {
+        let lines = self.files().iter().flat_map(|(_, text)| text.lines());
+        let code = lines.filter(|line| !line.trim_start().starts_with("//"));
+        code.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())).any(|word| word == identifier)
+    }
+}
 
 /// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the template.
 const RESERVED_NAMES: [&str; 45] = [
@@ -74,7 +104,7 @@ const RESERVED_NAMES: [&str; 45] = [
 ];
 
 /// Creates the crate in a new folder of its name.
-pub(super) fn write(protocols: &Protocols, name: &str) -> Result<(), Failure> {
+pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Result<(), Failure> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_allowed) {
         let text = format!(
@@ -97,9 +127,9 @@ pub(super) fn write(protocols: &Protocols, name: &str) -> Result<(), Failure> {
     let is_nested = folder
         .canonicalize()
         .is_ok_and(|folder| folder.ancestors().skip(1).any(|outer| outer.join("Cargo.toml").exists()));
-    for (path, text) in FILES {
+    for (path, text) in SHARED_FILES.iter().chain(example.files()) {
         let path = folder.join(path);
-        let text = rename_node_type(text, name);
+        let text = rename_node_type(text, name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
         let mut text = text.replace(PUBLISHED_SOURCE, &dependency());
         if path.ends_with("Cargo.toml") && is_nested {
@@ -120,18 +150,18 @@ pub(super) fn write(protocols: &Protocols, name: &str) -> Result<(), Failure> {
 const OWN_WORKSPACE: &str = "\n# This crate is not part of the workspace in the folder above.\n[workspace]\n";
 
 /// Names the node's type after the crate. Tests derive the protocol name from the type, and it must match the name that the program registers.
-fn rename_node_type(text: &str, name: &str) -> String {
-    /// Names that the template uses for other things.
-    const RESERVED_TYPES: [&str; 12] = [
-        "Call", "Cluster", "Config", "Context", "Durable", "Message", "Node", "Request", "Response", "Solo",
-        "Timer", "Value",
-    ];
+fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     let capitalize = |part: &str| part[..1].to_uppercase() + &part[1..];
     let type_name: String = name.split(['-', '_']).filter(|part| !part.is_empty()).map(capitalize).collect();
-    if kebab(&type_name) == name && !RESERVED_TYPES.contains(&&*type_name) {
+    let is_free = type_name == "MyNode" || !example.has_identifier(&type_name);
+    if kebab(&type_name) == name && is_free {
         return text.replace("MyNode", &type_name);
     }
-    text.replace("Cluster::<MyNode>::new(5)", &format!("Cluster::<MyNode>::new(5).protocol_name(\"{name}\")"))
+    let builder = match example {
+        Example::Gossip => "Cluster::<MyNode>::new(5)",
+        Example::Consensus => "Cluster::<MyNode>::new(3)",
+    };
+    text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))
 }
 
 /// The text in the template's manifest that says where cargo gets this library. The result of [`dependency`] replaces it.
