@@ -61,7 +61,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 );
             }
             host.cold_state_mut().inbox.push_back(QueuedInput::Request { operation });
-            self.counters.held += 1;
+            self.counters.held += u64::from(host.pause_faults > 0);
             return;
         }
         match host.state {

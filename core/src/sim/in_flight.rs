@@ -20,7 +20,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             messages.push((*envelope, message));
         }
         // Most runs pause no node, so no host needs to be searched.
-        let hosts = if self.counters.held > 0 { &self.hosts[..] } else { &[] };
+        let hosts = if self.counters.held > 0 || N::DURABILITY.needs_sync() { &self.hosts[..] } else { &[] };
         let inboxes =
             (0..).map(NodeId).zip(hosts).filter_map(|(node, host)| Some((node, host.cold_state()?)));
         let mut add_queued = |dst: NodeId, queue: &'s [QueuedInput<N>]| {

@@ -270,7 +270,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 return self.drop_message(envelope, Cause::Unread, &message);
             }
             host.cold_state_mut().inbox.push_back(QueuedInput::Message { src, sent, message });
-            self.counters.held += 1;
+            self.counters.held += u64::from(host.pause_faults > 0);
             return;
         }
         match host.state {

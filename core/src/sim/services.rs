@@ -143,7 +143,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         if host.queues_inputs() {
             host.cold_state_mut().inbox.push_back(QueuedInput::ServiceResponse(slot));
-            self.counters.held += 1;
+            self.counters.held += u64::from(host.pause_faults > 0);
             return;
         }
         let (_, answer) = self.service_queue.responses.remove(slot);

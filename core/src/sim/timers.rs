@@ -31,7 +31,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if host.queues_inputs() {
             if host.cold_state_mut().timers.is_pending(timer, generation) {
                 host.cold_state_mut().inbox.push_back(QueuedInput::Timer { timer, generation });
-                self.counters.held += 1;
+                self.counters.held += u64::from(host.pause_faults > 0);
             }
         } else if host.cold_state_mut().timers.fire(timer, generation) {
             if !N::is_tick(&timer) {
