@@ -30,7 +30,7 @@ impl ExportAll {
         check_conflicts(reserved, &outputs.iter().copied().chain(own).collect::<Vec<_>>())
     }
 
-    /// Writes the files if the option is given, and returns lines that name them. `render` returns the table, the plot and the page.
+    /// With `--export-all`, writes the table, the plot and the page from `render`. Returns their paths, one per line.
     pub(super) fn write(&self, render: impl FnOnce() -> [String; 3]) -> Result<String, Failure> {
         let Some(folder) = &self.export_all else { return Ok(String::new()) };
         let name = folder.display();

@@ -24,8 +24,9 @@ const CLASSES: [&str; 5] = ["first", "second", "third", "fourth", "each"];
 struct GroupCurve {
     name: String,
     nodes: u32,
-    /// Time series of the (node, value) pairs that the group has and should have, counting only values past their grace period.
+    /// Time series of the (node, value) pairs that the group holds, counting only values past their grace period.
     actual: Vec<(Time, i64)>,
+    /// The same for the pairs that it should hold.
     expected: Vec<(Time, i64)>,
 }
 

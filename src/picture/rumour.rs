@@ -119,7 +119,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
             .collect();
         let path = polyline(points.iter().copied());
         drawing.paths(top, HEIGHT, &[(class, &path)]);
-        // The label says if the curve leaves the drawing.
+        // The label notes when the curve is clipped.
         let is_clipped = points.len() < curve.fanouts.iter().filter(|(_, fanout)| fanout.is_some()).count();
         let name =
             if is_clipped { format!("{} (higher and higher)", curve.name) } else { curve.name.to_owned() };

@@ -254,7 +254,7 @@ fn describe_json_error(error: &dyn std::error::Error) -> String {
     shorten(text.split(" at line ").next().unwrap_or_default())
 }
 
-/// Maximum number of characters of a line that a message quotes.
+/// Maximum length of an excerpt in an error message, in characters.
 const MAX_EXCERPT_CHARS: usize = 160;
 /// Number of bytes that always hold [`MAX_EXCERPT_CHARS`] UTF-8 characters, plus one character to detect truncation.
 pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);

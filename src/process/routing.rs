@@ -144,7 +144,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Writes an input to its node, or queues it if the node was killed. Drops it if the node is down or its queue is full.
+    /// Delivers an input. A node that is down drops it, except after a `kill`, when a limited queue keeps it for the restart.
     pub(super) fn deliver_input(&mut self, input: NodeInput) {
         let dst = match &input {
             NodeInput::Message(message) => message.envelope.dst,

@@ -51,7 +51,7 @@ impl Hash for NodeId {
 
 const NODE_MARK: u128 = 0x6E6F_6465 << 64;
 
-/// Returns the greatest node id in a payload, such as a message. It inspects everything that the payload's `Hash` feeds to a hasher.
+/// Returns the greatest node id in a payload, such as a message. It finds ids by hashing the payload: each id hashes as a `u128` with a tag.
 pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
     struct MaxNodeIdFinder(Option<NodeId>);
     impl Hasher for MaxNodeIdFinder {

@@ -1,4 +1,4 @@
-//! The built-in protocols, one file for each, and the code that is compiled once for each protocol.
+//! The built-in protocols, one per file, and the generic code that is instantiated for each.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 

@@ -50,7 +50,7 @@ pub use type_erasure::{FinishedRun, run_or_abort};
 /// Maximum number of lost values whose histories are reported.
 pub const MAX_TRACED_VALUES: usize = 50;
 
-/// Parses and checks a scenario for a protocol, even if the text names another protocol. Errors refer to the text as `name`.
+/// Parses and checks a scenario for `protocol`, ignoring the protocol that `text` names. `name` is the file name in errors.
 ///
 /// # Errors
 /// The first invalid value, with its position.

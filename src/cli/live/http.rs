@@ -65,7 +65,7 @@ impl Server {
         format!("http://{}/{}/", self.host, self.token)
     }
 
-    /// Answers requests until the process ends. Each connection has a thread, since browsers open some that they do not use.
+    /// Answers requests until the process ends. Each connection has a thread, so that idle ones cannot block the others.
     pub(super) fn serve(&self, handler: &Handler<'_>) {
         // The reference count serves as a semaphore: each open connection holds a clone.
         let connections = Arc::new(());

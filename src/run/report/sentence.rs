@@ -150,16 +150,17 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     if faults.len() <= MAX_DESCRIBED_FAULTS {
         let describe = |&(fault, duration): &(&Fault, Span)| {
             let name = fault.fault.description();
-            let length = if fault.lasts == Some(Span::EVER) {
-                " for good".to_owned()
-            } else if duration == Span::ZERO {
+            let length = if fault.lasts == Some(Span::EVER) || duration == Span::ZERO {
                 String::new()
             } else {
                 format!(" for {}", format_duration(duration.as_nanos() as f64))
             };
             format!("{}{name}{length}", article(name))
         };
-        return faults.iter().map(describe).collect::<Vec<_>>().join(" and ");
+        let texts: Vec<String> = faults.iter().map(describe).collect();
+        if texts.windows(2).all(|pair| pair[0] != pair[1]) {
+            return texts.join(" and ");
+        }
     }
     let mut kinds: Vec<(&str, u64)> = Vec::new();
     for (fault, _) in faults {

@@ -63,7 +63,7 @@ fn read_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Range<u64>, 
     seeds.ok_or_else(|| de::Error::custom(format!("`{text}` is not a range of seeds; write A..B")))
 }
 
-/// Returns a hash of everything in a scenario that can change its runs or their verdicts. Default values must be written out, so that
+/// Returns a hash of everything in a scenario that can change its runs or their verdicts. The caller must fill in defaults first, so that
 /// equal scenarios have equal ids.
 pub fn id(scenario: &Scenario) -> String {
     let relevant = Scenario {

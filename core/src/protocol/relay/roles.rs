@@ -86,9 +86,11 @@ impl Relay {
 
     /// Queries a suspected peer if it could be this node's hub or follower. Schedules the next probe after the backoff, with 20 % jitter.
     pub(super) fn probe(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
-        let is_needed = self.is_root(ctx) || node <= self.hub;
+        // The trusted node with the lowest id is the hub.
+        let could_be_hub = node <= self.hub;
+        let is_root = self.is_root(ctx);
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        let is_needed = is_needed || peer.is_follower;
+        let is_needed = is_root || could_be_hub || peer.is_follower;
         let PeerStatus::Suspect { backoff, probed, .. } = &mut peer.status else { return };
         *probed = is_needed;
         if !is_needed {

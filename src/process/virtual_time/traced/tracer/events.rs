@@ -29,10 +29,13 @@ impl Ptracer {
                 let Some(registers) = tracee.registers().filter(is_at_entry) else { return Action::Continue };
                 let call = Syscall::from_registers(&registers);
                 let is_retry = std::mem::take(&mut thread.stops_at_call);
-                match stop == TraceStop::Trapped || (call.is_trapped() && !self.has_filter) {
-                    true => self.handle_call(id, call),
-                    false if is_retry && !call.is_trapped() => self.begin_attempt(id, call),
-                    false => Action::Continue,
+                let is_intercepted = stop == TraceStop::Trapped || (call.is_trapped() && !self.has_filter);
+                if is_intercepted {
+                    self.handle_call(id, call)
+                } else if is_retry && !call.is_trapped() {
+                    self.begin_attempt(id, call)
+                } else {
+                    Action::Continue
                 }
             }
             TraceStop::Interrupted => Action::Continue,
