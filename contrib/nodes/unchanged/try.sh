@@ -29,7 +29,7 @@ try() { # LABEL PROGRAM [ARGUMENT...]
   digests=$(grep ^digest reports | sort -u | wc -l)
   if [ "$seeds" -gt 0 ]; then
     "${test[@]}" --seeds "0..$seeds" -- "${arguments[@]}" > reports 2>&1 || { cat reports >&2; return 1; }
-    "${test[@]}" --seeds "0..$seeds" --shrink --budget 300 -- "${arguments[@]}" forgetful > reports 2>&1
+    "${test[@]}" --seeds "0..$seeds" --shrink --budget 5min -- "${arguments[@]}" forgetful > reports 2>&1
     [ "$(grep -cE '^(faults|operations) .* -> 1$' reports)" = 2 ] || { cat reports >&2; return 1; }
     passed=$seeds shrunk=yes
   fi

@@ -167,3 +167,19 @@ fn a_self_addressed_message_has_no_arrow() {
     diagram.see(Time::ZERO, &TraceEvent::Deliver(envelope, &vec![3]));
     assert!(diagram.tell(&members).contains("n0 to n0"));
 }
+
+#[test]
+fn a_long_diagram_can_keep_its_last_messages() {
+    let scenario = read(of::<Flood>(), "tiny", &flood(2, "null", "[]")).unwrap();
+    let mut scenario = crate::scenario::Scenario { operations: None, ..scenario };
+    scenario.workload.config.0 = r#"{ "rate": 20.0, "time_limit": "6s" }"#.to_owned();
+    let shows_messages = |keeps_last: bool| {
+        let mut diagram = SequenceDiagram::new(&[]);
+        of::<Flood>().run(&scenario, None, Some(&mut diagram));
+        if keeps_last {
+            diagram.keep_last_messages();
+        }
+        diagram.tell(&scenario.members()).contains('▶')
+    };
+    assert!(shows_messages(true) && !shows_messages(false));
+}
