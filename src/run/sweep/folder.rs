@@ -330,7 +330,8 @@ fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
 
 /// Returns whether the folder holds all runs of this sweep.
 fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
-    let (stored, has_runs) = (manifest(path)?, path.join(RUNS).exists());
+    // A concurrent writer creates the manifest first, so it must be read last.
+    let (has_runs, stored) = (path.join(RUNS).exists(), manifest(path)?);
     let name = || path.display().to_string();
     match stored.map(|stored| stored.differences(expected)) {
         Some(differences) if differences.is_empty() => Ok(has_runs),
