@@ -302,7 +302,7 @@ impl DroppedMessage {
                 format!("the link was cut by faults[{fault}], a {}", faults[fault].fault.name())
             }
             Cause::Down => "the receiver was down".to_owned(),
-            Cause::CrashedWhilePaused => "the receiver crashed while it was paused".to_owned(),
+            Cause::CrashedWhilePaused => "the receiver crashed before it could handle it".to_owned(),
             Cause::Absent => "the receiver is absent".to_owned(),
             Cause::Unread => "the receiver did not read it".to_owned(),
             Cause::UnderWay => "the run ended before it arrived".to_owned(),

@@ -1,6 +1,6 @@
 // Texts of the page, and the elements that contain them.
 
-const FATES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused, which then crashed",
+const FATES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused or syncing, which then crashed",
   "had an absent receiver", "was not read by the receiver", "was still in flight at the end", "waited too long for bandwidth"];
 const OUTCOMES = ["has no answer", "succeeded", "failed", "has an unknown outcome"];
 
