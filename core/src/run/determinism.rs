@@ -43,8 +43,7 @@ pub(super) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
 pub(super) fn replay_hint(node_type: &str, file: &str) -> String {
     format!(
         "Save it as {file} beside your test, and replay it there:\n    \
-         let problems = Cluster::<{node_type}>::from_scenario(include_str!(\"{file}\")).start().judge().problems;\n    \
-         assert!(problems.is_empty(), \"{{problems:?}}\");\n\
+         assert_eq!(Cluster::<{node_type}>::from_scenario(include_str!(\"{file}\")).start().judge().problems, []);\n\
          A crate whose `main` calls `cli::main` can also use: cargo run -- run {file}"
     )
 }

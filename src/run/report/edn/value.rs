@@ -96,7 +96,7 @@ impl JsonToEdn<'_> {
         edn
     }
 
-    /// Converts the digits of a `\uXXXX` escape. After a high surrogate it also consumes the following escape.
+    /// Converts the digits of a `\u` escape. After a high surrogate it also consumes the following escape.
     fn unicode_escape(&mut self, edn: &mut String) {
         let mut units = vec![self.code_unit()];
         let mut rest = self.0.clone();
