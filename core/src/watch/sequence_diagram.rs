@@ -20,12 +20,13 @@ use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
 mod draw;
+mod fold;
+
+use fold::fold_repeats;
 
 const MAX_DIAGRAM_LINES: usize = 40;
 /// A diagram that follows values also shows unrelated delivered messages if everything fits in this many lines.
 const MAX_UNFILTERED_LINES: usize = 20;
-/// Number of preceding messages that are checked when repeats are collapsed.
-const FOLD_WINDOW: usize = 6;
 const MAX_CHARS: usize = 44;
 
 /// An observer that collects the events of a run and draws the relevant ones.
@@ -435,28 +436,6 @@ impl SequenceDiagram<'_> {
         }
         self.add(at, Relevance::Key, LineKind::State(node, state, format!("{node} {text}")));
     }
-}
-
-/// Drops the lines that are less relevant than `cutoff`, and collapses repeats of recent messages into `Folded` rows.
-fn fold_repeats(lines: &[DiagramLine], cutoff: Relevance) -> Vec<DiagramRow<'_>> {
-    let mut rows: Vec<DiagramRow<'_>> = Vec::new();
-    let mut recent: Vec<&LineKind> = Vec::new();
-    for line in lines.iter().filter(|line| line.rank <= cutoff) {
-        if recent.iter().rev().take(FOLD_WINDOW).any(|kind| **kind == line.kind) {
-            match rows.last_mut() {
-                Some(DiagramRow::Folded(count, until)) => (*count, *until) = (*count + 1, line.at),
-                _ => rows.push(DiagramRow::Folded(1, line.at)),
-            }
-            continue;
-        }
-        if !matches!(line.kind, LineKind::Message { .. }) {
-            recent.clear();
-        } else {
-            recent.push(&line.kind);
-        }
-        rows.push(DiagramRow::DiagramLine(line));
-    }
-    rows
 }
 
 /// Returns a timestamp, padded to the width of the time column.
