@@ -20,7 +20,7 @@ use crate::base::topology::Topology;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::run::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::Spread;
-use crate::watch::recording::{Recording, label};
+use crate::watch::recording::{Lifecycle, Recording, label};
 use crate::workload::Verdict;
 
 /// Input for the page, apart from the recorded events.
@@ -250,11 +250,7 @@ fn lanes_caption(view: &RunView<'_>) -> String {
         legend.push(format!("yellow: {pronoun} lacks a value older than {}", view.spread.patience));
     }
     if view.run.lives.iter().any(|(time, ..)| *time > Time::ZERO) {
-        let syncs = view
-            .run
-            .lives
-            .iter()
-            .any(|(.., event)| *event == crate::watch::recording::Lifecycle::WaitsForSync);
+        let syncs = view.run.lives.iter().any(|(.., event)| *event == Lifecycle::WaitsForSync);
         let or_syncs = if syncs { ", or waits for its disk" } else { "" };
         legend.push(format!("grey: {pronoun} is down or paused{or_syncs}"));
     }

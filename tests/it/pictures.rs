@@ -242,3 +242,11 @@ fn a_page_shows_who_is_believed_to_be_alive_and_a_small_failure_its_events() {
         assert!(drawing.contains(text), "{text}: {drawing}");
     }
 }
+
+#[test]
+fn the_page_of_an_hour_of_membership_is_small() {
+    let workspace = tempfile::tempdir().unwrap();
+    rumormill(workspace.path(), &["view", "failure-detector", "-o", "page.html"]);
+    let bytes = read(workspace.path(), "page.html").len();
+    assert!(bytes < 3_000_000, "{bytes} bytes");
+}

@@ -61,6 +61,9 @@ fn search_path() -> &'static OsString {
 /// Stands for the right to trace processes in [`skip_without`]. Some sandboxes forbid it.
 pub(crate) const TRACING: &str = "the right to trace processes";
 
+/// For [`skip_without`]: a private mount namespace in which /proc can be hidden.
+pub(crate) const WITHOUT_PROC: &str = "a mount namespace";
+
 /// Returns whether this machine lacks one of these programs, and then says on the terminal that the calling test is skipped.
 pub(crate) fn skip_without(needs: &[&str]) -> bool {
     static CAN_TRACE: LazyLock<bool> = LazyLock::new(|| {
@@ -70,6 +73,7 @@ pub(crate) fn skip_without(needs: &[&str]) -> bool {
     let folders: Vec<PathBuf> = std::env::var_os("PATH").iter().flat_map(std::env::split_paths).collect();
     let has = |need: &str| match need {
         TRACING => *CAN_TRACE,
+        WITHOUT_PROC => Workspace::new().shell("unshare -rm mount -t tmpfs none /proc").code == 0,
         program => folders.iter().any(|folder| folder.join(program).is_file()),
     };
     let missing = needs.iter().find(|need| !has(need));

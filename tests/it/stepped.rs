@@ -1,6 +1,6 @@
 //! Programs in virtual time. Failures of suitable programs can be repeated and shrunk. Others are reported with the reason.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, WITHOUT_PROC, Workspace, skip_without};
 
 /// An echo node in shell that reports when it is idle. `$1` is its mistake, which it makes with the request number 3. Some of the
 /// unexpected output arrives while the node has new input, so it prints that output after each line.
@@ -539,4 +539,14 @@ fn files_that_are_no_programs_are_named() {
         let output = workspace.run(["test", "-w", "echo", "--time-limit", "1", "--bin", file]);
         assert!(output.code == 64 && output.stderr.contains(why), "{output:?}");
     }
+}
+
+#[test]
+fn virtual_time_names_a_missing_proc_as_the_cause() {
+    if skip_without(&[WITHOUT_PROC]) {
+        return;
+    }
+    let test = "\"$RUMORMILL\" test -w echo --bin cat --virtual";
+    let output = Workspace::new().shell(&format!("unshare -rm sh -c 'mount -t tmpfs none /proc && {test}'"));
+    assert!(output.code != 0 && output.stderr.contains("because /proc is not mounted"), "{output:?}");
 }

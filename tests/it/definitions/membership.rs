@@ -319,3 +319,13 @@ fn lists_that_clients_read_too_late_give_no_times() {
     }
     assert_eq!(figures["falls"], 1);
 }
+
+#[test]
+fn the_report_says_that_a_late_node_was_listed_before_it_joined() {
+    let scenario = json!({
+        "name": "join", "nodes": 10, "protocol": { "heartbeat": { "timeout": "60s" } },
+        "workload": { "membership": { "time_limit": "40s" } }, "faults": [{ "at": "20s", "fault": { "join": ["n9"] } }]
+    });
+    let output = Workspace::with("join.json", scenario.to_string()).run(["run", "join.json"]);
+    assert!(output.stdout.contains("already listed before: 1"), "{output:?}");
+}
