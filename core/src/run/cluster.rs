@@ -71,8 +71,8 @@ type Simulation<'a, N> = Sim<'a, N, <<N as Node>::Workload as Workload>::Witness
 
 /// A running cluster. See the [module](self).
 ///
-/// Each request and fault takes effect at an instant without other events, at least 1 ns from now, so that a scenario file can repeat them in the
-/// same order.
+/// Each request and fault takes effect at least 1 ns from now, at an instant that has no other events. This lets a scenario file repeat them in
+/// the same order.
 pub struct Cluster<N: Node<Workload: Workload>> {
     sim: Simulation<'static, N>,
     journal: Journal<RequestOf<N>>,
@@ -165,8 +165,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Runs the cluster for a duration.
     #[track_caller]
     pub fn run_for(&mut self, duration: Span) {
-        let end = self.now + duration;
-        self.run_while(end, |_| true);
+        self.run_through(self.now + duration);
     }
 
     /// Processes the next event, whenever it is due. Returns `false` if none is left.
@@ -195,7 +194,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Runs until `find` returns a value, such as the id of a leader, and returns this value. `find` is called after each event.
     ///
     /// # Errors
-    /// If it returns none within `limit`.
+    /// If `find` returns no value within `limit`.
     #[track_caller]
     pub fn wait_for<T>(
         &mut self,
@@ -204,6 +203,12 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     ) -> Result<T, ConditionNotMet> {
         self.run_while(self.now + limit, |cluster| find(cluster).is_none());
         find(self).ok_or(ConditionNotMet { limit, at: self.now })
+    }
+
+    /// Runs the cluster up to and including `end`.
+    #[track_caller]
+    fn run_through(&mut self, end: Time) {
+        self.run_while(end, |_| true);
     }
 
     /// Runs the cluster up to and including `end`, or until `keep_going` returns `false`.
@@ -256,7 +261,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let at = self.next_idle_instant();
         let operation = Operation { at, client, node: NodeId(node), request, effect, phase: Phase::Storm };
         let index = self.schedule(Command::Request(operation));
-        self.run_while(at, |_| true);
+        self.run_through(at);
         Sent(index)
     }
 
@@ -288,7 +293,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.triggers.push(Trigger { condition: Box::new(condition), action: Box::new(action) });
     }
 
-    /// Runs the cluster until `now + 1 ns` has no events, and returns that time.
+    /// Returns the next instant that has no events, and runs the cluster up to just before it.
     #[track_caller]
     fn next_idle_instant(&mut self) -> Time {
         loop {
@@ -297,7 +302,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
                 return time;
             }
             self.after_event();
-            self.run_while(time, |_| true);
+            self.run_through(time);
         }
     }
 }
@@ -311,7 +316,7 @@ pub(super) fn or_panic<T>(result: Result<T, impl fmt::Display>) -> T {
     }
 }
 
-fn singleton(node: u32) -> NodeSet {
+fn single_node(node: u32) -> NodeSet {
     NodeSet::of([NodeId(node)])
 }
 
@@ -475,9 +480,9 @@ mod tests {
         cluster.pause(1);
         cluster.crash(1);
         cluster.restart(1);
-        cluster.begin(FaultKind::Kill(singleton(2)));
+        cluster.begin(FaultKind::Kill(single_node(2)));
         cluster.restart(2);
-        cluster.begin(FaultKind::Suspend(singleton(0)));
+        cluster.begin(FaultKind::Suspend(single_node(0)));
         cluster.resume(0);
         cluster.call(0, broadcast()).unwrap();
         cluster.run_for(secs(5));

@@ -39,7 +39,7 @@ pub(super) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
     )
 }
 
-/// Returns instructions for replaying a printed scenario. They work whether or not the crate has a program.
+/// Returns instructions for replaying a printed scenario, in a test or from the command line.
 pub(super) fn replay_hint(node_type: &str, file: &str) -> String {
     format!(
         "Save it as {file} beside your test, and replay it there:\n    \

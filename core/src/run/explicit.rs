@@ -12,8 +12,11 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let Drawn { mut operations, faults, when_busy, turns } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
         // Only a run shows which client sends each request, and when.
-        let mut recorder =
-            RequestRecorder { is_invoked: vec![false; operations.len()], turns, operations: Vec::new() };
+        let mut recorder = RequestRecorder {
+            is_invoked: vec![false; operations.len()],
+            worker_count: turns,
+            operations: Vec::new(),
+        };
         protocol.run(scenario, None, Some(&mut recorder));
         operations = recorder.operations;
     }
@@ -22,9 +25,10 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
 
 /// Records the requests of clients during a run.
 struct RequestRecorder {
-    /// For each scheduled operation, whether it has begun. Later operations are final reads and are not recorded.
+    /// For each operation of the load, whether it has begun. Operations with higher indices are final reads, which are not recorded.
     is_invoked: Vec<bool>,
-    turns: Option<u32>,
+    /// Number of workers. Replacement clients are recorded under the id of their worker.
+    worker_count: Option<u32>,
     operations: Vec<ExplicitOperation>,
 }
 
@@ -34,7 +38,7 @@ impl Observer for RequestRecorder {
             && let Some(is_invoked) = self.is_invoked.get_mut(index)
             && !std::mem::replace(is_invoked, true)
         {
-            let client = self.turns.map_or(client, |turns| client % turns);
+            let client = self.worker_count.map_or(client, |count| client % count);
             self.operations.push(ExplicitOperation { at, client, node, request: Raw(request.body()) });
         }
     }

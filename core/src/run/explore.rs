@@ -48,11 +48,11 @@ pub use baseline::base;
 pub use results::{Class, Empty, Failure, Found, Level, OfShard, Part};
 pub use size::Size;
 
-use candidates::enumerate_injections;
+use candidates::possible_deviations;
 
-/// Number of partitions of the runs with the same number of deviations.
+/// Number of parts into which the runs with the same number of deviations are split.
 ///
-/// The partition of a run depends only on the scenario and the bounds. So partitions can be explored on different machines and merged.
+/// A run's part depends only on the scenario and the bounds, so different machines can explore different parts.
 pub const PARTS: u64 = 256;
 
 /// Failure fingerprint for nondeterministic nodes.
@@ -166,14 +166,14 @@ pub fn explore_while(
     let mut results = Found::default();
     let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for deviations in 0..=bounds.most {
-        let next = AtomicU64::new(0);
-        let work = |_| {
+        let next_part = AtomicU64::new(0);
+        let explore_parts = |_| {
             let claimed = std::iter::from_fn(|| {
-                Some(next.fetch_add(1, Ordering::Relaxed)).filter(|part| *part < PARTS)
+                Some(next_part.fetch_add(1, Ordering::Relaxed)).filter(|part| *part < PARTS)
             });
             claimed.map(|part| (part, explorer.part(deviations, part, keep_going))).collect::<Vec<_>>()
         };
-        let mut parts: Vec<(u64, Part)> = run_scoped(0..jobs, work).into_iter().flatten().collect();
+        let mut parts: Vec<(u64, Part)> = run_scoped(0..jobs, explore_parts).into_iter().flatten().collect();
         sort::by_key(&mut parts, |(part, _)| *part);
         parts.into_iter().for_each(|(_, part)| results.add(deviations, part));
         if results.is_over() || !results.0[&deviations].is_whole() {
@@ -187,7 +187,7 @@ pub fn explore_while(
     results
 }
 
-/// Explores the runs of a scenario, one partition at a time.
+/// Explores the runs of a scenario, one [part](PARTS) at a time.
 #[expect(missing_debug_implementations, reason = "a protocol need not be printable")]
 pub struct Explorer<'a> {
     protocol: &'a dyn Protocol,
@@ -207,14 +207,15 @@ struct Candidate {
     changes_state: bool,
 }
 
-/// State of the search through one partition.
+/// State of the search through one [part](PARTS) of the runs.
 struct SearchState<'a, 'b> {
-    /// Runs the scenario with given deviations. Created on first use, because many partitions of a small scenario are empty.
-    trials: Option<Box<dyn RepeatedRuns + 'a>>,
+    /// Reruns the scenario. Created on first use, because many parts of a small scenario are empty.
+    reruns: Option<Box<dyn RepeatedRuns + 'a>>,
     keep_going: &'b dyn Fn() -> bool,
-    /// If `true`, this partition runs the sets whose deviations all target a change of durable state. If `false`, it runs all other sets.
+    /// If `true`, this part has the runs in which every deviation targets a change of durable state. If `false`, it has the other runs.
     only_state_changes: bool,
-    set: Vec<Deviation>,
+    /// The deviations on the current path through the search tree.
+    chosen: Vec<Deviation>,
     part: Part,
 }
 
@@ -237,17 +238,19 @@ impl<'a> Explorer<'a> {
         self.roots.len()
     }
 
-    /// Runs one partition of the runs with this number of deviations. Calls `keep_going` before each run, and stops once it returns `false`.
+    /// Performs one [part](PARTS) of the runs with this number of deviations. Stops once `keep_going`, which is called before each run, returns
+    /// `false`.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`] does.
     pub fn part(&self, deviations: u32, part: u64, keep_going: &dyn Fn() -> bool) -> Part {
+        // The first half of the parts has the runs that only target state changes. Within each half, the roots are assigned round-robin.
         let half = PARTS / 2;
         let mut search = SearchState {
-            trials: None,
+            reruns: None,
             keep_going,
             only_state_changes: part < half,
-            set: Vec::new(),
+            chosen: Vec::new(),
             part: Part::default(),
         };
         if deviations == 0 {
@@ -263,60 +266,65 @@ impl<'a> Explorer<'a> {
         search.part
     }
 
-    /// Runs all sets of deviations that extend the current set by `next` and then by `remaining` further deviations.
+    /// Runs every set that consists of `search.chosen`, `next` and `remaining` more deviations. `all_change_state` says whether every deviation
+    /// in `search.chosen` targets a change of durable state.
     fn run_extensions(
         &self,
         search: &mut SearchState<'a, '_>,
         next: Candidate,
         remaining: u32,
-        on_lineage: bool,
+        all_change_state: bool,
     ) {
-        let on_lineage = on_lineage && next.changes_state && self.bounds.first == SearchOrder::Lineage;
-        // There are two kinds of partitions: those for sets in which every deviation hits a state change, and those for all other sets.
-        // Skip the sets of the other kind.
+        let all_change_state =
+            all_change_state && next.changes_state && self.bounds.first == SearchOrder::Lineage;
+        // Skip the sets that belong to a part in the other half, and all sets once the search was stopped.
         if !search.part.is_whole()
-            || (search.only_state_changes && !on_lineage)
-            || (remaining == 0 && search.only_state_changes != on_lineage)
+            || (search.only_state_changes && !all_change_state)
+            || (remaining == 0 && search.only_state_changes != all_change_state)
         {
             return;
         }
-        search.set.push(next.deviation);
+        search.chosen.push(next.deviation);
         if remaining == 0 {
             self.judge(search);
         } else {
-            let trials = search.trials.get_or_insert_with(|| self.protocol.trials(self.scenario));
-            for next in self.candidates(&mut **trials, &search.set) {
-                self.run_extensions(search, next, remaining - 1, on_lineage);
+            let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
+            for next in self.candidates(&mut **reruns, &search.chosen) {
+                self.run_extensions(search, next, remaining - 1, all_change_state);
             }
         }
-        search.set.pop();
+        search.chosen.pop();
     }
 
-    fn candidates(&self, trials: &mut dyn RepeatedRuns, set: &[Deviation]) -> Vec<Candidate> {
-        enumerate_injections(&trials.decisions(set, &self.window), &self.bounds, self.storm_end)
+    /// Returns the deviations that can follow `chosen`, by running the scenario with `chosen`.
+    fn candidates(&self, reruns: &mut dyn RepeatedRuns, chosen: &[Deviation]) -> Vec<Candidate> {
+        possible_deviations(&reruns.decisions(chosen, &self.window), &self.bounds, self.storm_end)
     }
 
-    /// Runs the scenario with the deviations in `search.set`, and adds the result to `search.part`.
+    /// Runs the scenario with the deviations in `search.chosen`, and adds the result to `search.part`.
     fn judge(&self, search: &mut SearchState<'a, '_>) {
         if !(search.keep_going)() {
             return search.part.cut_off();
         }
-        let trials = search.trials.get_or_insert_with(|| self.protocol.trials(self.scenario));
-        let judgement = trials.judge(&search.set);
-        let failure = |class, fingerprint| Failure { class, fingerprint, deviations: search.set.clone() };
+        let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
+        let judgement = reruns.judge(&search.chosen);
+        let to_failure =
+            |class, fingerprint| Failure { class, fingerprint, deviations: search.chosen.clone() };
         let failure = match &judgement.fails {
-            // A deviation is missed if its message or input does not occur. It did occur in the earlier run that proposed the deviation, so
-            // the nodes are not deterministic.
-            _ if judgement.missed > 0 => Some(failure(Class::Broken, NOT_DETERMINISTIC.to_owned())),
+            // The message or input of a deviation did not occur, although it did in the run that proposed the deviation. So the nodes are not
+            // deterministic.
+            _ if judgement.missed > 0 => Some(to_failure(Class::Broken, NOT_DETERMINISTIC.to_owned())),
             None => None,
-            Some(fingerprint) => Some(failure(self.classify(&judgement, &search.set), fingerprint.clone())),
+            Some(fingerprint) => {
+                Some(to_failure(self.classify(&judgement, &search.chosen), fingerprint.clone()))
+            }
         };
         search.part.add(failure);
     }
 
     /// Classifies a failing run: whether a better protocol could have passed it.
-    fn classify(&self, judgement: &Judgement, set: &[Deviation]) -> Class {
-        let scenario = || Scenario { deviations: set.to_vec(), ..self.scenario.clone() };
+    fn classify(&self, judgement: &Judgement, chosen: &[Deviation]) -> Class {
+        let scenario = || Scenario { deviations: chosen.to_vec(), ..self.scenario.clone() };
         match judgement.verdict {
             Verdict::Unknown => Class::Unknown,
             Verdict::Fail

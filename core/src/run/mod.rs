@@ -1,7 +1,7 @@
 //! Runs and judges a scenario, in the same way for all types of nodes.
 //!
-//! A node type and the workload that it serves are combined into a [`Protocol`], an object with few methods. Everything below this module
-//! is compiled once for each node type; everything above it is compiled only once.
+//! A node type and its workload are combined into a trait object, [`Protocol`]. The simulator is compiled once for each node type; code that uses
+//! `Protocol` is compiled only once.
 
 use crate::base::value::Value;
 pub use crate::former_names::run::*;

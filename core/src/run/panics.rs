@@ -1,7 +1,6 @@
 //! Runs that do not end normally. If a handler panics, only its run fails, and the report names the node and the time.
 
 use std::any::Any;
-use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -26,7 +25,7 @@ impl RunEnd {
     pub(super) fn into_problem(self) -> Option<Problem> {
         match self.outcome {
             Ok(RunOutcome::Done) => None,
-            Ok(RunOutcome::Livelock(time)) => Some(problem(
+            Ok(RunOutcome::Livelock(time)) => Some(Problem::new(
                 "livelock",
                 format!(
                     "livelock: at {time}, events cause each other without end, so the virtual time does not advance. Look for messages or \
@@ -38,23 +37,19 @@ impl RunEnd {
                 let text = format!(
                     "the run was stopped at {time}, after max_events = {limit} events. If the run needs more, increase max_events"
                 );
-                Some(problem("max_events", text))
+                Some(Problem::new("max_events", text))
             }
-            Ok(RunOutcome::Stranded(stranded)) => Some(problem("wire", stranded.to_string())),
+            Ok(RunOutcome::Stranded(error)) => Some(Problem::new("wire", error.to_string())),
             Err(panic) => {
                 let handling = self
                     .handling
                     .map_or_else(String::new, |(node, input)| format!("{node} handling {input}, "));
                 let message = panic_message(&*panic);
                 let kind = format!("{PANIC}{}", without_numbers(&message));
-                Some(problem(kind, format!("panic: {message} ({handling}at {})", self.now)))
+                Some(Problem::new(kind, format!("panic: {message} ({handling}at {})", self.now)))
             }
         }
     }
-}
-
-fn problem(kind: impl Into<Cow<'static, str>>, text: String) -> Problem {
-    Problem::new(kind, text)
 }
 
 /// Masks the numbers in a panic message, so that runs that fail in the same way get the same fingerprint.
@@ -62,6 +57,7 @@ fn without_numbers(message: &str) -> String {
     message.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
 }
 
+/// Returns the text of a caught panic, with its source location if [`QuietPanics`] has stored one.
 fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
@@ -87,8 +83,8 @@ pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     result
 }
 
-/// A guard. While it exists, panics of nodes are not printed, because reports contain them. Only their locations are stored. Other panics
-/// are printed as usual.
+/// A guard that silences panics of nodes, because reports already contain them. It stores their source locations. Other panics are printed as
+/// usual.
 #[derive(Debug)]
 pub struct QuietPanics(());
 

@@ -45,8 +45,8 @@ pub trait Protocol: Sync {
         self.run(scenario, None, None)
     }
 
-    /// Runs and judges the scenario, for callers that read only the strict verdict, the problems, the warnings, the counters and these figures.
-    /// Everything else in the summary may be missing or wrong. That is faster, because it need not be computed.
+    /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the counters and the named figures. The
+    /// rest of the summary may be missing or wrong.
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.
@@ -54,7 +54,7 @@ pub trait Protocol: Sync {
         self.run_without_digest(scenario)
     }
 
-    /// Prepares repeated runs of the scenario, each with other deviations.
+    /// Prepares the scenario for reruns with different deviations.
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.
@@ -81,7 +81,7 @@ pub struct Drawn {
     pub faults: Vec<Fault>,
     /// Which client sends a request if the scheduled client still waits for a response.
     pub when_busy: WhenBusy,
-    /// Number of clients that take turns. A replacement for client `c` has the number `c` plus a multiple of this number. `None` if clients
-    /// have state, because then each client number stands for a separate client.
+    /// Number of workers: a replacement for client `c` has the id `c` plus a multiple of this number. `None` if clients have state, because their
+    /// ids must then stay distinct.
     pub turns: Option<u32>,
 }

@@ -69,8 +69,8 @@ impl Judgement {
     }
 }
 
-/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`, a loss that no protocol can prevent. If
-/// `values` is empty, as in counter workloads, returns whether that happened to any increment.
+/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No protocol can prevent such a loss. In
+/// counter workloads `values` is empty, and the question is whether any increment was lost in this way.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut disks = DurableCopies::new(values);
     protocol.run(scenario, None, Some(&mut disks));

@@ -1,6 +1,7 @@
 //! A cache of cluster snapshots, so that reruns can skip their common prefix.
 //!
-//! A search requests many runs that diverge at one time, then moves later or bisects. So two snapshots avoid most repeated work.
+//! A search requests many runs that diverge at the same time, and then moves on to a later time or bisects. Two snapshots are enough for this
+//! pattern.
 
 use super::panics::catch_node_panic;
 use super::repeated_runs::NotCopied;
@@ -17,12 +18,12 @@ pub(super) struct SharedStarts<N: Node, W> {
     earlier: Option<SimSnapshot<N, W>>,
     latest: Option<SimSnapshot<N, W>>,
     /// Earliest time at which a snapshot failed. Later ones are not attempted.
-    no_copy_from: Time,
+    failed_at: Time,
 }
 
 impl<N: Node, W> Default for SharedStarts<N, W> {
     fn default() -> Self {
-        SharedStarts { earlier: None, latest: None, no_copy_from: Time::MAX }
+        SharedStarts { earlier: None, latest: None, failed_at: Time::MAX }
     }
 }
 
@@ -33,7 +34,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
         time: Time,
         new_sim: impl FnOnce() -> Sim<'static, N, W>,
     ) -> Result<Sim<'static, N, W>, NotCopied> {
-        if time >= self.no_copy_from {
+        if time >= self.failed_at {
             return Err(NotCopied);
         }
         if let Some((_, sim)) =
@@ -41,7 +42,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
         {
             return sim.snapshot().ok_or(NotCopied);
         }
-        // Keep the newest snapshot before `time` as the base, and evict later ones.
+        // Make `earlier` the newest snapshot before `time`, and evict all others.
         if let Some(latest) = self.latest.take_if(|(taken_at, _)| *taken_at < time) {
             self.earlier = Some(latest);
         }
@@ -58,7 +59,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
             Some(copy)
         });
         if copy.is_none() {
-            self.no_copy_from = time;
+            self.failed_at = time;
         }
         copy.ok_or(NotCopied)
     }

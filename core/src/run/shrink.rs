@@ -3,9 +3,9 @@
 //! The search neither runs scenarios nor judges them. It proposes simpler scenarios, and the caller answers whether each still fails. The
 //! proposals depend only on these answers. So [`shrink`] can test several candidates in parallel and still get the same result.
 //!
-//! Lists (faults, deviations, operations, nodes) lose ever shorter ranges of entries, as in delta debugging (Zeller and Hildebrandt,
-//! "Simplifying and Isolating Failure-Inducing Input", 2002). Every other value that can be simplified is a *site*. All passes are
-//! repeated until none of them changes anything: a fixed point.
+//! From lists (faults, deviations, operations, nodes), ever shorter ranges of entries are removed, as in delta debugging (Zeller and Hildebrandt,
+//! "Simplifying and Isolating Failure-Inducing Input", 2002). Then each remaining setting is simplified. These passes are repeated until none
+//! changes anything: a fixed point.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -25,7 +25,7 @@ pub use reason::Reason;
 pub use solvable::Reference;
 
 use lists::List;
-use sites::ShrinkStep;
+use sites::Setting;
 
 /// State of the search for a smaller failing scenario. The scenario must list its operations and faults explicitly.
 #[derive(Clone, Debug)]
@@ -44,10 +44,10 @@ pub struct Shrinker {
 /// Position of the search within a round.
 #[derive(Clone, Debug)]
 enum ShrinkPass {
-    /// Tries to remove the entries `start..start + chunk` of a list.
-    List { list: List, chunk: usize, start: usize },
-    /// Tries to simplify one setting, `site`. `candidates` holds the untried scenarios, the simplest first.
-    Site { site: ShrinkStep, candidates: std::vec::IntoIter<Scenario> },
+    /// Tries to remove `chunk_len` entries of a list, from index `start`.
+    List { list: List, chunk_len: usize, start: usize },
+    /// Tries to simplify one setting. `candidates` holds the untried scenarios, the simplest first.
+    Setting { setting: Setting, candidates: std::vec::IntoIter<Scenario> },
     /// The fixed point is reached.
     Done,
 }
@@ -95,8 +95,8 @@ impl Shrinker {
         match &mut self.pass {
             // Stay at this index: the entries after the removed range have moved here.
             ShrinkPass::List { .. } => {}
-            ShrinkPass::Site { site, candidates } => {
-                *candidates = site.candidates(&self.current).into_iter();
+            ShrinkPass::Setting { setting, candidates } => {
+                *candidates = setting.candidates(&self.current).into_iter();
             }
             ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
@@ -110,8 +110,8 @@ impl Shrinker {
     pub fn reject(&mut self) {
         assert!(self.candidate.take().is_some(), "there is no candidate to reject");
         self.decided += 1;
-        if let ShrinkPass::List { chunk, start, .. } = &mut self.pass {
-            *start += *chunk;
+        if let ShrinkPass::List { chunk_len, start, .. } = &mut self.pass {
+            *start += *chunk_len;
         }
         self.propose();
     }
@@ -120,19 +120,22 @@ impl Shrinker {
     fn propose(&mut self) {
         while self.candidate.is_none() && !matches!(self.pass, ShrinkPass::Done) {
             match &mut self.pass {
-                ShrinkPass::List { list, chunk, start } => {
+                ShrinkPass::List { list, chunk_len, start } => {
                     let length = list.length(&self.current);
                     if *start < length {
-                        let range = *start..(*start + *chunk).min(length);
+                        let range = *start..(*start + *chunk_len).min(length);
                         self.candidate = list.without(&self.current, range);
-                        *start += if self.candidate.is_none() { *chunk } else { 0 };
-                    } else if *chunk > 1 {
-                        (*chunk, *start) = (chunk.div_ceil(2).min(length.max(1)), 0);
+                        if self.candidate.is_none() {
+                            *start += *chunk_len;
+                        }
+                    } else if *chunk_len > 1 {
+                        // Go through the list again with chunks of half the length.
+                        (*chunk_len, *start) = (chunk_len.div_ceil(2).min(length.max(1)), 0);
                     } else {
                         self.next_pass();
                     }
                 }
-                ShrinkPass::Site { candidates, .. } => match candidates.next() {
+                ShrinkPass::Setting { candidates, .. } => match candidates.next() {
                     Some(candidate) => self.candidate = Some(candidate),
                     None => self.next_pass(),
                 },
@@ -145,18 +148,18 @@ impl Shrinker {
     fn next_pass(&mut self) {
         let next_list = match &self.pass {
             ShrinkPass::List { list, .. } => list.next(),
-            ShrinkPass::Site { .. } | ShrinkPass::Done => None,
+            ShrinkPass::Setting { .. } | ShrinkPass::Done => None,
         };
-        let next_site = match &self.pass {
-            ShrinkPass::List { .. } => Some(ShrinkStep::first()),
-            ShrinkPass::Site { site, .. } => site.next(&self.current),
+        let next_setting = match &self.pass {
+            ShrinkPass::List { .. } => Some(Setting::FIRST),
+            ShrinkPass::Setting { setting, .. } => setting.next(&self.current),
             ShrinkPass::Done => None,
         };
-        self.pass = match (next_list, next_site) {
+        self.pass = match (next_list, next_setting) {
             (Some(list), _) => ShrinkPass::list(list, &self.current),
-            (None, Some(site)) => {
-                let candidates = site.candidates(&self.current).into_iter();
-                ShrinkPass::Site { site, candidates }
+            (None, Some(setting)) => {
+                let candidates = setting.candidates(&self.current).into_iter();
+                ShrinkPass::Setting { setting, candidates }
             }
             (None, None) if std::mem::take(&mut self.changed) => ShrinkPass::list(List::FIRST, &self.current),
             (None, None) => ShrinkPass::Done,
@@ -167,7 +170,7 @@ impl Shrinker {
 impl ShrinkPass {
     /// Starts a pass over a list by trying to remove all entries at once.
     fn list(list: List, scenario: &Scenario) -> ShrinkPass {
-        ShrinkPass::List { list, chunk: list.length(scenario).max(1), start: 0 }
+        ShrinkPass::List { list, chunk_len: list.length(scenario).max(1), start: 0 }
     }
 }
 
@@ -247,8 +250,8 @@ pub fn calm(scenario: &Scenario) -> Scenario {
     }
 }
 
-/// Returns the scenario with a full mesh as its topology, where removing a node never disconnects the others. If it fails for the same reason, it is
-/// a better start for a search that must [stay connected](Reason::keeps_connected).
+/// Returns the scenario with a full mesh as its topology. More nodes can be removed from it if the topology must [stay
+/// connected](Reason::keeps_connected).
 pub fn with_total_topology(scenario: &Scenario) -> Scenario {
     Scenario { topology: Topology::Total, edges: None, ..scenario.clone() }
 }

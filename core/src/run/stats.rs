@@ -37,6 +37,7 @@ impl Tallies {
 pub struct Stats {
     #[serde(flatten)]
     all: Tallies,
+    /// Counts by operation name, which Jepsen calls `:f`.
     by_f: IndexMap<&'static str, Tallies, crate::base::hash::BuildWordHasher>,
     /// Number of operations that may change state.
     #[serde(skip)]
@@ -44,9 +45,9 @@ pub struct Stats {
     /// Number of definite failures, including those that Maelstrom counts as indeterminate.
     #[serde(skip)]
     failed: u64,
-    /// Requests and results during the load. Counts only operations that may change state, or all if there are none.
+    /// How many operations of the load had a result. Reads are counted only if the load has no writes.
     #[serde(skip)]
-    pub(super) heard: ResponseCounts,
+    pub(super) load_responses: ResponseCounts,
 }
 
 /// Number of operations, and how many of them had a result.
@@ -85,9 +86,10 @@ impl Stats {
             stats.changes += u64::from(!W::is_read(&entry.request));
             stats.by_f.entry(W::function(&entry.request)).or_default().add::<W>(&entry.outcome);
         }
-        let storm = || history.iter().filter(|entry| entry.phase == Phase::Storm);
-        let changes = ResponseCounts::from_entries::<W>(storm().filter(|entry| !W::is_read(&entry.request)));
-        stats.heard = if changes.invoked > 0 { changes } else { ResponseCounts::from_entries::<W>(storm()) };
+        let load = || history.iter().filter(|entry| entry.phase == Phase::Storm);
+        let changes = ResponseCounts::from_entries::<W>(load().filter(|entry| !W::is_read(&entry.request)));
+        stats.load_responses =
+            if changes.invoked > 0 { changes } else { ResponseCounts::from_entries::<W>(load()) };
         stats.all.valid = stats.by_f.values().all(|counts| counts.valid);
         stats.by_f.sort_unstable_keys();
         stats
@@ -119,13 +121,13 @@ impl Stats {
             return "none".to_owned();
         }
         let kinds = self.by_f.iter().map(|(name, counts)| {
-            let part =
+            let suffix =
                 |count: u64, word: &str| if count > 0 { format!(", {count} {word}") } else { String::new() };
             format!(
                 "{name} {} ok{}{}",
                 counts.ok_count,
-                part(counts.fail_count, "fail"),
-                part(counts.info_count, "info")
+                suffix(counts.fail_count, "fail"),
+                suffix(counts.info_count, "info")
             )
         });
         format!("{} (availability {:.3})", kinds.collect::<Vec<_>>().join("; "), self.availability().as_f64())

@@ -47,7 +47,7 @@ use crate::workload::Workload;
 /// A proptest strategy that draws storms from a scenario. See [`storms`].
 pub struct Storms {
     checks_determinism: bool,
-    is_first: AtomicBool,
+    is_first_storm: AtomicBool,
     scenario: Scenario,
     protocol: &'static dyn Protocol,
     node_type: &'static str,
@@ -62,8 +62,8 @@ pub struct Storms {
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let protocol = of::<N>();
     let scenario = or_panic(read(protocol, "the scenario", scenario));
-    let (node_type, is_first) = (type_name::<N>(), AtomicBool::new(true));
-    Storms { scenario, protocol, node_type, checks_determinism: true, is_first }
+    let (node_type, is_first_storm) = (type_name::<N>(), AtomicBool::new(true));
+    Storms { scenario, protocol, node_type, checks_determinism: true, is_first_storm }
 }
 
 impl Storms {
@@ -114,7 +114,7 @@ impl Strategy for Storms {
         let scenario = Scenario { seed: runner.rng().random(), ..self.scenario.clone() };
         let original = explicit(self.protocol, &scenario);
         let Storms { protocol, node_type, checks_determinism, .. } = *self;
-        if checks_determinism && self.is_first.swap(false, Ordering::Relaxed) {
+        if checks_determinism && self.is_first_storm.swap(false, Ordering::Relaxed) {
             or_panic(check_scenario(protocol, &original));
         }
         Ok(StormTree { original, protocol, node_type, checks_determinism, search: StormSearch::NotStarted })
@@ -134,9 +134,9 @@ pub struct StormTree {
 enum StormSearch {
     /// The search has not begun. The current storm is the original one.
     NotStarted,
-    /// The judge fails the original storm. This is the smallest storm that the judge fails for the same reason.
+    /// The original storm fails the judge. Holds the smallest storm that fails for the same reason.
     ByJudge(Box<Scenario>),
-    /// The judge passes the original storm. Only the property decides whether a candidate fails.
+    /// The original storm passes the judge, so the test's property decides whether a candidate fails.
     ByProperty(Box<Shrinker>),
 }
 
@@ -197,7 +197,7 @@ impl ValueTree for StormTree {
     fn complicate(&mut self) -> bool {
         match &mut self.search {
             StormSearch::NotStarted => false,
-            // The judge fails this storm, but the property holds for it. So start again, and let the property decide.
+            // The shrunk storm fails the judge but satisfies the property. Shrink the original again, guided by the property.
             StormSearch::ByJudge(_) => {
                 self.search = StormSearch::ByProperty(Box::new(Shrinker::new(self.original.clone())));
                 true

@@ -1,8 +1,7 @@
 //! Warnings: reasons why a passing verdict proves little, such as faults without effect or clients without responses.
 //!
-//! Scenarios expect `"warnings": 0`, and must still pass with a later version that knows more reasons. So the figure `warnings` only counts
-//! those that the first release had: faults and deviations without effect, and few results. Every other warning, also each new one, only
-//! counts in `all_warnings`.
+//! Saved scenarios expect `"warnings": 0`, and must keep passing when new warnings are added. The figure `warnings` therefore counts only those
+//! of the first release: faults and deviations without effect, and too few results. The figure `all_warnings` counts every warning.
 
 use super::Summary;
 use super::figures::{ALL_WARNINGS, WARNINGS};
@@ -18,8 +17,8 @@ use crate::sim::network::Latency;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
 impl Summary {
-    /// If nodes still sent messages after the last time at which a node learned something new, finds out whether they would continue
-    /// [without end](crate::sim::Sim::sends_forever).
+    /// Checks whether the nodes send messages [without end](crate::sim::Sim::sends_forever). The check runs only if messages were sent after all
+    /// nodes had converged.
     #[must_use]
     pub fn check_endless_messages(mut self, sends_forever: impl FnOnce() -> bool) -> Summary {
         if let Some(idle) = self.idle.as_mut().filter(|idle| idle.messages > 0) {
@@ -29,21 +28,22 @@ impl Summary {
         self
     }
 
-    /// Adds the warnings. They depend on the scenario, not only on the run.
+    /// Adds the warnings for this run of `scenario`.
     #[must_use]
     pub fn warned(self, scenario: &Scenario) -> Summary {
         let newer_warnings = self.warnings.len() as u64;
         self.with_warnings(newer_warnings, scenario)
     }
 
-    /// Adds the warnings and their two counts. `newer_warnings` of the existing ones count only in the figure `all_warnings`, not in `warnings`.
+    /// Adds the warnings, and the figures `warnings` and `all_warnings`. `newer_warnings` is the number of already listed warnings that count
+    /// only in `all_warnings`.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         let members = scenario.members();
         self.measure_idle(members.present());
-        let between_nodes = self.counters.sent.saturating_sub(self.counters.services);
+        let peer_messages = self.counters.sent.saturating_sub(self.counters.services);
         let diagnose = |(fault, dropped): (&Fault, &u64)| match fault.fault {
             FaultKind::Disk(_) if self.disk.syncs == 0 => Some(Ineffective::NoSyncs),
-            _ => ineffective_fault(fault, *dropped, between_nodes, &members),
+            _ => ineffective_fault(fault, *dropped, peer_messages, &members),
         };
         let explicit_count = scenario.faults.len();
         let causes: Vec<Option<Ineffective>> = self.faults.iter().zip(&self.cut_by).map(diagnose).collect();
@@ -80,7 +80,7 @@ impl Summary {
         self
     }
 
-    /// Sets the figures for messages that nodes sent after the last time at which a node learned something new.
+    /// Sets the figures for idle messages: those sent after the last node learned something new.
     fn measure_idle(&mut self, nodes: u32) {
         let Some(Idle { since, messages, .. }) = self.idle else { return };
         let node_seconds = f64::from(nodes) * self.ended.since(since).as_secs_f64();
@@ -109,7 +109,7 @@ impl Summary {
 
     /// Returns a warning if most operations had no result.
     fn few_results_warning(&self) -> Option<String> {
-        let ResponseCounts { invoked, answered } = self.stats.heard;
+        let ResponseCounts { invoked, answered } = self.stats.load_responses;
         (2 * answered < invoked).then(|| {
             let dropped_note = match self.counters.requests_dropped {
                 0 => String::new(),
@@ -120,8 +120,8 @@ impl Summary {
     }
 }
 
-/// Returns a warning for each kind of fault that the nemesis should have injected and that had no effect. `faults` contains each fault with
-/// the reason why it had no effect, or `None` if it may have had one.
+/// Returns a warning for each of the nemesis's fault kinds that had no effect. `faults` pairs each fault with the reason why it had no effect, if
+/// any.
 fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)], storm: Span) -> Vec<String> {
     let interval_note = format!(
         "its interval is {} on average, but faults are injected only in the first {storm}",
@@ -135,7 +135,10 @@ fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)],
     let warning_for = |kind: &NemesisKind| {
         let faults_of_kind: Vec<_> = faults.iter().filter(|(fault, _)| is_of_kind(fault, *kind)).collect();
         let name = format!("{kind:?}").to_lowercase();
-        match faults_of_kind.iter().map(|(_, cause)| *cause).collect::<Option<Vec<Ineffective>>>()?.first() {
+        // There is no warning if any fault of this kind may have had an effect.
+        let causes: Vec<Ineffective> =
+            faults_of_kind.iter().map(|(_, cause)| *cause).collect::<Option<_>>()?;
+        match causes.first() {
             // A swarm leaves out kinds on purpose.
             None if nemesis.kinds.contains(&NemesisKind::Swarm) => None,
             None => Some(format!(
@@ -182,15 +185,15 @@ fn is_of_kind(fault: &Fault, kind: NemesisKind) -> bool {
 /// Why a fault certainly had no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Ineffective {
-    /// No message was sent on the links that it cut.
+    /// No message used the links that the fault cut.
     DropsNothing,
-    /// No message was sent on any link between nodes, as if the nodes only talk to clients and services.
+    /// The nodes sent each other no messages at all.
     NothingBetweenNodes,
     /// There is only one node.
     SingleNode,
-    /// None of its nodes is in the cluster.
+    /// None of the fault's nodes is in the cluster.
     NodesAbsent,
-    /// It is a fault of disks, and no node has synced.
+    /// The fault affects disks, but no node has synced.
     NoSyncs,
 }
 
@@ -219,16 +222,16 @@ impl Ineffective {
     }
 }
 
-/// Returns the reason why a fault certainly had no effect. `dropped` is the number of messages that it dropped, and `between_nodes` the number of
-/// messages that nodes sent to each other.
+/// Returns why a fault certainly had no effect, or `None` if it may have had one. `dropped` counts the messages that the fault dropped, and
+/// `peer_messages` all messages between nodes.
 fn ineffective_fault(
     fault: &Fault,
     dropped: u64,
-    between_nodes: u64,
+    peer_messages: u64,
     members: &Members,
 ) -> Option<Ineffective> {
     match &fault.fault {
-        FaultKind::Partition(_) | FaultKind::Cut { .. } => match (dropped, between_nodes) {
+        FaultKind::Partition(_) | FaultKind::Cut { .. } => match (dropped, peer_messages) {
             (1.., _) => None,
             (0, _) if members.present() == 1 => Some(Ineffective::SingleNode),
             (0, 0) => Some(Ineffective::NothingBetweenNodes),

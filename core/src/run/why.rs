@@ -1,9 +1,9 @@
 //! Finds the time at which the failure of a run became inevitable.
 //!
-//! It repeats the run many times. Each time, the run is unchanged up to a given instant, and from there on all random decisions use another
-//! seed. Then it counts how often the run still fails in the same way. Operations and faults do not change, because they are drawn before
-//! the run. This module knows no protocol and no command: the caller provides the function that repeats a run.
+//! The search repeats the run many times, switching to another seed at a given instant, and counts how often the run still fails in the same way.
+//! Operations and faults do not change, because they are drawn before the run. The caller provides the function that repeats a run.
 
+use std::cmp::Reverse;
 use std::sync::atomic::AtomicBool;
 
 use crate::base::rng::{Key, Reseed};
@@ -61,11 +61,11 @@ impl Point {
 /// The time at which the failure became inevitable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decided {
-    /// From the start. The run fails whatever the random decisions are, so its cause is something else.
+    /// From the start: the run fails with every seed.
     FromTheStart,
-    /// At the instant of the first point. Reseeded there, the run often passes; reseeded at the next instant, the second point, it rarely does.
+    /// At one instant. Reruns that are reseeded at the first point often pass; those reseeded at the second point, the next instant, rarely pass.
     At(Point, Point),
-    /// Between two instants. Reseeded at the first point, the run often passes; reseeded at the second, it rarely does.
+    /// Between two instants. Reruns that are reseeded at the first point often pass; those reseeded at the second point rarely pass.
     Between(Point, Point),
     /// Gradually, between two instants. No short time accounts for half of the increase in failing runs.
     Gradually(Point, Point),
@@ -111,9 +111,10 @@ impl Instants {
     }
 }
 
-/// Finds the time at which the failure of a run became inevitable. `instants` are those at which its events happened, and `replay`
-/// repeats the run with another seed from a given time on. `on_point` is called for every measured point. The seeds depend only on `seed` and
-/// `budget`, so the result can be reproduced.
+/// Finds the time at which the failure of a run became inevitable.
+///
+/// `instants` are the times of the run's events. `replay` repeats the run with another seed from a given time on. `on_point` is called for every
+/// measured point. The result depends only on `seed` and `budget`, not on the number of threads.
 ///
 /// Once `stop` is set, no new run begins and the result is `None`. `on_point` has then received all measured points.
 pub fn why(
@@ -137,10 +138,10 @@ pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
     on_point: impl FnMut(&Point),
 ) -> Option<Curve> {
     let jobs = budget.jobs.clamp(1, budget.samples.max(1) as usize);
-    with_threads(jobs, new_replay, |threads, mut replay| {
+    with_threads(jobs, new_replay, |pool, mut replay| {
         let measure = |from| {
             let runs = seeds(seed, from).take(budget.samples as usize);
-            let outcomes = threads.run_all(runs.map(|seed| Reseed { from, seed }), stop, &mut replay)?;
+            let outcomes = pool.run_all(runs.map(|seed| Reseed { from, seed }), stop, &mut replay)?;
             let count = |kind| outcomes.iter().filter(|outcome| **outcome == kind).count() as u32;
             let (same, other) = (count(ReplayOutcome::Same), count(ReplayOutcome::Other));
             Some(Point { from, same, other, samples: budget.samples })
@@ -163,7 +164,7 @@ fn search(
     mut on_point: impl FnMut(&Point),
 ) -> Option<Curve> {
     let SearchBudget { samples, grid, .. } = budget;
-    let mut measure = |index: usize| {
+    let mut measure_at = |index: usize| {
         let point = measure(instants.reseed_time(index))?;
         on_point(&point);
         Some((index, point))
@@ -180,49 +181,51 @@ fn search(
     indices.dedup();
     let mut points = Vec::new();
     for index in indices {
-        points.push(measure(index)?);
+        points.push(measure_at(index)?);
         // If all runs fail although every random decision is replaced, later instants need no test.
         if points[0].1.same == samples {
             break;
         }
     }
     points.push(last_point);
-    let rise = samples - points[0].1.same;
-    let jump = |a: &Point, b: &Point| b.same.saturating_sub(a.same);
-    let is_decisive = |a: &Point, b: &Point| 2 * jump(a, b) >= rise;
-    let decided = if rise == 0 {
+    let total_rise = samples - points[0].1.same;
+    let decided = if total_rise == 0 {
         Decided::FromTheStart
     } else {
-        let steps = points.windows(2).map(|pair| (pair[0], pair[1]));
-        // Take the step with the greatest increase in failing runs, and the first one if several are equal.
-        let (mut low, mut high) = steps
-            .reduce(
-                |max, step| {
-                    if jump(&step.0.1, &step.1.1) > jump(&max.0.1, &max.1.1) { step } else { max }
-                },
-            )
-            .expect("there is a first point and a last");
-        if is_decisive(&low.1, &high.1) {
-            while high.0 - low.0 > 1 {
-                let middle = measure(low.0.midpoint(high.0))?;
-                points.push(middle);
-                let (first, second) = (jump(&low.1, &middle.1), jump(&middle.1, &high.1));
-                match first.max(second) {
-                    max if 2 * max < rise => break,
-                    max if max == second => low = middle,
-                    _ => high = middle,
-                }
-            }
-            match high.0 - low.0 {
-                1 => Decided::At(low.1, high.1),
-                _ => Decided::Between(low.1, high.1),
-            }
-        } else {
-            gradual_range(&points, rise)
-        }
+        bisect_steepest_step(&mut points, total_rise, measure_at)?
     };
     sort::by_key(&mut points, |(index, _)| *index);
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
+}
+
+/// Narrows the step with the greatest rise in failures, while half of `total_rise` stays within it. Each point comes with the index of its
+/// instant, and new points are appended to `points`. Returns `None` if `measure` was stopped.
+fn bisect_steepest_step(
+    points: &mut Vec<(usize, Point)>,
+    total_rise: u32,
+    mut measure: impl FnMut(usize) -> Option<(usize, Point)>,
+) -> Option<Decided> {
+    let rise = |from: Point, to: Point| to.same.saturating_sub(from.same);
+    let steps = points.windows(2).map(|pair| (pair[0], pair[1]));
+    let steepest = steps.min_by_key(|((_, from), (_, to))| Reverse(rise(*from, *to)));
+    let ((mut low_index, mut low), (mut high_index, mut high)) =
+        steepest.expect("there is a first point and a last");
+    if 2 * rise(low, high) < total_rise {
+        return Some(gradual_range(points, total_rise));
+    }
+    while high_index - low_index > 1 {
+        let (middle_index, middle) = measure(low_index.midpoint(high_index))?;
+        points.push((middle_index, middle));
+        let (rise_before, rise_after) = (rise(low, middle), rise(middle, high));
+        if 2 * rise_before.max(rise_after) < total_rise {
+            break;
+        } else if rise_after >= rise_before {
+            (low_index, low) = (middle_index, middle);
+        } else {
+            (high_index, high) = (middle_index, middle);
+        }
+    }
+    Some(if high_index - low_index == 1 { Decided::At(low, high) } else { Decided::Between(low, high) })
 }
 
 /// Returns the interquartile range: the points at which the failure count has made 25% and 75% of its total increase, `rise`.

@@ -24,6 +24,9 @@ use parser::ItemParser;
 /// Maximum number of nested objects and lists in a document.
 const MAX_NESTING: usize = 64;
 
+/// Maximum width of a list or an object that [`Item::pretty`] keeps on one line, with its indentation and key.
+const MAX_LINE_WIDTH: usize = 116;
+
 /// A parsed JSON document with its text.
 #[derive(Clone, Debug)]
 pub struct Document {
@@ -74,36 +77,39 @@ fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
     (line_breaks + 1, before.chars().rev().take_while(|c| !"\n\r".contains(*c)).count() + 1)
 }
 
+/// Converts a syntax error in `json`, the strict version of `text`, into an error with a position and, if possible, a hint.
+fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -> ScenarioError {
+    let line_start: usize =
+        json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
+    let offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
+    let parsed_len = if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) };
+    let (offset, cause) = match lenient::diagnose(json, parsed_len) {
+        Some((offset, hint)) => (offset, hint.to_owned()),
+        None => (offset, json_error_message(error)),
+    };
+    let (line, column) = line_and_column(text, offset);
+    let place = format!("{name}:{line}:{column}");
+    ScenarioError { place, ..ScenarioError::new(format!("not JSON: {cause}")) }
+}
+
 impl Document {
     /// Parses a JSON text. `name` is the name of the text in errors, such as its file name.
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let document = |root| Document { name: name.to_owned(), text: text.to_owned(), root };
-        let empty = document(Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null });
+        let placeholder = document(Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null });
         // `lenient::to_strict_json` keeps the length, so offsets are valid in both texts.
         let json = match serde_json::from_str::<&RawValue>(text) {
             Ok(_) => Cow::Borrowed(text),
             Err(_) => Cow::Owned(lenient::to_strict_json(text)),
         };
         let json = &*json;
-        let raw: &RawValue = serde_json::from_str(json).map_err(|error| {
-            let line_start: usize =
-                json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
-            let offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
-            let end = if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) };
-            let cause = lenient::diagnose(json, end);
-            let (offset, cause) = cause.map_or_else(
-                || (offset, json_error_message(&error)),
-                |(offset, text)| (offset, text.to_owned()),
-            );
-            let (line, column) = line_and_column(text, offset);
-            let place = format!("{name}:{line}:{column}");
-            ScenarioError { place, ..ScenarioError::new(format!("not JSON: {cause}")) }
-        })?;
+        let raw: &RawValue =
+            serde_json::from_str(json).map_err(|error| syntax_error(name, text, json, &error))?;
         let parser = ItemParser { text: json };
         match parser.parse_item(raw, 0) {
             Ok(root) => Ok(document(root)),
-            Err(error) => Err(empty.find_place(error)),
+            Err(error) => Err(placeholder.find_place(error)),
         }
     }
 
@@ -141,7 +147,7 @@ impl Document {
             return Err(error_at(path, "a key is empty; write --set KEY=VALUE"));
         }
         self.root
-            .put(&keys, value.with_origin(&origin))
+            .set_path(&keys, value.with_origin(&origin))
             .map_err(|error| ScenarioError { place: format!("--set {assignment}"), ..error })
     }
 
@@ -153,7 +159,7 @@ impl Document {
             let item =
                 Document::parse("", json).expect("the new value is valid JSON").root.with_origin(&origin);
             let keys: Vec<&str> = path.split('.').collect();
-            document.root.put(&keys, item).expect("the path exists in the document");
+            document.root.set_path(&keys, item).expect("the path exists in the document");
         }
         document
     }
@@ -161,7 +167,7 @@ impl Document {
     /// Records that the values at these paths were set by options of the command line.
     pub fn comes_from(&mut self, options: &[(&str, &'static str)]) {
         for (path, option) in options {
-            let item = path.split('.').try_fold(&mut self.root, |item, key| item.find_mut(key));
+            let item = path.split('.').try_fold(&mut self.root, |item, key| item.field_mut(key));
             if let Some(item) = item {
                 *item = item.clone().with_origin(&ItemOrigin::Option(option));
             }
@@ -179,18 +185,18 @@ impl Document {
     pub fn leave_out_what_is_in(&mut self, base: &Document, paths: &[&str]) {
         self.root.remove_equal_fields(&base.root);
         for path in paths {
-            if let (Some(item), Some(other)) = (self.root.find_mut(path), base.root.find(path)) {
+            if let (Some(item), Some(other)) = (self.root.field_mut(path), base.root.find(path)) {
                 item.remove_equal_fields(other);
             }
         }
     }
 
-    /// Adds a position to an error: that of the invalid value if it is known, or else that of the deepest existing key on the error's path.
+    /// Adds a position to an error. If the invalid value's own position is unknown, uses the deepest existing key on the error's path.
     pub fn find_place(&self, mut error: ScenarioError) -> ScenarioError {
         let keys: Vec<&str> = error.path.split('.').collect();
-        let nearest = (0..=keys.len()).rev().find_map(|depth| self.root.find(&keys[..depth].join(".")));
-        let nearest_origin = || nearest.map_or(ItemOrigin::Text(0), |item| item.origin.clone());
-        let origin = error.at.clone().unwrap_or_else(nearest_origin);
+        let deepest = (0..=keys.len()).rev().find_map(|depth| self.root.find(&keys[..depth].join(".")));
+        let fallback_origin = || deepest.map_or(ItemOrigin::Text(0), |item| item.origin.clone());
+        let origin = error.at.clone().unwrap_or_else(fallback_origin);
         if error.place.is_empty() {
             error.place = match origin {
                 ItemOrigin::Set(assignment) => format!("--set {}", cut_short(&assignment, 200)),
@@ -220,7 +226,7 @@ impl Item {
         self.child(key)?.find(rest)
     }
 
-    fn find_mut(&mut self, key: &str) -> Option<&mut Item> {
+    fn field_mut(&mut self, key: &str) -> Option<&mut Item> {
         match &mut self.kind {
             ItemKind::Object(fields) => fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item),
             ItemKind::Null
@@ -262,7 +268,7 @@ impl Item {
     }
 
     /// Sets the value at the path `keys`, creating missing objects on the way.
-    fn put(&mut self, keys: &[&str], value: Item) -> Result<(), ScenarioError> {
+    fn set_path(&mut self, keys: &[&str], value: Item) -> Result<(), ScenarioError> {
         let [key, rest @ ..] = keys else {
             *self = value;
             return Ok(());
@@ -275,12 +281,12 @@ impl Item {
                 }
                 let child = fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item);
                 let child = child.expect("the key exists or was just added");
-                child.put(rest, value).map_err(|error| error.below(key))
+                child.set_path(rest, value).map_err(|error| error.below(key))
             }
             ItemKind::List(items) => {
                 let count = items.len();
                 match key.parse::<usize>().ok().and_then(|index| items.get_mut(index)) {
-                    Some(item) => item.put(rest, value).map_err(|error| error.below(key)),
+                    Some(item) => item.set_path(rest, value).map_err(|error| error.below(key)),
                     None => Err(ScenarioError::at(
                         *key,
                         format!("the list has length {count}, and its first entry is number 0"),
@@ -350,7 +356,7 @@ impl Item {
                 return text.push_str(&line);
             }
         };
-        if parts.is_empty() || (depth > 0 && 2 * depth + key_width + line.len() <= 116) {
+        if parts.is_empty() || (depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH) {
             return text.push_str(&line);
         }
         text.push(open);

@@ -22,8 +22,8 @@ use crate::workload::Verdict;
 pub struct Expect {
     /// The strict verdict. `None` means pass.
     pub verdict: Option<Verdict>,
-    /// Bounds on figures, by their names. Names and units are checked later, because they depend on the workload. Unknown names are
-    /// reported before invalid bounds, so a misspelt `verdict` is not reported as an invalid bound.
+    /// Bounds on figures, by their names. Names and units depend on the workload, so they are checked later. Parse errors are kept until then, so
+    /// that a misspelt `verdict` is reported as an unknown name.
     pub bounds: Bounds,
     /// Bounds that check whether the storm, the phase with load and faults, had an effect. They say nothing about the protocol, so runs
     /// with other seeds and searches for failures ignore them.
@@ -106,9 +106,7 @@ impl Bound {
             }
         }
     }
-}
 
-impl Bound {
     /// Returns a description of the error if the bound does not suit the unit of its figure.
     pub fn problem(&self, name: &str, unit: Unit) -> Option<String> {
         match (unit, self.limit) {
@@ -152,9 +150,9 @@ impl FromStr for Bound {
     type Err = ParseBoundError;
 
     fn from_str(text: &str) -> Result<Bound, ParseBoundError> {
-        let sign =
+        let prefixed =
             Relation::ALL.into_iter().find_map(|(sign, relation)| Some((relation, text.strip_prefix(sign)?)));
-        let (relation, limit) = sign.unwrap_or((Relation::Equal, text));
+        let (relation, limit) = prefixed.unwrap_or((Relation::Equal, text));
         let limit = limit.trim();
         let number = limit.parse::<f64>().ok().filter(|number| number.is_finite()).map(Operand::Number);
         let limit = number.or_else(|| limit.parse().ok().map(Operand::Span));
@@ -174,6 +172,7 @@ impl fmt::Display for Bound {
 
 impl Serialize for Bound {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // Write a whole number without ".0". Below 9e15, an `f64` holds it exactly.
         match (self.relation, self.limit) {
             (Relation::Equal, Operand::Number(number)) if number.trunc() == number && number.abs() < 9e15 => {
                 serializer.serialize_i64(number as i64)

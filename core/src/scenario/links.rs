@@ -1,6 +1,6 @@
 //! Links between nodes that a scenario lists itself, or takes from a CSV file.
 //!
-//! Only the command line reads files. It replaces the name of the file by its pairs before the scenario is parsed.
+//! This module reads no file. The command line replaces the file's name by its pairs of nodes before the scenario is parsed.
 
 use std::borrow::Cow;
 
@@ -33,17 +33,17 @@ impl Links {
         )
     }
 
-    /// Returns the path of the first pair that the cluster cannot have, relative to `edges`, and a description.
+    /// Finds the first pair with an unknown node or a self-loop. Returns its path, relative to `edges`, and a description.
     pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
         self.0.iter().enumerate().find_map(|(index, pair)| {
-            let problem = |(side, node): (usize, &NodeId)| {
+            let unknown_node = |(side, node): (usize, &NodeId)| {
                 let last = members.id_count() - 1;
                 (node.0 > last).then(|| {
                     (format!("{index}.{side}"), format!("there is no {node}; the nodes are n0 to n{last}"))
                 })
             };
             let self_loop = || (index.to_string(), format!("{} cannot be its own neighbour", pair[0]));
-            pair.iter().enumerate().find_map(problem).or_else(|| (pair[0] == pair[1]).then(self_loop))
+            pair.iter().enumerate().find_map(unknown_node).or_else(|| (pair[0] == pair[1]).then(self_loop))
         })
     }
 }
@@ -67,11 +67,11 @@ impl<'de> Deserialize<'de> for Links {
         let invalid = |name: &str| {
             de::Error::custom(format!("`{name}` is no node; write pairs such as [\"n0\", \"n1\"]"))
         };
-        let pair = |[a, b]: [String; 2]| {
+        let parse_pair = |[a, b]: [String; 2]| {
             let node = |name: &str| parse_node(name).ok_or_else(|| invalid(name));
             Ok([node(&a)?, node(&b)?])
         };
-        pairs.into_iter().map(pair).collect::<Result<_, _>>().map(Links)
+        pairs.into_iter().map(parse_pair).collect::<Result<_, _>>().map(Links)
     }
 }
 

@@ -107,7 +107,7 @@ impl Regions {
         let known: Vec<&str> = self.nodes.keys().map(String::as_str).collect();
         let check_name = |name: &str| {
             let hint = || match nearest(name, &known) {
-                Some(near) => format!("did you mean `{near}`?"),
+                Some(closest) => format!("did you mean `{closest}`?"),
                 None => format!("the regions are {}", known.join(", ")),
             };
             (!known.contains(&name)).then(|| format!("there is no region `{name}`; {}", hint()))
@@ -129,8 +129,8 @@ impl Regions {
             }
             if cloud::location(place).is_none() {
                 let names: Vec<&str> = cloud::names().collect();
-                let hint =
-                    nearest(place, &names).map_or(".".to_owned(), |near| format!("; did you mean `{near}`?"));
+                let hint = nearest(place, &names)
+                    .map_or(".".to_owned(), |closest| format!("; did you mean `{closest}`?"));
                 let text =
                     format!("the distance to `{place}` is not known{hint} Known are {}", names.join(", "));
                 return Some((format!("places.{name}"), text));
@@ -201,23 +201,23 @@ impl Regions {
         RegionLink { latency, loss }
     }
 
-    /// Replaces lists of nodes in a text by the names of the regions that have exactly these nodes.
+    /// Replaces each node list in a text by the name of the region that has exactly those nodes.
     #[cfg(feature = "cli")]
     pub fn name_nodes(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (name, nodes) in &self.nodes {
             let pattern = nodes.to_string();
-            let mut from = 0;
-            while let Some(start) = text[from..].find(&pattern).map(|start| from + start) {
+            let mut cursor = 0;
+            while let Some(start) = text[cursor..].find(&pattern).map(|offset| cursor + offset) {
                 let end = start + pattern.len();
                 let is_partial_match = text[end..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
                     || text[end..].starts_with(", n")
                     || text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '.');
                 if is_partial_match {
-                    from = end;
+                    cursor = end;
                 } else {
                     text.replace_range(start..end, name);
-                    from = start + name.len();
+                    cursor = start + name.len();
                 }
             }
         }
@@ -225,7 +225,7 @@ impl Regions {
     }
 }
 
-/// Returns the document with nodes in place of the names of regions, in faults, links and absent nodes.
+/// Replaces region names by their nodes in `faults`, `network.links` and `absent`.
 pub(super) fn expand(document: &Document) -> Cow<'_, Document> {
     let Some(Ok(regions)) = document.get::<BTreeMap<String, NodeSet>>("regions.nodes") else {
         return Cow::Borrowed(document);
@@ -240,20 +240,22 @@ pub(super) fn expand(document: &Document) -> Cow<'_, Document> {
     if changes.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&changes)) }
 }
 
-/// Finds region names in `value` recursively, and appends (path, JSON with the regions' nodes instead) to `changes`.
+/// Finds region names in `value` recursively. For each value that contains one, appends its path and its expanded JSON to `changes`.
 fn collect_replacements(
     value: &Value,
     path: &str,
     regions: &BTreeMap<String, NodeSet>,
     changes: &mut Vec<(String, String)>,
 ) {
-    let nodes = |item: &Value| regions.get(item.as_str()?);
+    let region_nodes = |item: &Value| regions.get(item.as_str()?);
     match value {
-        Value::String(_) if nodes(value).is_some() => {
-            changes.extend(nodes(value).map(|nodes| (path.to_owned(), serde_json::json!(nodes).to_string())));
+        Value::String(_) if region_nodes(value).is_some() => {
+            changes.extend(
+                region_nodes(value).map(|nodes| (path.to_owned(), serde_json::json!(nodes).to_string())),
+            );
         }
-        Value::Array(items) if items.iter().any(|item| nodes(item).is_some()) => {
-            let expand_item = |item: &Value| match nodes(item) {
+        Value::Array(items) if items.iter().any(|item| region_nodes(item).is_some()) => {
+            let expand_item = |item: &Value| match region_nodes(item) {
                 Some(nodes) => serde_json::json!(nodes).as_array().cloned().unwrap_or_default(),
                 None => vec![item.clone()],
             };
@@ -261,15 +263,14 @@ fn collect_replacements(
             changes.push((path.to_owned(), Value::Array(expanded).to_string()));
         }
         Value::Array(items) => {
-            let items = items.iter().enumerate();
-            items.for_each(|(index, item)| {
-                collect_replacements(item, &format!("{path}.{index}"), regions, changes)
-            });
+            for (index, item) in items.iter().enumerate() {
+                collect_replacements(item, &format!("{path}.{index}"), regions, changes);
+            }
         }
         Value::Object(fields) => {
-            fields.iter().for_each(|(key, item)| {
-                collect_replacements(item, &format!("{path}.{key}"), regions, changes)
-            });
+            for (key, item) in fields {
+                collect_replacements(item, &format!("{path}.{key}"), regions, changes);
+            }
         }
         _ => {}
     }

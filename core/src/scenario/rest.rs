@@ -9,18 +9,18 @@ use std::borrow::Cow;
 use super::document::Document;
 use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 
-/// Returns the document with node names instead of "rest". If "rest" would mean no node, the word stays, and
-/// parsing reports an error.
+/// Replaces "rest" in `from` and `to` by all nodes that the opposite key does not name. If there are none, "rest" stays, and parsing reports an
+/// error.
 pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     let exists = |path: &String| document.root().find(path).is_some();
     let faults = (0..).map(|index| format!("faults.{index}")).take_while(exists);
     let faults = faults.flat_map(|fault| ["cut", "hold", "link"].map(|kind| format!("{fault}.fault.{kind}")));
     let links = (0..).map(|index| format!("network.links.{index}")).take_while(exists);
-    let sides = faults.chain(links).flat_map(|path| {
+    let path_pairs = faults.chain(links).flat_map(|path| {
         [("from", "to"), ("to", "from")]
             .map(|(side, opposite)| (format!("{path}.{side}"), format!("{path}.{opposite}")))
     });
-    let edits = sides.filter_map(|(side, opposite)| {
+    let edits = path_pairs.filter_map(|(side, opposite)| {
         let text = document.root().find(&side)?.json();
         let is_rest = text == r#""rest""# || text == r#"["rest"]"#;
         let rest = if is_rest { complement(document, &opposite)? } else { return None };

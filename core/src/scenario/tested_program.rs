@@ -1,7 +1,7 @@
-//! The note that a scenario was saved from a run of an external program, so that the built-in protocol is not run by mistake.
+//! A note in a scenario that names the external program whose run it records. The note keeps users from running a built-in protocol by mistake.
 //!
-//! The note is a sentence in `about`, because released versions refuse unknown keys, and write the same sentence. It is for people and for
-//! errors: a scenario file never starts a program.
+//! The note is a sentence in `about`, not a key of its own, because released versions reject unknown keys. It is used only in messages: a
+//! scenario file never starts a program.
 
 const PREFIX: &str = "Saved from a run with the program ";
 const INFIX: &str = " as the nodes. To repeat this run: run FILE";
@@ -31,7 +31,7 @@ impl<'a> TestedProgram<'a> {
         }
     }
 
-    /// Returns a description that ends with the note, in place of an earlier one.
+    /// Appends the note to a scenario's description. Replaces an earlier note.
     pub fn add_to(self, about: &str) -> String {
         let TestedProgram { name, arguments } = self;
         let about = TestedProgram::remove(about);

@@ -41,16 +41,16 @@ impl Scenario {
         let name = &self.protocol.name;
         let item = document.root().find("protocol").and_then(|item| item.child(name));
         let item = item.expect("the protocol is in the document");
-        let error = |error: ScenarioError| document.find_place(error.below(name).below("protocol"));
-        let config: N::Config = item.read().map_err(error)?;
-        let load = self.read_workload::<N::Workload>(document)?;
+        let locate = |error: ScenarioError| document.find_place(error.below(name).below("protocol"));
+        let config: N::Config = item.read().map_err(locate)?;
+        let workload_config = self.read_workload::<N::Workload>(document)?;
         for index in 0..self.operations.as_ref().map_or(0, Vec::len) {
             let path = format!("operations.{index}.request");
             check_request::<N::Workload>(&path, document).map_err(|error| document.find_place(error))?;
         }
         Ok(Scenario {
             protocol: Choice { name: name.clone(), config: Raw::of_config(&config) },
-            workload: Choice { name: self.workload.name.clone(), config: Raw::of_config(&load) },
+            workload: Choice { name: self.workload.name.clone(), config: Raw::of_config(&workload_config) },
             ..self.clone()
         })
     }
@@ -61,9 +61,9 @@ impl Scenario {
     /// The first unknown figure or invalid bound.
     pub fn check_expect(&self, figures: &[Figure], document: &Document) -> Result<(), ScenarioError> {
         let names: Vec<String> = figures.iter().map(Figure::shown).collect();
-        let check = |bounds: &Bounds, keywords: &[&str]| {
+        let first_error = |bounds: &Bounds, keywords: &[&str]| {
             let known: Vec<&str> = keywords.iter().copied().chain(names.iter().map(String::as_str)).collect();
-            let problem = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
+            let check_bound = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
                 let error = match (Figure::find(figures, name), bound) {
                     (None, _) => ScenarioError::word("key", name, &known),
                     (Some(_), Err(error)) => ScenarioError::at("", error.to_string()),
@@ -71,10 +71,10 @@ impl Scenario {
                 };
                 Some(error.below(name))
             };
-            bounds.iter().find_map(problem)
+            bounds.iter().find_map(check_bound)
         };
-        let problem = check(&self.expect.bounds, &["verdict", "storm", "digest", "engine"])
-            .or_else(|| check(&self.expect.storm, &[]).map(|error| error.below("storm")));
+        let problem = first_error(&self.expect.bounds, &["verdict", "storm", "digest", "engine"])
+            .or_else(|| first_error(&self.expect.storm, &[]).map(|error| error.below("storm")));
         problem.map_or(Ok(()), |error| Err(document.find_place(error.below("expect"))))
     }
 
@@ -108,6 +108,7 @@ impl Scenario {
         Err(document.find_place(error.below("workload")))
     }
 
+    /// Returns the first error in a workload's settings, its size, or the times of scheduled events.
     fn check_load(&self, path: &str, load: LoadEstimate) -> Option<ScenarioError> {
         let problem = load.problem.map(|(key, text)| ScenarioError::at(format!("{path}.{key}"), text));
         problem
@@ -116,14 +117,15 @@ impl Scenario {
     }
 
     /// Checks that the operations and faults fit into memory.
-    fn check_size(&self, path: &str, operations: f64, limit: Span) -> Option<ScenarioError> {
+    fn check_size(&self, path: &str, operations: f64, time_limit: Span) -> Option<ScenarioError> {
         if self.operations.is_none() && operations > MAX_DRAWN_OPERATIONS as f64 {
             let text = format!(
                 "this load has about {operations:.0} operations, and the maximum is {MAX_DRAWN_OPERATIONS}; make it smaller"
             );
             return Some(ScenarioError::at(path, text));
         }
-        let faults = self.nemesis.as_ref().map_or(0.0, |nemesis| nemesis.expected_for(limit, self.nodes));
+        let faults =
+            self.nemesis.as_ref().map_or(0.0, |nemesis| nemesis.expected_for(time_limit, self.nodes));
         let text = format!(
             "the nemesis would draw about {faults:.0} faults, and the maximum is {MAX_DRAWN_FAULTS}; write a longer interval"
         );
@@ -155,7 +157,7 @@ impl Scenario {
     }
 }
 
-/// Checks a request as strictly as the rest of the file. On the wire, unknown keys are ignored.
+/// Checks that the request at `path` has a known type and no unknown keys. Decoding alone would ignore unknown keys.
 fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), ScenarioError> {
     let item = document.root().find(path).expect("the operation is in the document");
     let tag = document.get::<String>(&format!("{path}.type"));
@@ -166,6 +168,7 @@ fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), Sce
         }
         DecodeError::Malformed(text) => ScenarioError::at(path, text),
     })?;
+    // The known keys are those that remain when the request is serialized again.
     let round_trip = Document::parse(path, &request.body())?;
     let known = round_trip.root().keys();
     match item.keys().into_iter().find(|key| !known.contains(key)) {

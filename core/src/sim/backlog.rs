@@ -21,9 +21,12 @@ pub struct Backlogs<T> {
     suspended: BTreeMap<NodeId, Suspended>,
 }
 
+/// The counters of one suspended node.
 #[derive(Clone, Debug, Default)]
 struct Suspended {
+    /// Number of active faults that suspend the node.
     faults: u32,
+    /// Number of messages that have arrived since the node was suspended.
     waiting: usize,
 }
 
@@ -89,7 +92,8 @@ impl<T> Backlogs<T> {
         }
     }
 
-    /// Counts a message for a paused node. Returns whether the message may wait. Only the queues of suspended nodes have a limit.
+    /// Counts a message that arrives at a paused node. Returns `false` if the message must be dropped, because the node is suspended and its
+    /// queue is full.
     pub fn try_admit(&mut self, node: NodeId) -> bool {
         let Some(suspension) = self.suspended.get_mut(&node) else { return true };
         suspension.waiting += 1;

@@ -1,7 +1,7 @@
 //! Control of a running simulation from outside: one event at a time, with operations and faults that are added while it runs.
 //!
-//! Only for open loops, in which operations begin at their scheduled times. The caller chooses instants without other
-//! events, so that a run that gets the same schedule from the start has the same result.
+//! Works only with an open loop, in which operations begin at their scheduled times. The caller adds operations and faults at instants that have
+//! no other events. A scenario that lists them from the start then produces the same run.
 
 use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
 use super::pending::{Alarm, PackedEvent, ScheduledEvent};
@@ -96,9 +96,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Schedules the start of a fault whose end is not known yet. Returns the fault's index in the schedule.
     pub fn add_fault(&mut self, at: Time, fault: FaultKind) -> usize {
-        let index = self.faults.all.len();
-        self.faults.all.push(Fault { at, lasts: None, fault });
-        self.faults.cut_by.push(0);
+        let index = self.faults.push(Fault { at, lasts: None, fault });
         insert_transition(
             &mut self.faults.transitions,
             FaultTransition { at, side: TransitionKind::Begin, fault: index },
@@ -126,11 +124,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         &self.faults.all
     }
 
-    /// Returns the messages in flight between nodes with their due times, earliest first. A message that its node is still sending may arrive later,
-    /// if it has to wait for a link between regions.
+    /// Returns the messages in flight between nodes with their due times, earliest first. With limited bandwidth, a message may arrive later than
+    /// this, if it has to wait for a link between regions.
     pub fn in_flight(&self) -> Vec<(Time, Envelope, &N::Message)> {
-        let message = |(due, item): (Time, PackedEvent)| {
-            let (slot, due) = match item.unpack() {
+        let as_message = |(due, event): (Time, PackedEvent)| {
+            let (slot, due) = match event.unpack() {
                 Ok((slot, _)) => (slot, due),
                 Err(ScheduledEvent::ReachLink(uplink)) => self.send_queues.as_ref()?.on_uplink(uplink)?,
                 Err(_) => return None,
@@ -138,20 +136,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let (envelope, message) = self.in_flight.get(slot);
             Some((due, *envelope, message))
         };
-        let mut messages: Vec<_> = self.queue.iter().filter_map(message).collect();
+        let mut messages: Vec<_> = self.queue.iter().filter_map(as_message).collect();
         sort::by_key(&mut messages, |(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
         messages
     }
 
     /// Returns the pending timers of a node, each with the time at which it fires, the next one first.
     pub fn timers(&self, node: NodeId) -> Vec<(Time, N::Timer)> {
-        let timer = |(due, item): (Time, PackedEvent)| {
-            let Err(ScheduledEvent::Alarm(slot)) = item.unpack() else { return None };
+        let as_pending_timer = |(due, event): (Time, PackedEvent)| {
+            let Err(ScheduledEvent::Alarm(slot)) = event.unpack() else { return None };
             let Alarm { host, timer, generation } = self.alarms.get(slot);
             let timers = &self.hosts[node.index()].cold_state()?.timers;
             (*host == node && timers.is_pending(*timer, *generation)).then_some((due, *timer))
         };
-        let mut timers: Vec<_> = self.queue.iter().filter_map(timer).collect();
+        let mut timers: Vec<_> = self.queue.iter().filter_map(as_pending_timer).collect();
         sort::by_key(&mut timers, |(due, _)| *due);
         timers
     }

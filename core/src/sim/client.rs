@@ -1,9 +1,10 @@
 //! The clients: which client sends each request, which clients wait for a response, and the history of their operations.
 //!
-//! In an open loop, operations begin at their scheduled times, even if earlier ones have not ended. If the scheduled client still waits, a
-//! fresh client replaces it (in Jepsen: "process + N"). In a [closed loop](super::pacing), no client has two open requests. A client
-//! that never learns the outcome of its request is replaced for good. Clients with [state](super::client_sessions) fill in the details of a request
-//! just before they send the request. This module does not know the nodes.
+//! In an open loop, operations begin at their scheduled times, even if earlier ones have not ended. If the scheduled client still waits, a fresh
+//! client replaces it. In a [closed loop](super::pacing), no client has two open requests.
+//!
+//! A *worker* is a slot for one client at a time, like a thread in Jepsen. A client that never learns the outcome of its request is retired, and
+//! its worker gets a new client. This module does not know the nodes.
 
 use std::ops::Range;
 
@@ -36,17 +37,22 @@ pub struct Clients<Q, A> {
     when_busy: WhenBusy,
     /// `None` if clients have no state.
     sessions: Option<ClientSessions<Q, A>>,
+    /// Random key for picking an idle worker.
     key: Key,
+    /// Index of the next invocation or completion in the history.
     history_index: u64,
     /// Number of the first client.
     first_client: u32,
     /// Target nodes, assigned to workers round-robin. If empty, worker `i` uses node `i` modulo the cluster size.
     nodes: Vec<NodeId>,
     pacing: Pacing,
+    /// Number of times that a fresh client replaced a busy one.
     pub stand_ins: u64,
+    /// Number of responses that arrived after their timeout.
     pub late: u64,
 }
 
+/// A slot for one client at a time.
 #[derive(Clone, Copy, Debug)]
 struct Worker {
     client: ClientId,
@@ -101,8 +107,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Attaches the workload's client state, if any, and then caps the number of workers at `workers`. A scheduled client with a higher id
-    /// permanently takes over worker `id % workers`.
+    /// Attaches the workload's client state, if it has any. Clients with state are limited to `workers` workers: client `id` runs on worker `id %
+    /// workers`.
     pub fn with_sessions(
         mut self,
         session: Option<Box<dyn ClientSession<Q, A>>>,
@@ -134,7 +140,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.pacing.has_unfinished()
     }
 
-    /// Returns whether clients work in a closed loop. If so, [`due`](Clients::due) determines the time of the next operation, not the schedule.
+    /// Returns whether clients work in a closed loop, in which [`due`](Clients::due) gives the time of the next operation.
     pub fn is_closed_loop(&self) -> bool {
         self.pacing.is_closed()
     }
@@ -156,15 +162,16 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let operation = match self.pacing.next()? {
             DueOperation::Ready(operation) => operation,
             DueOperation::IfIdle(operation) => {
-                self.find_client(operation, members, now).then_some(operation)?
+                self.reserve_idle_client(operation, members, now).then_some(operation)?
             }
         };
         self.pacing.begin_next(now);
         Some(operation)
     }
 
-    /// Ensures that a closed-loop operation has an idle client, reassigning it if allowed. Returns `false` if the operation must wait.
-    fn find_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
+    /// Finds an idle client for a closed-loop operation: the scheduled client, or another one if `when_busy` allows it. If there is none, queues
+    /// the operation and returns `false`.
+    fn reserve_idle_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
         // In the final phase, clients with state are replaced by new ones, which are idle.
@@ -185,6 +192,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         idle_worker.is_some()
     }
 
+    /// Returns the history entry of an operation that has begun.
     pub fn entry(&self, operation: usize) -> &Entry<Q, A> {
         self.find(operation).expect("an operation is looked up after it was invoked")
     }
@@ -194,8 +202,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.entry_indices.get(operation).copied().flatten().map(|index| &self.entries[index])
     }
 
-    /// Returns how many operations began before this one. Digests use this number, because the index in the schedule depends on operations that
-    /// never begin.
+    /// Returns how many operations began before this one. Digests use this number instead of the index in the schedule, because the schedule may
+    /// contain operations that never begin.
     pub(crate) fn ordinal(&self, operation: usize) -> Option<usize> {
         self.entry_indices[operation]
     }
@@ -240,22 +248,23 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         client
     }
 
-    /// Returns the client that sends an operation, and marks its worker busy. A client that is still busy is replaced by a fresh one.
+    /// Returns the client that sends an operation, and marks its worker busy. If the worker's client still waits for a response, the worker gets
+    /// a fresh client.
     fn select_client(&mut self, operation: usize) -> ClientId {
         let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
         if let Some(sessions) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
             let max_client = self.workers.iter().map(|worker| worker.client).max();
             return sessions.final_reader(node, max_client.unwrap_or(scheduled));
         }
-        let workers = self.workers.len() as u32;
-        let worker = &mut self.workers[(scheduled.0 % workers) as usize];
+        let worker_count = self.workers.len() as u32;
+        let worker = &mut self.workers[(scheduled.0 % worker_count) as usize];
         let (previous, is_busy) = (worker.client, worker.open_operation.is_some());
         // The schedule numbers clients from 0.
         let scheduled = ClientId(scheduled.0 + self.first_client);
         if scheduled > previous {
             worker.client = scheduled;
         } else if is_busy {
-            worker.client.0 += workers;
+            worker.client.0 += worker_count;
             self.stand_ins += 1;
         }
         if let Some(sessions) = self.sessions.as_mut().filter(|_| is_busy) {
@@ -279,7 +288,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             && members.contains(self.node_of(worker, members))
     }
 
-    /// In an open loop, returns the idle worker that replaces the scheduled worker if the scheduled one cannot send the request.
+    /// Returns an idle worker to take over an open-loop operation, or `None` if the operation stays with its scheduled worker.
     fn replacement_for_busy(&self, operation: usize, members: &Members) -> Option<u32> {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let keeps_worker = matches!(self.when_busy, WhenBusy::StandIn | WhenBusy::Waits);
@@ -296,11 +305,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             WhenBusy::StandIn | WhenBusy::Waits => None,
             WhenBusy::NextFree => {
                 let lowest = idle.next()?;
-                Some(if lowest > scheduled {
-                    lowest
-                } else {
-                    idle.find(|worker| *worker > scheduled).unwrap_or(lowest)
-                })
+                let next_higher = std::iter::once(lowest).chain(idle).find(|worker| *worker > scheduled);
+                Some(next_higher.unwrap_or(lowest))
             }
             WhenBusy::AnyFree => {
                 let idle: Vec<u32> = idle.collect();
@@ -370,20 +376,20 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
         let completed = self.next_history_index(now);
         // In a closed loop, a client is replaced after every timeout, so that no client has two open requests.
-        let retires = match &outcome {
+        let retires_client = match &outcome {
             Outcome::Info(_) => true,
             Outcome::Fail(Reason::TimedOut) => self.pacing.is_closed(),
             Outcome::Open | Outcome::Ok(_) | Outcome::Fail(_) => false,
         };
         self.entries[index].outcome = outcome;
         self.entries[index].completed = completed;
-        let workers = self.workers.len() as u32;
-        let worker_index = self.schedule[operation].client.0 % workers;
+        let worker_count = self.workers.len() as u32;
+        let worker_index = self.schedule[operation].client.0 % worker_count;
         let worker = &mut self.workers[worker_index as usize];
         if worker.open_operation == Some(operation) {
             worker.open_operation = None;
-            // As in Jepsen, a retired client is replaced by a fresh one with the id `client + workers`.
-            worker.client.0 += if retires { workers } else { 0 };
+            // As in Jepsen, a retired client is replaced by a fresh one with the id `client + worker_count`.
+            worker.client.0 += if retires_client { worker_count } else { 0 };
             self.pacing.mark_idle(worker_index as usize, now);
         }
         self.pacing.end_operation(self.schedule[operation].phase, now);
@@ -409,6 +415,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
+    /// Allocates the next position in the history, for an invocation or a completion.
     fn next_history_index(&mut self, at: Time) -> HistoryIndex {
         self.history_index += 1;
         HistoryIndex { index: self.history_index - 1, at }

@@ -5,8 +5,7 @@ use super::client::ClientResponse;
 use super::client_sessions::SessionAction;
 use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
-use super::digest::fold_digest;
-use super::digest::{rejection_parts, response_hashes};
+use super::digest::{fold_digest, rejection_parts, response_hashes};
 use super::host::{NodeState, QueuedInput};
 use super::network::RpcDirection;
 use super::pending::ScheduledEvent;
@@ -17,18 +16,20 @@ use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
 use crate::workload::{EventCollector, Operation};
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Returns the client and the node of an operation.
     pub(super) fn endpoints_of(&self, operation: usize) -> (ClientId, NodeId) {
         let entry = self.clients.entry(operation);
         (entry.client, entry.node)
     }
 
+    /// Begins an operation, and sends its request.
     pub(super) fn invoke(&mut self, operation: usize) {
         self.counters.invocations += 1;
         self.clients.invoke(operation, &self.members, self.now);
         self.send_request(operation);
     }
 
-    /// Sends the present request of an operation, and schedules its timeout.
+    /// Sends the current request of an operation, and schedules its timeout.
     fn send_request(&mut self, operation: usize) {
         let (client, _) = self.endpoints_of(operation);
         let Operation { node, request, effect, .. } = &self.clients.schedule()[operation];
@@ -79,6 +80,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Records the arrival of a request, and calls the node's handler.
     fn pass_request_to_node(&mut self, operation: usize) {
         let (client, node) = self.endpoints_of(operation);
         self.record(TraceEvent::Request(operation, client, node), &self.clients.ordinal(operation));
@@ -90,6 +92,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         );
     }
 
+    /// Schedules the arrival of a node's response at the client.
     pub(super) fn send_response(&mut self, call: &Call, answer: ClientResponse<ResponseOf<N>>) {
         self.counters.answers += 1;
         if let Ok(response) = &answer
@@ -115,7 +118,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
         let event = TraceEvent::Response(operation, client, node, payload);
-        // An operation of a stateful client may have several responses, so this event cannot be hashed together with the history entry.
+        // A successful response is normally hashed below, in one pass with its history entry. Errors are hashed here. So are the responses to
+        // stateful clients, because one entry may have several responses.
         let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
         if !self.digest.is_skipped && (answer.is_err() || has_sessions) {

@@ -17,8 +17,8 @@ pub(super) struct ClientSessions<Q, A> {
     final_readers: BTreeMap<NodeId, ClientId>,
     /// The newest client of the final phase.
     newest_reader: ClientId,
-    /// For each open multi-request operation, the number of queued timeouts that are stale because their requests were answered.
-    answered_timeouts: BTreeMap<usize, u32>,
+    /// For each open operation, the number of stale timeouts in the event queue. A timeout is stale if its request was answered.
+    stale_timeouts: BTreeMap<usize, u32>,
     next_action: Option<SessionAction>,
 }
 
@@ -37,7 +37,7 @@ impl<Q, A> ClientSessions<Q, A> {
             session,
             final_readers: BTreeMap::new(),
             newest_reader: ClientId(0),
-            answered_timeouts: BTreeMap::new(),
+            stale_timeouts: BTreeMap::new(),
             next_action: None,
         }
     }
@@ -61,18 +61,19 @@ impl<Q, A> ClientSessions<Q, A> {
         let action = self.session.hear(client, request, response);
         if let ResponseAction::AsksOn(_) = &action {
             self.next_action = Some(SessionAction::Continue(operation));
-            *self.answered_timeouts.entry(operation).or_default() += 1;
+            *self.stale_timeouts.entry(operation).or_default() += 1;
         }
         action
     }
 
-    /// Decrements the operation's count of stale timeouts (those of answered requests). Returns `false` if there are none.
+    /// Uses up one stale timeout of the operation, that is, the timeout of an answered request. Returns `false` if there is none.
     pub(super) fn consume_stale_timeout(&mut self, operation: usize) -> bool {
-        let count = self.answered_timeouts.get_mut(&operation).filter(|count| **count > 0);
-        count.map(|count| *count -= 1).is_some()
+        let Some(count @ 1..) = self.stale_timeouts.get_mut(&operation) else { return false };
+        *count -= 1;
+        true
     }
 
-    /// Called when an operation has ended. If the client must repeat its final read, returns the time of the next read.
+    /// Forgets an operation that has ended. If the client must repeat its final read, returns the time of the next read.
     pub(super) fn end_operation(
         &mut self,
         operation: usize,
@@ -80,7 +81,7 @@ impl<Q, A> ClientSessions<Q, A> {
         phase: Phase,
         now: Time,
     ) -> Option<Time> {
-        self.answered_timeouts.remove(&operation);
+        self.stale_timeouts.remove(&operation);
         let delay = if phase == Phase::Final { self.session.look_again(client, now) } else { None };
         delay.map(|delay| now + delay)
     }

@@ -27,22 +27,27 @@ struct ActiveSkew {
 }
 
 impl Clocks {
-    pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, nodes: u32, since: Time) {
+    pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
-        self.skews
-            .insert(fault, ActiveSkew { nodes: NodeBits::of(skew.nodes.iter(), nodes), since, offset, rate });
+        self.skews.insert(
+            fault,
+            ActiveSkew { nodes: NodeBits::of(skew.nodes.iter(), node_count), since, offset, rate },
+        );
     }
 
+    /// Ends the skew that this fault caused, if any.
     pub(crate) fn end(&mut self, fault: FaultIndex) {
         self.skews.remove(&fault);
     }
 
-    /// Returns the node's local time. It is at least 1 ns once the run has begun, because nodes may interpret time 0 as cluster startup.
+    /// Returns the time that the node's clock shows.
     #[inline]
     pub(crate) fn local_time(&self, node: NodeId, now: Time) -> Time {
         if self.skews.is_empty() { now } else { self.skewed_time(node, now) }
     }
 
+    /// Applies the node's skew, if any. A clock that is behind shows at least 1 ns once the run has begun, because nodes may interpret time 0 as
+    /// cluster startup.
     #[cold]
     fn skewed_time(&self, node: NodeId, now: Time) -> Time {
         match self.skew_of(node) {
@@ -59,6 +64,7 @@ impl Clocks {
         self.skew_of(node).map_or(span, |skew| skew.rate.takes(span))
     }
 
+    /// Returns the skew that applies to a node: that of the fault with the highest index.
     fn skew_of(&self, node: NodeId) -> Option<&ActiveSkew> {
         self.skews.values().rev().find(|skew| skew.nodes.contains(node))
     }

@@ -40,7 +40,9 @@ pub struct Deliverers {
 
 #[derive(Clone, Debug, Default)]
 struct Deliverer {
+    /// Min-heap of (deadline, sequence number, item).
     queue: BinaryHeap<Reverse<(Time, u64, DeliveryItem)>>,
+    /// The item being delivered, or `None` if the deliverer is idle.
     held: Option<DeliveryItem>,
 }
 
@@ -59,7 +61,7 @@ impl Deliverers {
         }
     }
 
-    /// Returns the index of a service's queue, as a node id.
+    /// Returns the pseudo node id of a service's queue. These ids follow those of the nodes.
     pub fn service_queue_id(&self, service: Service) -> NodeId {
         NodeId((self.deliverers.len() - Service::ALL.len()) as u32 + service as u32)
     }

@@ -1,8 +1,7 @@
 //! Deviations: single faults that are injected at one message or at one input of a node.
 //!
-//! Each injection point has a stable id: the link or the node's input, the time, and an ordinal within that instant. So a deviation means the same in
-//! every run in which its message or input occurs. A run can also record all its injection points, which lists every single fault that is possible in
-//! it.
+//! An *injection point* is a message or an input at which a fault can be injected. Its id consists of the link or the node's input, the time, and
+//! an ordinal within that instant. The id stays the same in every run in which the message or input occurs.
 
 use std::fmt;
 use std::str::FromStr;
@@ -322,7 +321,7 @@ impl Deviation {
         if self.decided().nth == 0 {
             return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
         }
-        let key = |node: NodeId| match self.decided().what {
+        let key_naming = |node: NodeId| match self.decided().what {
             InjectionTarget::Message { from, .. } if from == node => "from",
             InjectionTarget::Message { .. } => "to",
             InjectionTarget::Input { node: target, .. } if target == node => "node",
@@ -331,7 +330,7 @@ impl Deviation {
         if let Some(node) = self.nodes().find(|node| !members.contains(*node)) {
             let max_id = members.id_count() - 1;
             return error(
-                key(node),
+                key_naming(node),
                 format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones"),
             );
         }
@@ -345,8 +344,9 @@ impl Deviation {
         }
     }
 
-    /// Returns the fault of a node, or `None` if the deviation affects a message.
-    pub(super) fn fault(&self) -> Option<(Side, Fault)> {
+    /// Converts a crash, wipe or pause into a [`Fault`], and says on which side of the input it begins. Returns `None` for a deviation of a
+    /// message.
+    pub(super) fn to_node_fault(&self) -> Option<(Side, Fault)> {
         let (outage, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match self {
             Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) => return None,
             Deviation::Crash(outage) => (outage, FaultKind::Crash),
@@ -358,7 +358,7 @@ impl Deviation {
     }
 
     /// Applies the deviation to the planned `delivery` of its message. A lost message stays lost.
-    pub(super) fn delivery(&self, delivery: Delivery) -> Delivery {
+    pub(super) fn apply_to(&self, delivery: Delivery) -> Delivery {
         let due = match delivery {
             Delivery::Lost => return Delivery::Lost,
             Delivery::Once(due) | Delivery::Twice(due, _) => due,

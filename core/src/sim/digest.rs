@@ -1,7 +1,7 @@
 //! The digest of a run, and the hashes of events that it consists of.
 //!
-//! The hash of an event depends on that event alone; the digest folds these hashes in order, and then what is in flight, the counters, and the results
-//! of all operations. Every change here changes all digests.
+//! Each event is hashed by itself. The digest folds together the event hashes in order, then the messages in flight, the counters and the results
+//! of all operations. Any change here changes all digests.
 
 use std::fmt;
 use std::hash::Hasher;
@@ -39,6 +39,7 @@ impl fmt::Display for Digest {
 pub(super) struct RunningDigest {
     /// Hasher pre-seeded with the current time, and cloned for each event of this instant.
     pub(super) time_hash: WordHasher,
+    /// The hashes of all events so far, folded into one.
     pub(super) events: u64,
     /// Whether hashing is disabled, as in searches that need only verdicts.
     pub(super) is_skipped: bool,
@@ -60,7 +61,7 @@ pub(super) const fn fold_digest(digest: u64, hash: u64) -> u64 {
 }
 
 /// Tag of `TraceEvent::Response` in event hashes.
-const RESPONSE: u64 = 11;
+const RESPONSE_TAG: u64 = 11;
 
 /// Packs a send time and a 5-bit event tag into one `u64`, because one word is hashed faster than two.
 const fn pack_time_and_kind(sent: Time, kind: u64) -> u64 {
@@ -70,14 +71,15 @@ const fn pack_time_and_kind(sent: Time, kind: u64) -> u64 {
 /// Returns a hasher pre-seeded with `now`: the common prefix of all event hashes of this instant.
 #[inline]
 pub(super) fn hash_time(now: Time) -> WordHasher {
-    let mut state = WordHasher::default();
-    state.write_u64(now.as_nanos());
-    state
+    let mut hasher = WordHasher::default();
+    hasher.write_u64(now.as_nanos());
+    hasher
 }
 
 impl TraceEvent<'_> {
-    /// Returns the hash of the event: its time, its kind, two identifiers in one word, and its payload. The payload is passed with its
-    /// concrete type to avoid dynamic dispatch. Always inlined, so that only one arm of the `match` is left where the kind is known.
+    /// Hashes the event's time, kind, two identifiers (such as client and node) and payload.
+    ///
+    /// The payload has its concrete type to avoid dynamic dispatch. Inlining reduces the `match` to one arm at each call site.
     #[inline(always)]
     pub(super) fn hash(&self, now: Time, payload: &impl Serialize) -> u64 {
         self.hash_from(&hash_time(now), payload)
@@ -86,7 +88,7 @@ impl TraceEvent<'_> {
     /// Like [`hash`](TraceEvent::hash), but starts from the cached result of [`hash_time`].
     #[inline(always)]
     pub(super) fn hash_from(&self, time_hash: &WordHasher, payload: &impl Serialize) -> u64 {
-        let (kind, high, low) = match self {
+        let (kind, first_id, second_id) = match self {
             TraceEvent::FaultBegins(fault, _) => (1, 0, *fault as u32),
             TraceEvent::FaultEnds(fault, _) => (2, 0, *fault as u32),
             TraceEvent::Start(node, incarnation) => (3, node.0, *incarnation),
@@ -97,7 +99,7 @@ impl TraceEvent<'_> {
             TraceEvent::Invoke(_, client, node, ..) => (8, client.0, node.0),
             TraceEvent::Request(_, client, node) => (9, client.0, node.0),
             TraceEvent::RequestDropped(_, client, node) => (10, client.0, node.0),
-            TraceEvent::Response(_, client, node, _) => (RESPONSE, client.0, node.0),
+            TraceEvent::Response(_, client, node, _) => (RESPONSE_TAG, client.0, node.0),
             TraceEvent::Late(_, client, node) => (12, client.0, node.0),
             TraceEvent::TimedOut(_, client, node) => (13, client.0, node.0),
             TraceEvent::Deliver(Envelope { src, dst, sent }, _) => {
@@ -118,23 +120,23 @@ impl TraceEvent<'_> {
             TraceEvent::Synced { node, blocks } => (25, node.0, u32::from(*blocks)),
             TraceEvent::WritesLost(node) => (26, node.0, 0),
         };
-        let mut state = time_hash.clone();
-        state.write_u64(kind);
-        state.write_u64(u64::from(high) << 32 | u64::from(low));
-        absorb(payload, &mut state);
-        state.finish()
+        let mut hasher = time_hash.clone();
+        hasher.write_u64(kind);
+        hasher.write_u64(u64::from(first_id) << 32 | u64::from(second_id));
+        absorb(payload, &mut hasher);
+        hasher.finish()
     }
 }
 
-/// Returns the hashes of a response's event and of its history entry, or `None` if the operation did not succeed. Both hashes end with the response,
-/// which may be long, so it is read only once.
+/// Returns (hash of the response event, hash of the history entry), or `None` if the operation did not succeed. Both hashes cover the response,
+/// which may be long, so they are computed in one pass.
 pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
     now: Time,
     entry: &Entry<Q, A>,
 ) -> Option<(u64, u64)> {
     let Outcome::Ok(response) = &entry.outcome else { return None };
     let mut event_hash = hash_time(now);
-    event_hash.write_u64(RESPONSE);
+    event_hash.write_u64(RESPONSE_TAG);
     event_hash.write_u64(u64::from(entry.client.0) << 32 | u64::from(entry.node.0));
     event_hash.write_u64(RESULT_OK);
     let mut entry_hash = hash_entry_prefix(entry);
@@ -149,35 +151,36 @@ const RESULT_OK: u64 = 0;
 /// Tag of [`Outcome::Ok`] in the hash of a history entry.
 const OUTCOME_OK: u64 = 1;
 
+/// Hashes a history entry. The outcome is preceded by a tag from 0 to 3.
 pub(super) fn hash_of_entry<Q: Serialize, A: Serialize>(entry: &Entry<Q, A>) -> u64 {
-    let mut state = hash_entry_prefix(entry);
+    let mut hasher = hash_entry_prefix(entry);
     match &entry.outcome {
-        Outcome::Open => state.write_u64(0),
+        Outcome::Open => hasher.write_u64(0),
         Outcome::Ok(response) => {
-            state.write_u64(OUTCOME_OK);
-            absorb(response, &mut state);
+            hasher.write_u64(OUTCOME_OK);
+            absorb(response, &mut hasher);
         }
-        Outcome::Fail(reason) => absorb(&(2, reason_parts(reason)), &mut state),
-        Outcome::Info(reason) => absorb(&(3, reason_parts(reason)), &mut state),
+        Outcome::Fail(reason) => absorb(&(2, reason_parts(reason)), &mut hasher),
+        Outcome::Info(reason) => absorb(&(3, reason_parts(reason)), &mut hasher),
     }
-    state.finish()
+    hasher.finish()
 }
 
-/// Returns a hash state that contains all fields of a history entry except the outcome.
+/// Returns a hasher that has absorbed all fields of a history entry except the outcome.
 fn hash_entry_prefix<Q: Serialize, A>(entry: &Entry<Q, A>) -> WordHasher {
     let Entry { client, node, request, phase, invoked, completed, outcome: _ } = entry;
-    let mut state = WordHasher::default();
-    state.write_u64(u64::from(client.0) << 32 | u64::from(node.0));
-    absorb(request, &mut state);
-    state.write_u64(match phase {
+    let mut hasher = WordHasher::default();
+    hasher.write_u64(u64::from(client.0) << 32 | u64::from(node.0));
+    absorb(request, &mut hasher);
+    hasher.write_u64(match phase {
         Phase::Storm => 0,
         Phase::Final => 1,
     });
     for position in [invoked, completed] {
-        state.write_u64(position.index);
-        state.write_u64(position.at.as_nanos());
+        hasher.write_u64(position.index);
+        hasher.write_u64(position.at.as_nanos());
     }
-    state
+    hasher
 }
 
 /// Returns the hashed parts of a reason: its variant number and the node's error response.

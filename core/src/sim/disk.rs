@@ -1,6 +1,6 @@
 //! The disks of nodes that [sync](crate::node::Context::sync): their settings, their faults, and how long a sync takes.
 //!
-//! `syncs` runs the syncs of a node, and `node::torn_writes` draws what a crash leaves. Nodes that never sync use neither.
+//! The submodule `syncs` executes the syncs of a node. `node::torn_writes` draws which unsynced writes survive a crash.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -107,18 +107,19 @@ impl Disks {
         self.keys.at(time).with(u64::from(node.0)).with(time.as_nanos())
     }
 
+    /// Returns the active disk faults of a node, newest first.
     fn faults_of(&self, node: NodeId) -> impl Iterator<Item = &(FaultIndex, DiskFault)> {
         self.active_faults.iter().rev().filter(move |(_, fault)| fault.nodes.contains(node))
     }
 
-    /// Draws the duration of a sync. `queued`, the number of syncs already pending, is part of the random key.
+    /// Draws the duration of a sync. `queued` is the number of pending syncs; it gives each sync of one instant its own random draw.
     fn draw_sync_time(&self, node: NodeId, now: Time, queued: usize) -> Span {
         let latency = self.faults_of(node).find_map(|(_, fault)| fault.sync).unwrap_or(self.config.sync);
         latency.draw(&mut self.key(node, now).with(queued as u64).stream())
     }
 
     /// Returns whether a sync of this node fails now. If so, remembers to restart the node at the end of the fault.
-    fn fails_sync(&mut self, node: NodeId) -> bool {
+    fn check_sync_failure(&mut self, node: NodeId) -> bool {
         let failure = self.faults_of(node).find(|(_, fault)| fault.fails).map(|(index, _)| (*index, node));
         self.failed_nodes.extend(failure);
         failure.is_some()

@@ -1,7 +1,7 @@
 //! Faults as data: their notation in scenario files, the nodes that they affect, and when.
 //!
-//! Each fault is one entry with a start (included) and an end (excluded), so a fault cannot be removed only in part. The
-//! [network](super::network) applies faults of links, the [simulator](super) those of hosts.
+//! Each fault is one entry with both its start (included) and its end (excluded). The [network](super::network) applies faults of links, and the
+//! [simulator](super) applies faults of hosts.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -134,11 +134,11 @@ impl Fault {
         let map_set = |nodes: NodeSet| NodeSet::of(nodes.iter().map(&map));
         let fault = match self.fault {
             FaultKind::Partition(Partition::Groups(groups)) => {
-                let group = |group| match group {
+                let map_group = |group| match group {
                     Group::Nodes(nodes) => Group::Nodes(map_set(nodes)),
                     Group::Rest => Group::Rest,
                 };
-                FaultKind::Partition(Partition::Groups(groups.into_iter().map(group).collect()))
+                FaultKind::Partition(Partition::Groups(groups.into_iter().map(map_group).collect()))
             }
             FaultKind::Partition(Partition::Ring { ring }) => {
                 FaultKind::Partition(Partition::Ring { ring: map_set(ring) })
@@ -174,11 +174,11 @@ impl Fault {
         matches!(self.fault, FaultKind::Partition(_) | FaultKind::Cut { .. })
     }
 
-    /// Returns the nodes that the fault takes down or stops for ever. Busy nodes do not count, because they still answer; nor do nodes that never
-    /// join, because they are not members.
+    /// Returns the nodes that the fault takes down or pauses permanently. `Busy` does not count, because busy nodes still answer. `Join` does not
+    /// count, because its nodes are not members before they join.
     pub fn gone(&self) -> Option<&NodeSet> {
-        let stops = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
-        self.hosts().filter(|_| stops && self.lasts == Some(Span::EVER))
+        let stops_nodes = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
+        self.hosts().filter(|_| stops_nodes && self.lasts == Some(Span::EVER))
     }
 
     /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links, clocks and disks.
@@ -200,7 +200,7 @@ impl Fault {
         }
     }
 
-    /// Returns those of the [`hosts`](Fault::hosts) that are members of the cluster, in the order of the scenario file.
+    /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the scenario file.
     pub(super) fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
         let hosts = self.hosts().into_iter().flat_map(NodeSet::iter);
         hosts.filter(|node| members.contains(*node)).collect()

@@ -27,7 +27,7 @@ pub(super) struct FaultSchedule {
     pub(super) cut_by: Vec<u64>,
     /// Messages that wait for the end of a `hold`, as (fault, slot), in the order of their arrival.
     pub(super) held: Vec<(usize, u32)>,
-    /// The faults that deviations have added. Their crashes lose all unsynced writes, so that `explore` tries the worst case.
+    /// Indices of the faults that deviations have added. Such a crash loses all unsynced writes, so that `explore` tries the worst case.
     pub(super) from_deviations: Vec<usize>,
     pub(super) wipes: Vec<(NodeId, Time)>,
     pub(super) crashes: Vec<(NodeId, Time)>,
@@ -48,6 +48,13 @@ impl FaultSchedule {
         self.held.extract_if(.., |(fault, _)| faults.contains(fault)).map(|(_, slot)| slot).collect()
     }
 
+    /// Appends a fault without scheduling its transitions. Returns its index.
+    pub(super) fn push(&mut self, fault: Fault) -> usize {
+        self.all.push(fault);
+        self.cut_by.push(0);
+        self.all.len() - 1
+    }
+
     pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
         let transitions = schedule_transitions(&all, storm_end);
         FaultSchedule { cut_by: vec![0; all.len()], all, transitions, storm_end, ..FaultSchedule::default() }
@@ -62,7 +69,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             match transition.side {
                 TransitionKind::Begin => self.begin_fault(transition.fault),
                 TransitionKind::Run => {
-                    self.for_each_host(transition.fault, &|sim, id, _| sim.handle_one_input(id))
+                    self.for_each_affected_host(transition.fault, &|sim, id, _| sim.handle_one_input(id))
                 }
                 TransitionKind::Stop => {}
                 TransitionKind::End => {
@@ -75,7 +82,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         }
         for &fault in &ended_faults {
-            self.for_each_host(fault, &|sim, id, _| sim.start_or_resume(id));
+            self.for_each_affected_host(fault, &|sim, id, _| sim.start_or_resume(id));
             if const { N::DURABILITY.needs_sync() } {
                 for id in self.disks.take_failed_nodes(fault) {
                     self.hosts[id.index()].down_faults -= 1;
@@ -88,6 +95,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Applies the fault with this index to the network, the clocks, the disks or the hosts.
     pub(super) fn begin_fault(&mut self, index: usize) {
         let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
@@ -102,7 +110,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         } else if let Some(cut) = fault.cut(&self.members) {
             self.network.begin_cut(index, cut);
         }
-        self.for_each_host(index, &|sim, id, kind| match kind {
+        self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) if sim.faults.from_deviations.contains(&index) => {
                 sim.take_down(id, DataLoss::AllUnsynced)
             }
@@ -119,6 +127,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         });
     }
 
+    /// Reverts the fault with this index. The caller restarts or resumes the affected nodes.
     fn end_fault(&mut self, index: usize) {
         let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
@@ -130,7 +139,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.network.end(index);
         self.clocks.end(index);
         self.disks.end_fault(index);
-        self.for_each_host(index, &|sim, id, kind| match kind {
+        self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
                 sim.hosts[id.index()].down_faults -= 1;
             }
@@ -143,8 +152,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         });
     }
 
-    fn for_each_host(&mut self, index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
-        let fault = self.faults.all[index].clone();
+    fn for_each_affected_host(&mut self, fault_index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
+        let fault = self.faults.all[fault_index].clone();
         for id in fault.hosts_among(&self.members) {
             action(self, id, &fault.fault);
         }
@@ -197,11 +206,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Kills the process of a node, and keeps the first messages and requests that are sent to it until it starts again.
+    /// Kills the process of a node. Until the node restarts, its first incoming messages and requests are queued.
     fn kill(&mut self, id: NodeId) {
-        let old_len = self.faults.crashes.len();
+        let earlier_crashes = self.faults.crashes.len();
         self.take_down(id, DataLoss::Nothing);
-        self.faults.kills.extend(&self.faults.crashes[old_len..]);
+        self.faults.kills.extend(&self.faults.crashes[earlier_crashes..]);
         self.backlogs.open_queue(id);
     }
 
@@ -214,10 +223,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Lets a busy node handle one queued input, timers first: real programs often handle a due timer before they read the network. So a slow node
-    /// times out on responses that have already arrived.
+    /// Lets a busy node handle one queued input. Timers go first, as in many real programs, so a slow node can time out on a response that has
+    /// already arrived.
     fn handle_one_input(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
+        // The `Busy` fault counts as one pause. With a second pause, the node cannot run at all.
         if host.pause_faults != 1 {
             return;
         }
@@ -226,10 +236,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let is_down = matches!(host.state, NodeState::Down(_));
         let inbox = &mut host.cold_state_mut().inbox;
-        let start = inbox.iter().position(|input| matches!(input, QueuedInput::Start));
-        let timer = || inbox.iter().position(|input| matches!(input, QueuedInput::Timer { .. }));
-        let next = if is_down { start } else { timer().or((!inbox.is_empty()).then_some(0)) };
-        let Some(input) = next.and_then(|next| inbox.remove(next)) else { return };
+        let start_index = inbox.iter().position(|input| matches!(input, QueuedInput::Start));
+        let timer_index = || inbox.iter().position(|input| matches!(input, QueuedInput::Timer { .. }));
+        let index = if is_down { start_index } else { Some(timer_index().unwrap_or(0)) };
+        let Some(input) = index.and_then(|index| inbox.remove(index)) else { return };
+        // Lift the pause for this one input.
         host.pause_faults = 0;
         self.handle_queued(id, input);
         self.hosts[id.index()].pause_faults += 1;
@@ -239,30 +250,31 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn end_pause(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
         host.pause_faults -= 1;
-        host.resumes = host.pause_faults == 0;
+        host.resume_pending = host.pause_faults == 0;
     }
 
     /// Starts or resumes a node if no fault affects it any more.
     fn start_or_resume(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
-        let resumes = std::mem::take(&mut host.resumes);
+        let resume_pending = std::mem::take(&mut host.resume_pending);
         if host.down_faults > 0 {
-            if resumes {
+            if resume_pending {
                 self.record_rare(TraceEvent::PauseEnds(id), &());
             }
             return;
         }
-        let starts_later =
+        let is_start_queued =
             host.cold_state_mut().inbox.iter().any(|input| matches!(input, QueuedInput::Start));
-        if matches!(host.state, NodeState::Down(_)) && !starts_later {
+        if matches!(host.state, NodeState::Down(_)) && !is_start_queued {
             self.start_or_defer(id);
             self.backlogs.close_queue(id).into_iter().for_each(|input| self.handle_queued(id, input));
         }
-        if resumes {
+        if resume_pending {
             self.resume_host(id);
         }
     }
 
+    /// Starts a node, or queues the start if its host is paused.
     pub(super) fn start_or_defer(&mut self, id: NodeId) {
         if self.hosts[id.index()].pause_faults > 0 {
             self.hosts[id.index()].cold_state_mut().inbox.push_back(QueuedInput::Start);
@@ -271,6 +283,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Resumes a paused host, and handles the inputs that were queued during the pause.
     pub(super) fn resume_host(&mut self, id: NodeId) {
         let inbox = std::mem::take(&mut self.hosts[id.index()].cold_state_mut().inbox);
         self.record_rare(TraceEvent::Resume(id), &());
@@ -281,6 +294,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         inbox.into_iter().for_each(|input| self.handle_queued(id, input));
     }
 
+    /// Delivers an input that has waited in an inbox or a backlog.
     pub(super) fn handle_queued(&mut self, id: NodeId, input: QueuedInput<N>) {
         match input {
             QueuedInput::Start => self.start(id),

@@ -56,7 +56,7 @@ impl<N: Node> Clone for QueuedInput<N> {
 #[repr(align(64))]
 pub(crate) struct Host<N: Node> {
     pub(crate) state: NodeState<N>,
-    /// Number of times that the node has gone down. This number identifies the node's present or next start.
+    /// Number of times that the node has gone down.
     pub(crate) incarnation: u32,
     /// Time of the last input.
     last_input: Time,
@@ -65,11 +65,12 @@ pub(crate) struct Host<N: Node> {
     /// Number of faults that pause the host.
     pub(crate) pause_faults: u32,
     /// Whether the last pause ended at this instant. The host resumes after all faults of this instant have ended.
-    pub(crate) resumes: bool,
+    pub(crate) resume_pending: bool,
     /// State that few inputs need, stored apart to keep the host small.
     cold_state: Option<Box<HostColdState<N>>>,
 }
 
+/// The rarely used state of a host.
 #[derive(Debug)]
 pub(crate) struct HostColdState<N: Node> {
     pub(crate) timers: HostTimers<N::Timer>,
@@ -93,7 +94,7 @@ impl<N: Node> Host<N> {
             last_input: Time::MAX,
             down_faults: 0,
             pause_faults: 0,
-            resumes: false,
+            resume_pending: false,
             cold_state: None,
         }
     }
@@ -111,8 +112,8 @@ impl<N: Node> Host<N> {
         let cold_state = self.cold_state().map(|cold| {
             Box::new(HostColdState { timers: cold.timers.clone(), inbox: cold.inbox.clone(), disk })
         });
-        let Host { incarnation, last_input, down_faults, pause_faults, resumes, .. } = *self;
-        Some(Host { state, incarnation, last_input, down_faults, pause_faults, resumes, cold_state })
+        let Host { incarnation, last_input, down_faults, pause_faults, resume_pending, .. } = *self;
+        Some(Host { state, incarnation, last_input, down_faults, pause_faults, resume_pending, cold_state })
     }
 
     /// Records the time of an input. Returns whether the host may have received another input at the same instant.
@@ -120,8 +121,8 @@ impl<N: Node> Host<N> {
         if std::mem::replace(&mut self.last_input, now) == now { MayRepeat::Possibly } else { MayRepeat::No }
     }
 
-    /// Returns the timestamp for a fault that happens now: 1 ns later if the host already received an input at this instant. Judges
-    /// compare timestamps, and treat a fault with the same timestamp as an input as if it came first.
+    /// Returns the timestamp for a fault that happens now. It is 1 ns later if the host has received an input at this instant, because judges
+    /// order a fault before inputs with the same timestamp.
     pub(crate) fn timestamp_after_inputs(&self, now: Time) -> Time {
         now + Span::from_nanos(u64::from(self.last_input == now))
     }
@@ -135,6 +136,7 @@ impl<N: Node> Host<N> {
         self.cold_state.as_deref()
     }
 
+    /// Returns the rarely used state, which is allocated on first use.
     pub(crate) fn cold_state_mut(&mut self) -> &mut HostColdState<N> {
         self.cold_state.get_or_insert_with(|| {
             Box::new(HostColdState { timers: HostTimers::default(), inbox: VecDeque::new(), disk: None })
@@ -177,9 +179,16 @@ impl<N: Node> Host<N> {
     }
 }
 
-/// The pending timers of one host as (hash, timer, generation), sorted by hash. Setting a timer again replaces it.
+/// The pending timers of one host, sorted by hash. Setting a timer again replaces it.
 #[derive(Clone, Debug)]
-pub(crate) struct HostTimers<T>(Vec<(u64, T, u64)>);
+pub(crate) struct HostTimers<T>(Vec<PendingTimer<T>>);
+
+#[derive(Clone, Debug)]
+struct PendingTimer<T> {
+    hash: u64,
+    timer: T,
+    generation: u64,
+}
 
 impl<T> Default for HostTimers<T> {
     fn default() -> HostTimers<T> {
@@ -191,8 +200,8 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
     /// Sets a timer, or replaces its generation if it is already pending.
     pub(crate) fn set(&mut self, timer: T, generation: u64) {
         match self.find(timer) {
-            Ok(i) => self.0[i].2 = generation,
-            Err(i) => self.0.insert(i, (hash_of(&timer), timer, generation)),
+            Ok(i) => self.0[i].generation = generation,
+            Err(i) => self.0.insert(i, PendingTimer { hash: hash_of(&timer), timer, generation }),
         }
     }
 
@@ -205,7 +214,7 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
     /// Removes a timer that fires. Returns `false` if the timer is stale: the node has set it again, with a new generation, or cancelled it.
     pub(crate) fn fire(&mut self, timer: T, generation: u64) -> bool {
         match self.find(timer) {
-            Ok(i) if self.0[i].2 == generation => {
+            Ok(i) if self.0[i].generation == generation => {
                 self.0.remove(i);
                 true
             }
@@ -215,15 +224,15 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
 
     /// Returns whether the timer is pending, and was not set again since it got this generation number.
     pub(crate) fn is_pending(&self, timer: T, generation: u64) -> bool {
-        self.find(timer).is_ok_and(|i| self.0[i].2 == generation)
+        self.find(timer).is_ok_and(|i| self.0[i].generation == generation)
     }
 
     /// Returns `Ok(index)` of the timer, or `Err(insertion index)`, like `binary_search`.
     fn find(&self, timer: T) -> Result<usize, usize> {
         let hash = hash_of(&timer);
-        let first = self.0.partition_point(|(other, _, _)| *other < hash);
-        let same_hash = self.0[first..].iter().take_while(|(other, _, _)| *other == hash);
-        same_hash.enumerate().find(|(_, (_, other, _))| *other == timer).map(|(i, _)| first + i).ok_or(first)
+        let first = self.0.partition_point(|pending| pending.hash < hash);
+        let mut same_hash = self.0[first..].iter().take_while(|pending| pending.hash == hash);
+        same_hash.position(|pending| pending.timer == timer).map(|i| first + i).ok_or(first)
     }
 }
 

@@ -19,7 +19,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         for (envelope, message) in self.in_flight.iter() {
             messages.push((*envelope, message));
         }
-        // Most runs pause no node, so no host needs to be searched.
+        // Inboxes fill only during a pause or a sync. Most runs have neither, so they skip the search.
         let hosts = if self.counters.held > 0 || N::DURABILITY.needs_sync() { &self.hosts[..] } else { &[] };
         let inboxes =
             (0..).map(NodeId).zip(hosts).filter_map(|(node, host)| Some((node, host.cold_state()?)));
@@ -48,19 +48,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.observer = Some(observer);
     }
 
-    /// Returns the hash of everything that is in flight or waits for a node. Equal runs store it in the same order, so there is nothing to sort.
+    /// Hashes everything that is in flight or queued for a node. No sort is needed, because equal runs store these items in the same order.
     pub(super) fn hash_of_in_flight(&self) -> u64 {
-        let mut state = WordHasher::default();
+        let mut hasher = WordHasher::default();
         for (Envelope { src, dst, sent }, message) in self.undelivered() {
-            state.write_u64(u64::from(src.0) << 32 | u64::from(dst.0));
-            state.write_u64(sent.as_nanos());
-            absorb(message, &mut state);
+            hasher.write_u64(u64::from(src.0) << 32 | u64::from(dst.0));
+            hasher.write_u64(sent.as_nanos());
+            absorb(message, &mut hasher);
         }
         for (operation, answer) in self.responses.iter() {
-            absorb(&(self.clients.ordinal(*operation), answer.as_ref().map_err(rejection_parts)), &mut state);
+            absorb(
+                &(self.clients.ordinal(*operation), answer.as_ref().map_err(rejection_parts)),
+                &mut hasher,
+            );
         }
-        state.write_u64(self.service_queue.hash_of_in_flight());
-        state.finish()
+        hasher.write_u64(self.service_queue.hash_of_in_flight());
+        hasher.finish()
     }
 }
 

@@ -37,11 +37,11 @@ pub(super) struct FaultInjector {
     /// Injection points in this range are recorded, once all deviations have been injected.
     recorded_range: Range<Time>,
     recorded: Vec<InjectionPoint>,
-    /// Present instant, for which `counts` is valid.
+    /// The instant to which `counts` refers.
     now: Time,
     /// How often each message or input has occurred at this instant.
     counts: Vec<(InjectionTarget, u32)>,
-    /// The last recorded input: its index in `recorded`, and the hash of the node's disk before it, to detect a state change.
+    /// The last recorded input, as (index in `recorded`, hash of the node's durable state before the input).
     last_input: Option<(usize, u64)>,
 }
 
@@ -76,23 +76,24 @@ impl FaultInjector {
     }
 
     /// Looks for a deviation at this injection point, and otherwise records the point. `due` is `None` if the message is lost anyway.
-    fn inject_or_record(&mut self, now: Time, what: InjectionTarget, due: Option<Time>) -> InjectionResult {
+    fn inject_or_record(&mut self, now: Time, target: InjectionTarget, due: Option<Time>) -> InjectionResult {
         let is_recording = self.recorded_range.contains(&now);
         let has_deviation =
             self.remaining > 0 && self.deviations.iter().any(|deviation| deviation.decided().at == now);
         if !is_recording && !has_deviation {
             return InjectionResult::NotInjected;
         }
-        let decided = InjectionPointId { at: now, what, nth: self.count_occurrence(now, what) };
+        let id = InjectionPointId { at: now, what: target, nth: self.count_occurrence(now, target) };
         if has_deviation
-            && let Some(index) = self.deviations.iter().position(|deviation| deviation.decided() == decided)
+            && let Some(index) = self.deviations.iter().position(|deviation| deviation.decided() == id)
         {
-            self.remaining -= usize::from(!std::mem::replace(&mut self.was_injected[index], true));
+            self.remaining -= usize::from(!self.was_injected[index]);
+            self.was_injected[index] = true;
             return InjectionResult::Injected(index, self.deviations[index]);
         }
         match due {
             Some(due) if is_recording && self.remaining == 0 => {
-                self.recorded.push(InjectionPoint { decided, due, bears: false });
+                self.recorded.push(InjectionPoint { decided: id, due, bears: false });
                 InjectionResult::Recorded(self.recorded.len() - 1)
             }
             Some(_) | None => InjectionResult::NotInjected,
@@ -113,7 +114,7 @@ impl FaultInjector {
         1
     }
 
-    /// Marks an input that changed the node's durable state, and the message that caused it.
+    /// Sets `bears` ("changed the durable state") on the recorded input at `index`, and on the message that caused this input.
     fn mark_state_changed(&mut self, index: usize) {
         self.recorded[index].bears = true;
         let InjectionPointId { at, what, .. } = self.recorded[index].decided;
@@ -165,7 +166,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the recorded injection points, in the order of their occurrence.
     pub fn decisions(&mut self) -> &[InjectionPoint] {
-        self.check_last_input();
+        self.detect_state_change();
         self.fault_injector.as_ref().map_or(&[], |injector| &injector.recorded)
     }
 
@@ -178,7 +179,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn inject_message_fault(&mut self, from: NodeId, to: NodeId, delivery: Delivery) -> Delivery {
-        self.check_last_input();
+        self.detect_state_change();
         let Some(injector) = &mut self.fault_injector else { return delivery };
         match injector.inject_or_record(self.now, InjectionTarget::Message { from, to }, delivery.first_due())
         {
@@ -186,7 +187,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             InjectionResult::Injected(index, deviation) => {
                 self.record(TraceEvent::Deviates(index, &deviation), &deviation);
                 self.drop_finished_injector();
-                self.network.enforce_fifo(from, to, deviation.delivery(delivery))
+                self.network.enforce_fifo(from, to, deviation.apply_to(delivery))
             }
         }
     }
@@ -195,7 +196,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn inject_input_fault(&mut self, node: NodeId, input: InputSource) {
-        self.check_last_input();
+        self.detect_state_change();
         let host = &self.hosts[node.index()];
         let Some(injector) = &mut self.fault_injector else { return };
         if matches!(host.state, NodeState::Down(_)) || host.queues_inputs() {
@@ -204,10 +205,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         match injector.inject_or_record(self.now, InjectionTarget::Input { node, input }, Some(self.now)) {
             InjectionResult::NotInjected => {}
             InjectionResult::Recorded(index) => {
-                let old_hash = self.disk_hash(node);
-                self.fault_injector
-                    .iter_mut()
-                    .for_each(|injector| injector.last_input = Some((index, old_hash)));
+                let old_hash = self.durable_hash(node);
+                if let Some(injector) = &mut self.fault_injector {
+                    injector.last_input = Some((index, old_hash));
+                }
             }
             InjectionResult::Injected(index, deviation) => {
                 self.inject_node_fault(index, &deviation);
@@ -229,18 +230,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the current input.
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
         self.record(TraceEvent::Deviates(index, deviation), deviation);
-        let Some((side, fault)) = deviation.fault() else { return };
+        let Some((side, fault)) = deviation.to_node_fault() else { return };
         // No fault lasts longer than the storm.
         let end =
             fault.lasts.map_or(self.faults.storm_end, |lasts| self.now + lasts).min(self.faults.storm_end);
         if self.now >= end {
             return;
         }
-        let fault = {
-            self.faults.all.push(fault);
-            self.faults.cut_by.push(0);
-            self.faults.all.len() - 1
-        };
+        let fault = self.faults.push(fault);
         self.faults.from_deviations.push(fault);
         fault::insert_transition(
             &mut self.faults.transitions,
@@ -259,23 +256,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.update_next_check();
     }
 
-    /// Checks whether the last recorded input has changed its node's disk.
-    fn check_last_input(&mut self) {
-        let Some((index, old_hash)) =
-            self.fault_injector.as_mut().and_then(|injector| injector.last_input.take())
-        else {
-            return;
-        };
-        let Some(injector) = &self.fault_injector else { return };
+    /// Marks the last recorded input if it has changed its node's durable state.
+    fn detect_state_change(&mut self) {
+        let Some(injector) = &mut self.fault_injector else { return };
+        let Some((index, old_hash)) = injector.last_input.take() else { return };
         let InjectionTarget::Input { node, .. } = injector.recorded[index].decided.what else { return };
-        let has_changed = self.disk_hash(node) != old_hash;
+        let has_changed = self.durable_hash(node) != old_hash;
         if has_changed && let Some(injector) = &mut self.fault_injector {
             injector.mark_state_changed(index);
         }
     }
 
     /// Returns the hash of the state that a node keeps through a crash.
-    fn disk_hash(&self, node: NodeId) -> u64 {
+    fn durable_hash(&self, node: NodeId) -> u64 {
         match &self.hosts[node.index()].state {
             NodeState::Up(node) => hash_of(&node.to_durable()),
             NodeState::Down(disk) => hash_of(disk),

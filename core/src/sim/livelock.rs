@@ -1,8 +1,8 @@
 //! Detection of livelocks: events at one instant that cause each other without end, so that time does not advance.
 //!
-//! A large cluster may have millions of events at one instant, so their number alone proves nothing. So events are grouped into *waves*: a
-//! wave contains all events that are pending when the wave begins, and the events that they cause belong to the next wave. Any finite chain of
-//! events ends after a few waves.
+//! The number of events alone proves nothing, because a large cluster may have millions at one instant. Instead, the check counts *waves*. A wave
+//! consists of all events that are pending when it begins; the events that they cause form the next wave. A finite chain of events ends after few
+//! waves.
 
 use super::Sim;
 use super::pending::ScheduledEvent;
@@ -13,21 +13,21 @@ use crate::workload::EventCollector;
 /// Number of events at one instant after which the run is checked for a livelock, unless set by [`Sim::most_at_one_instant`].
 const LIVELOCK_THRESHOLD: u64 = 1_000_000;
 
-/// Maximum number of waves (rounds of events at one instant, each caused by the round before) for each node. On a line topology, each
-/// node adds a few steps to the longest chain of causes.
+/// Maximum number of waves at one instant, per node. The limit grows with the cluster, because a message may be forwarded through every node.
 const MAX_WAVES_PER_NODE: u64 = 4;
 /// Constant added to the limit on waves (rounds of events at one instant), as headroom for small clusters.
 const EXTRA_WAVES: u64 = 100;
 
-/// Maximum number of messages in flight at one instant, for each link and each request of a client.
+/// Maximum number of messages in flight, per link and client request.
 const MAX_MESSAGES_PER_LINK: u64 = 4;
-/// Extra messages allowed in flight, as a multiple of the livelock threshold. Messages are limited because an endless flood would fill the memory
-/// before it reaches the maximum number of waves.
-const MAX_MESSAGES_PER_EVENT: u64 = 4;
+/// Additional messages allowed in flight, as a multiple of the livelock threshold. Without a limit on messages, an endless flood would exhaust
+/// the memory before it reached the limit on waves.
+const EXTRA_MESSAGES_FACTOR: u64 = 4;
 
 /// State of livelock detection for the current instant.
 #[derive(Clone, Copy)]
 pub(super) struct LivelockCheck {
+    /// Number of events so far at the current instant.
     pub(super) instant_events: u64,
     /// Waves are counted once an instant has more events than this.
     pub(super) threshold: u64,
@@ -46,29 +46,31 @@ struct Waves {
     time: Time,
     count: u64,
     /// Value of `instant_events` when the last wave began or ended.
-    events: u64,
+    events_at_boundary: u64,
     /// Whether a `WaveEnd` marker is in the event queue.
     is_end_queued: bool,
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether this instant exceeds the limit on messages in flight or on waves (rounds of events, each caused by the round before). Also
-    /// queues the marker that ends the next wave.
+    /// Returns whether this instant has too many messages in flight or too many waves. A wave is a round of events caused by the previous round;
+    /// this function also queues the marker that ends the next one.
     #[cold]
     #[inline(never)]
     pub(super) fn is_livelocked(&mut self) -> bool {
         if self.livelock.waves.time != self.now {
             self.livelock.waves = Waves { time: self.now, ..Waves::default() };
         }
-        // Begin a wave only if an event other than the end of the last wave has happened since.
-        if !self.livelock.waves.is_end_queued && self.livelock.instant_events > self.livelock.waves.events {
+        // Begin a new wave only if an event has happened since the last wave ended.
+        if !self.livelock.waves.is_end_queued
+            && self.livelock.instant_events > self.livelock.waves.events_at_boundary
+        {
             self.livelock.waves.is_end_queued = true;
-            self.livelock.waves.events = self.livelock.instant_events;
+            self.livelock.waves.events_at_boundary = self.livelock.instant_events;
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
         let nodes = u64::from(self.members.present());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
-        let max_messages = link_budget + MAX_MESSAGES_PER_EVENT * self.livelock.threshold;
+        let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * self.livelock.threshold;
         self.livelock.waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES
             || self.in_flight.len() as u64 > max_messages
     }
@@ -76,7 +78,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Ends a wave: all events that were pending at its start have been processed.
     pub(super) fn end_wave(&mut self) {
         self.livelock.waves.count += 1;
-        self.livelock.waves.events = self.livelock.instant_events;
+        self.livelock.waves.events_at_boundary = self.livelock.instant_events;
         self.livelock.waves.is_end_queued = false;
     }
 }

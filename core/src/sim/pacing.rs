@@ -1,8 +1,7 @@
 //! When clients send requests. In an open loop each operation begins at its scheduled time, in a closed loop when a client is idle.
 //!
-//! The closed loop follows Maelstrom's generator (`gen/stagger`): if no client is idle, the load waits, and the next interval counts from
-//! the delayed request. So the configured rate is a maximum, and the load does not catch up. This module knows times and idle clients, but
-//! no requests, nodes or responses.
+//! The closed loop follows Maelstrom's generator (`gen/stagger`). If no client is idle, the next request waits, and all later requests are
+//! delayed by the same amount. The configured rate is therefore a maximum. This module knows no requests, nodes or responses.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -44,7 +43,7 @@ pub(super) struct Pacing {
     /// Time of the next operation, or [`Time::MAX`] if there is no next operation or if it waits for a client.
     due: Time,
     /// `None` in an open loop.
-    closed: Option<ClosedLoop>,
+    closed_loop: Option<ClosedLoop>,
 }
 
 #[derive(Clone, Debug)]
@@ -52,7 +51,7 @@ struct ClosedLoop {
     /// End of the load phase. Requests that are delayed until then are never sent.
     load_end: Time,
     /// Current lag behind the schedule, added to the times of upcoming operations.
-    delay: Span,
+    lag: Span,
     /// Time since which the next operation has been waiting for any idle client.
     blocked_since: Option<Time>,
     /// For each worker, the indices of the operations that wait for it.
@@ -84,7 +83,7 @@ fn sort_latest_first(mut operations: Vec<(Time, u32)>) -> Vec<(Time, u32)> {
 impl Pacing {
     /// Creates open-loop pacing, which only counts unfinished operations. The caller schedules them.
     pub(super) fn open_loop(operations: usize) -> Pacing {
-        Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed: None }
+        Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed_loop: None }
     }
 
     /// Creates closed-loop pacing from the (time, phase) of each operation and the time range of the load phase. If the load phase overruns, the
@@ -94,17 +93,17 @@ impl Pacing {
         workers: usize,
         Range { start, end: load_end }: Range<Time>,
     ) -> Pacing {
-        let (load, final_ops): (Vec<_>, Vec<_>) =
-            schedule.zip(0..).partition(|((_, phase), _)| *phase == Phase::Storm);
-        let sort_by_time = |operations: Vec<((Time, Phase), u32)>| {
-            sort_latest_first(
-                operations.into_iter().map(|((time, _), operation)| (time, operation)).collect(),
-            )
-        };
-        let (load, final_ops) = (sort_by_time(load), sort_by_time(final_ops));
-        let closed = ClosedLoop {
+        let (mut load, mut final_ops) = (Vec::new(), Vec::new());
+        for ((time, phase), operation) in schedule.zip(0..) {
+            match phase {
+                Phase::Storm => load.push((time, operation)),
+                Phase::Final => final_ops.push((time, operation)),
+            }
+        }
+        let (load, final_ops) = (sort_latest_first(load), sort_latest_first(final_ops));
+        let closed_loop = ClosedLoop {
             load_end,
-            delay: Span::ZERO,
+            lag: Span::ZERO,
             blocked_since: None,
             waiting: vec![VecDeque::new(); workers],
             ready: VecDeque::new(),
@@ -113,10 +112,10 @@ impl Pacing {
             pace: Pace { clients: workers as u32, lasts: load_end.since(start), ..Pace::default() },
         };
         let mut pacing = Pacing {
-            unfinished: load.len() + closed.final_ops.len(),
+            unfinished: load.len() + closed_loop.final_ops.len(),
             upcoming: load,
             due: Time::MAX,
-            closed: Some(closed),
+            closed_loop: Some(closed_loop),
         };
         pacing.update_due(Time::ZERO);
         pacing
@@ -133,17 +132,17 @@ impl Pacing {
     }
 
     pub(super) fn is_closed(&self) -> bool {
-        self.closed.is_some()
+        self.closed_loop.is_some()
     }
 
     /// Returns how much of the load was sent, or `None` in an open loop, which sends all of it on time.
     pub(super) fn pace(&self) -> Option<Pace> {
-        self.closed.as_ref().map(|closed| closed.pace)
+        self.closed_loop.as_ref().map(|closed_loop| closed_loop.pace)
     }
 
     /// Peeks at the next closed-loop operation. Operations whose worker has just become idle go first.
     pub(super) fn next(&self) -> Option<DueOperation> {
-        let ready = self.closed.as_ref()?.ready.front();
+        let ready = self.closed_loop.as_ref()?.ready.front();
         match ready {
             Some(operation) => Some(DueOperation::Ready(*operation as usize)),
             None => self.upcoming.last().map(|(_, operation)| DueOperation::IfIdle(*operation as usize)),
@@ -152,13 +151,13 @@ impl Pacing {
 
     /// Dequeues the operation that `next` returned, and updates the lag behind the schedule.
     pub(super) fn begin_next(&mut self, now: Time) {
-        let Some(closed) = &mut self.closed else { return };
-        if closed.ready.pop_front().is_none()
+        let Some(closed_loop) = &mut self.closed_loop else { return };
+        if closed_loop.ready.pop_front().is_none()
             && let Some((time, _)) = self.upcoming.pop()
         {
-            closed.delay = self.due.since(time);
-            if closed.load_remaining > 0 {
-                closed.pace.late = closed.delay;
+            closed_loop.lag = self.due.since(time);
+            if closed_loop.load_remaining > 0 {
+                closed_loop.pace.late = closed_loop.lag;
             }
         }
         self.update_due(now);
@@ -166,31 +165,34 @@ impl Pacing {
 
     /// Counts a load-phase request in the statistics. Does nothing in an open loop.
     pub(super) fn count_request(&mut self) {
-        self.closed.iter_mut().for_each(|closed| closed.pace.asked += 1);
+        if let Some(closed_loop) = &mut self.closed_loop {
+            closed_loop.pace.asked += 1;
+        }
     }
 
     /// Blocks the whole schedule until `mark_idle` reports an idle worker.
     pub(super) fn wait_for_any(&mut self) {
-        if let Some(closed) = &mut self.closed {
-            closed.blocked_since = Some(self.due);
+        if let Some(closed_loop) = &mut self.closed_loop {
+            closed_loop.blocked_since = Some(self.due);
             self.due = Time::MAX;
         }
     }
 
     /// Moves the next operation to the wait queue of `worker`. Later operations are not blocked.
     pub(super) fn wait_for(&mut self, worker: usize, now: Time) {
-        if let (Some(closed), Some((_, operation))) = (&mut self.closed, self.upcoming.pop()) {
-            closed.waiting[worker].push_back(operation);
+        if let (Some(closed_loop), Some((_, operation))) = (&mut self.closed_loop, self.upcoming.pop()) {
+            closed_loop.waiting[worker].push_back(operation);
             self.update_due(now);
         }
     }
 
     /// Unblocks the schedule and the first operation that waits for `worker`, which has become idle.
     pub(super) fn mark_idle(&mut self, worker: usize, now: Time) {
-        let Some(closed) = &mut self.closed else { return };
-        closed.ready.extend(closed.waiting[worker].pop_front());
-        if let Some(since) = closed.blocked_since.take() {
-            closed.pace.all_waited = closed.pace.all_waited + now.min(closed.load_end).since(since);
+        let Some(closed_loop) = &mut self.closed_loop else { return };
+        closed_loop.ready.extend(closed_loop.waiting[worker].pop_front());
+        if let Some(since) = closed_loop.blocked_since.take() {
+            closed_loop.pace.all_waited =
+                closed_loop.pace.all_waited + now.min(closed_loop.load_end).since(since);
         }
         self.update_due(now);
     }
@@ -203,37 +205,37 @@ impl Pacing {
     /// Marks an operation as ended. After the last operation of the load, the final phase follows.
     pub(super) fn end_operation(&mut self, phase: Phase, now: Time) {
         self.unfinished -= 1;
-        if let Some(closed) = self.closed.as_mut().filter(|_| phase == Phase::Storm) {
-            closed.load_remaining -= 1;
+        if let Some(closed_loop) = self.closed_loop.as_mut().filter(|_| phase == Phase::Storm) {
+            closed_loop.load_remaining -= 1;
             self.update_due(now);
         }
     }
 
     /// Recomputes `self.due`. Drops load operations that are delayed past `load_end`, and starts the final phase when the load is done.
     fn update_due(&mut self, now: Time) {
-        let Some(closed) = &mut self.closed else { return };
-        if !closed.ready.is_empty() {
+        let Some(closed_loop) = &mut self.closed_loop else { return };
+        if !closed_loop.ready.is_empty() {
             self.due = now;
             return;
         }
-        let delayed = |time: Time, delay: Span| (time + delay).max(now);
+        let due_time = |scheduled: Time, lag: Span| (scheduled + lag).max(now);
         if let Some((time, _)) = self.upcoming.last()
-            && closed.load_remaining > 0
-            && delayed(*time, closed.delay) > *time
-            && delayed(*time, closed.delay) >= closed.load_end
+            && closed_loop.load_remaining > 0
+            && due_time(*time, closed_loop.lag) > *time
+            && due_time(*time, closed_loop.lag) >= closed_loop.load_end
         {
             // The load has ended before all its requests were sent.
-            closed.pace.late = closed.load_end.since(*time);
+            closed_loop.pace.late = closed_loop.load_end.since(*time);
             let unsent = std::mem::take(&mut self.upcoming).len();
-            closed.load_remaining -= unsent;
+            closed_loop.load_remaining -= unsent;
             self.unfinished -= unsent;
         }
-        if closed.load_remaining == 0 && !closed.final_ops.is_empty() {
-            self.upcoming = std::mem::take(&mut closed.final_ops);
-            closed.delay = now.since(closed.load_end);
+        if closed_loop.load_remaining == 0 && !closed_loop.final_ops.is_empty() {
+            self.upcoming = std::mem::take(&mut closed_loop.final_ops);
+            closed_loop.lag = now.since(closed_loop.load_end);
         }
-        let next = self.upcoming.last().filter(|_| closed.blocked_since.is_none());
-        self.due = next.map_or(Time::MAX, |(time, _)| delayed(*time, closed.delay));
+        let next = self.upcoming.last().filter(|_| closed_loop.blocked_since.is_none());
+        self.due = next.map_or(Time::MAX, |(time, _)| due_time(*time, closed_loop.lag));
     }
 }
 

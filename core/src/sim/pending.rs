@@ -4,7 +4,7 @@ use crate::base::id::NodeId;
 
 /// A scheduled event as the queue stores it, in eight bytes, because the queue moves events often.
 ///
-/// For a message, the token also holds the receiver, so that the message and its host can be prefetched at the same time.
+/// For a message, it also holds the receiver, so that the message and the receiver's host can be prefetched together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PackedEvent {
     /// Slot of a message, or `MAX_MESSAGE_SLOTS` plus the kind of another event.
@@ -33,6 +33,7 @@ impl PackedEvent {
         }
     }
 
+    /// Decodes an event that is not a message. The tags match those in `From<ScheduledEvent>`.
     fn unpack_event(self) -> ScheduledEvent {
         match self.tag - MAX_MESSAGE_SLOTS {
             0 => ScheduledEvent::Alarm(self.data),
@@ -72,10 +73,15 @@ impl From<ScheduledEvent> for PackedEvent {
 /// A scheduled event other than a message. Most variants hold a slot or the index of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ScheduledEvent {
+    /// The timer in this slot fires.
     Alarm(u32),
+    /// A client begins this operation.
     Invoke(u32),
+    /// The request of this operation arrives at its node.
     Request(u32),
+    /// The response in this slot arrives at its client.
     Response(u32),
+    /// This operation times out.
     Expire(u32),
     /// A node's request to a service.
     ServiceRequest(u32),
@@ -83,7 +89,7 @@ pub(super) enum ScheduledEvent {
     ServiceResponse(u32),
     /// The message that this node's deliverer holds is due.
     FinishDelivery(NodeId),
-    /// A node has sent a message to a link between regions.
+    /// A message has left its sender's uplink, and reaches the link between two regions.
     ReachLink(u32),
     /// The end of a wave: all events of this instant that were queued before it have been processed. See [`livelock`](super::livelock).
     WaveEnd,
@@ -91,6 +97,7 @@ pub(super) enum ScheduledEvent {
     FinishSync(NodeId),
 }
 
+/// A scheduled timer of a node. It is stale if the host has stored another `generation` for the timer.
 #[derive(Clone, Debug)]
 pub(super) struct Alarm<T> {
     pub(super) host: NodeId,
@@ -117,14 +124,14 @@ impl<T> Slab<T> {
         self.insert_with(|| item)
     }
 
-    /// Stores the result of `make` and returns its slot. Allocating first lets the item be built in place, with no drop if growing panics.
+    /// Stores the result of `make` and returns its slot. The slot is allocated first, so that the item can be built in place.
     #[inline(always)]
     pub(super) fn insert_with(&mut self, make: impl FnOnce() -> T) -> u32 {
         let slot = match self.free.pop() {
             Some(slot) => slot,
             None => self.grow(),
         };
-        // The slot is empty, so there is nothing to drop. `forget` avoids a useless check.
+        // The old value is always `None`. `forget` saves the check that dropping it would need.
         std::mem::forget(self.slots[slot as usize].replace(make()));
         slot
     }

@@ -1,8 +1,8 @@
 //! Delay between a node's handler and the network in the profile "maelstrom". It models a process that prints messages line by line.
 //!
-//! Handlers, pipes and schedulers take some microseconds, sometimes a few milliseconds. So two messages of one handler leave the node at
-//! different times, and other events can happen between them. Without this delay, a simulation would hide race conditions of
-//! nodes that rely on both messages being sent at once. A node's messages leave in the order in which it printed them.
+//! In a real process, two messages of one handler leave some microseconds or even milliseconds apart, and other events can happen in between.
+//! Without this delay, the simulation would hide race conditions in nodes that assume both are sent at once. A node's messages leave in the order
+//! in which it printed them.
 
 use super::network::Profile;
 use crate::base::id::{Members, NodeId};
@@ -12,8 +12,7 @@ use crate::base::time::{Span, Time};
 /// Minimum delay between a node's handler and the network. Half of all messages take one to two times this long, a
 /// quarter two to four times, and so on.
 const MIN_PIPE_DELAY: Span = Span::from_nanos(10_000);
-/// Maximum number of times that [`MIN_PIPE_DELAY`] is doubled for a message. So the longest delay is about 5 ms, unless earlier messages are in
-/// the pipe.
+/// Maximum number of times that [`MIN_PIPE_DELAY`] is doubled. This limits the delay in an empty pipe to about 5 ms.
 const MAX_DOUBLINGS: u32 = 8;
 /// Maximum gap between two messages of a node that leave one after the other.
 const MAX_PIPE_GAP: Span = Span::from_nanos(10_000);
@@ -35,7 +34,7 @@ struct Pipe {
     /// Time at which the last message leaves.
     leaves_at: Time,
     /// Time of the last handler that printed a message.
-    now: Time,
+    printed_at: Time,
     /// Number of messages that the last handler has printed.
     lines: u64,
 }
@@ -58,19 +57,22 @@ impl Pipes {
     /// Draws the delay of the node's next message in its stdout pipe. A message never leaves before the previous one.
     pub(super) fn delay(&mut self, node: NodeId, now: Time) -> Span {
         let Some(pipe) = self.nodes.get_mut(node.index()) else { return Span::ZERO };
-        if pipe.now != now {
-            (pipe.now, pipe.lines) = (now, 0);
+        if pipe.printed_at != now {
+            (pipe.printed_at, pipe.lines) = (now, 0);
         }
         pipe.lines += 1;
         let key = self.keys.at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
         let mut rng = key.stream();
-        let min_delay = MIN_PIPE_DELAY.as_nanos() << rng.word().trailing_zeros().min(MAX_DOUBLINGS);
-        let if_empty = now + Span::from_nanos(min_delay + rng.below(min_delay));
-        let if_queued = pipe.leaves_at + Span::from_nanos(1 + rng.below(MAX_PIPE_GAP.as_nanos()));
-        pipe.leaves_at = if_empty.max(if_queued.min(pipe.leaves_at.max(now + MAX_QUEUE_DELAY)));
+        let doublings = rng.word().trailing_zeros().min(MAX_DOUBLINGS);
+        let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;
+        let after_own_delay = now + Span::from_nanos(min_delay + rng.below(min_delay));
+        let after_previous = pipe.leaves_at + Span::from_nanos(1 + rng.below(MAX_PIPE_GAP.as_nanos()));
+        let queue_limit = pipe.leaves_at.max(now + MAX_QUEUE_DELAY);
+        pipe.leaves_at = after_own_delay.max(after_previous.min(queue_limit));
         pipe.leaves_at.since(now)
     }
 
+    /// Stores the time at which the message in `slot` is due at its receiver.
     pub(super) fn set_deadline(&mut self, slot: u32, deadline: Time) {
         let index = slot as usize;
         self.deadlines.resize(self.deadlines.len().max(index + 1), Time::ZERO);

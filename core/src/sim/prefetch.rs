@@ -22,6 +22,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let checksum = messages.fold(0, |checksum, (slot, dst)| {
             checksum ^ self.hosts[dst.index()].prefetch() ^ self.in_flight.get(slot).0.sent.as_nanos()
         });
+        // The checksum only keeps the compiler from removing the reads.
         std::hint::black_box(checksum);
     }
 }

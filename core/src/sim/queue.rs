@@ -1,10 +1,11 @@
 //! The event queue: it returns events by time, and events of the same instant in the order in which they were pushed. It knows
 //! nothing about events except their times.
 //!
-//! This is a radix queue. Times are read in groups of six bits. A pending event is stored at the level of the highest group in which its
-//! time differs from `base`, in the slot that this group selects. A slot with few events is sorted into `near`, from which events are
-//! popped; a slot with many is spread over the levels below. A push takes constant time, an event moves about once for each group of bits
-//! in which it differs, and a warm queue does not allocate.
+//! This is a radix queue, similar to a hierarchical timing wheel. A time is read as digits of six bits, with one level for each digit. An event
+//! is stored at the level of the highest digit in which its time differs from `base`; the value of that digit selects the slot.
+//!
+//! Events are popped from the sorted list `near`. When `near` is empty, the earliest slot is sorted into it, or is spread over the lower levels
+//! if it has too many events. A push takes constant time, and an event moves at most about once per level. A warm queue does not allocate.
 //!
 //! Slots and `near` keep the order of pushing for equal times. So an event needs no sequence number and takes only 16 bytes.
 
@@ -14,11 +15,11 @@ mod chunks;
 
 use chunks::{ChunkChain, Chunks};
 
-const BITS: u32 = 6;
-const SLOTS: usize = 1 << BITS;
-const LEVELS: usize = 64_usize.div_ceil(BITS as usize);
-/// Maximum number of events in a slot that is sorted at once. A slot with more events is spread over lower levels. The position of each
-/// event in the slot must fit into a byte.
+const DIGIT_BITS: u32 = 6;
+const SLOTS: usize = 1 << DIGIT_BITS;
+const LEVELS: usize = 64_usize.div_ceil(DIGIT_BITS as usize);
+/// Maximum number of events that are sorted in one batch. A larger slot is spread over lower levels instead. An index into the batch must fit
+/// into a byte.
 const MAX_BATCH: usize = 128;
 /// Neighbouring slots are sorted together until they hold this many events, because a refill costs more than sorting a few events.
 const MIN_BATCH: usize = 16;
@@ -108,7 +109,7 @@ impl<T: Copy> Queue<T> {
         let index = self.near.partition_point(|other| other.time > time);
         self.near.insert(index, event);
         let is_slow = self.near.len() > MAX_NEAR || self.near.len() - index > MAX_SHIFTED;
-        // After a pop with a limit, events may be pushed before `base`. The levels cannot store those.
+        // `pop_before` can advance `base` without popping, so `near` may hold events before `base`. The levels cannot store those.
         if is_slow && self.near.last().is_some_and(|next| next.time >= self.base) {
             self.spill();
         }
@@ -127,8 +128,8 @@ impl<T: Copy> Queue<T> {
         Some((Time::from_nanos(next.time), next.item))
     }
 
-    /// Returns the events that will be popped next, the latest first, if `near` was refilled since the last call. The caller can then
-    /// prefetch the data of these events, so that the cache misses overlap.
+    /// Returns the next batch of events, latest first, or `None` if no new batch was sorted since the last call. The caller can prefetch the data
+    /// of these events.
     #[inline]
     pub fn new_in_view(&mut self) -> Option<impl Iterator<Item = T>> {
         std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|event| event.item))
@@ -144,8 +145,8 @@ impl<T: Copy> Queue<T> {
     #[inline]
     fn push_to_levels(&mut self, event: TimedItem<T>) {
         let diff = event.time ^ self.base;
-        let level = ((63 - (diff | 1).leading_zeros()) / BITS) as usize;
-        let slot = (event.time >> (level as u32 * BITS)) as usize % SLOTS;
+        let level = ((63 - (diff | 1).leading_zeros()) / DIGIT_BITS) as usize;
+        let slot = (event.time >> (level as u32 * DIGIT_BITS)) as usize % SLOTS;
         self.occupied[level] |= 1 << slot;
         self.chunks.push(&mut self.slots[level][slot], event);
     }
@@ -160,8 +161,8 @@ impl<T: Copy> Queue<T> {
                 return false;
             }
             self.base = start;
-            // Events before `near_end` are pushed to `near`, all others to the levels. If the slot is a single instant, later events
-            // of this instant go to the levels, because they must follow all events of the slot. Otherwise `sort_into_near` raises `near_end`.
+            // A slot at level 0 is a single instant. With `near_end` at that instant, new events for it go to the levels, and so are popped after
+            // the slot's events. For higher levels, `sort_into_near` raises `near_end`.
             self.near_end = start;
             let events = self.take_slot(level, slot);
             if level == 0 {
@@ -181,11 +182,12 @@ impl<T: Copy> Queue<T> {
 
     /// Returns the earliest time that belongs to a slot.
     fn slot_start(&self, level: usize, slot: u32) -> u64 {
-        let shift = level as u32 * BITS;
-        let high_bits = u64::MAX.checked_shl(shift + BITS).unwrap_or(0);
+        let shift = level as u32 * DIGIT_BITS;
+        let high_bits = u64::MAX.checked_shl(shift + DIGIT_BITS).unwrap_or(0);
         (self.base & high_bits) | (u64::from(slot) << shift)
     }
 
+    /// Removes and returns the events of a slot.
     fn take_slot(&mut self, level: usize, slot: u32) -> ChunkChain {
         self.occupied[level] &= !(1 << slot);
         std::mem::replace(&mut self.slots[level][slot as usize], ChunkChain::EMPTY)
@@ -206,7 +208,7 @@ impl<T: Copy> Queue<T> {
 
     /// Sorts the events of a slot into `near`. Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
     fn sort_into_near(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
-        let (start, shift) = (self.base, level as u32 * BITS);
+        let (start, shift) = (self.base, level as u32 * DIGIT_BITS);
         self.batch.clear();
         self.sort_keys.clear();
         loop {
@@ -232,8 +234,8 @@ impl<T: Copy> Queue<T> {
             }
             events = self.take_slot(level, slot);
         }
-        if shift + BITS > u64::BITS - 8 {
-            // At the highest levels, time and position do not fit into one word.
+        if shift + DIGIT_BITS > u64::BITS - 8 {
+            // At the highest levels, the time offset and the index do not fit into one key, so sort the events themselves.
             self.near.extend(self.batch.iter().rev());
             self.near.sort_by_key(|event| std::cmp::Reverse(event.time));
             return;
@@ -258,7 +260,7 @@ impl<T: Copy> Queue<T> {
 
 /// Insertion sort for nearly sorted keys, as constant delays produce. Gives up and returns `false` after 6 moves per key on average.
 fn insertion_sort(keys: &mut [u64]) -> bool {
-    let mut budget = 6 * keys.len();
+    let mut move_budget = 6 * keys.len();
     for start in 1..keys.len() {
         let (key, mut index) = (keys[start], start);
         while index > 0 && keys[index - 1] > key {
@@ -266,8 +268,8 @@ fn insertion_sort(keys: &mut [u64]) -> bool {
             index -= 1;
         }
         keys[index] = key;
-        match budget.checked_sub(start - index) {
-            Some(left) => budget = left,
+        match move_budget.checked_sub(start - index) {
+            Some(remaining) => move_budget = remaining,
             None => return false,
         }
     }
@@ -346,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn an_insertion_sort_gives_up_when_many_words_are_out_of_order() {
+    fn insertion_sort_gives_up_when_many_keys_are_out_of_order() {
         let mut sorted: Vec<u64> = (0..100).collect();
         sorted.swap(3, 20);
         assert!(insertion_sort(&mut sorted) && sorted.is_sorted());

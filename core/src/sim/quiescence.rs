@@ -9,14 +9,14 @@ use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether the nodes send messages without end. Continues the run without timers and clients, for at most `event_budget`
-    /// events. This changes all results of the run, so read the results before.
+    /// Returns whether the nodes send messages without end. Continues the run without timers and clients, for at most `event_budget` events. Read
+    /// the run's results first, because this call changes them.
     pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {
         self.observer = None;
         // More hops than any chain in which each node forwards a message once.
         let max_hops = 2 * self.members.present() + 20;
         for _ in 0..max_hops {
-            // Once all messages that were sent until now have arrived, the remaining ones are responses to them.
+            // One hop: deliver every message that was sent up to now.
             let cutoff = self.now;
             loop {
                 let remaining = self.in_flight.iter().filter(|(envelope, _)| envelope.sent <= cutoff).count();
@@ -31,7 +31,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 }
             }
         }
-        self.in_flight.iter().next().is_some()
+        self.in_flight.len() > 0
     }
 
     /// Processes the next event, but ignores timers and clients. Returns `false` if there is no event.

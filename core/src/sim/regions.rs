@@ -8,7 +8,7 @@ use crate::base::ratio::Chance;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RegionLink {
     pub latency: Latency,
-    /// `None`: as configured for the whole network.
+    /// Probability of loss. If `None`, the network's default applies.
     pub loss: Option<Chance>,
 }
 
@@ -17,8 +17,8 @@ pub struct RegionLink {
 pub struct RegionLinks {
     /// The region of each node, indexed by node. `None` if it is in no region.
     node_regions: Vec<Option<u16>>,
-    count: usize,
-    /// Row-major `count` x `count` matrix, indexed by (source region, destination region).
+    region_count: usize,
+    /// Row-major square matrix, indexed by (source region, destination region).
     links: Vec<RegionLink>,
 }
 
@@ -29,9 +29,9 @@ impl RegionLinks {
         for (region, set) in (0..).zip(regions) {
             set.iter().for_each(|node| node_regions[node.index()] = Some(region));
         }
-        let count = regions.len();
-        let links = (0..count).flat_map(|from| (0..count).map(move |to| (from, to)));
-        RegionLinks { node_regions, count, links: links.map(|(from, to)| link(from, to)).collect() }
+        let region_count = regions.len();
+        let pairs = (0..region_count).flat_map(|from| (0..region_count).map(move |to| (from, to)));
+        RegionLinks { node_regions, region_count, links: pairs.map(|(from, to)| link(from, to)).collect() }
     }
 
     /// Returns the region of a node.
@@ -42,6 +42,6 @@ impl RegionLinks {
     /// Returns the link between two nodes, if both are in a region.
     pub fn link(&self, src: NodeId, dst: NodeId) -> Option<&RegionLink> {
         let (from, to) = (self.region(src)?, self.region(dst)?);
-        Some(&self.links[from * self.count + to])
+        Some(&self.links[from * self.region_count + to])
     }
 }

@@ -26,12 +26,12 @@ pub enum RunOutcome {
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of all events so far, of everything that is in flight, and of the counters.
     pub fn digest(&self) -> Digest {
-        // Client wait statistics are excluded, so that replaying the same requests from an explicit schedule gives the same digest.
+        // Use `self.counters` without the clients' statistics, which differ when the same requests are replayed from an explicit schedule.
         let parts = [self.hash_of_in_flight(), hash_of_counters(&self.counters)];
         Digest(parts.into_iter().fold(self.digest.events, fold_digest))
     }
 
-    /// Returns the digest of a run that has ended: the hash of all that its trace and its report show.
+    /// Returns the final digest of a run that has ended. It extends [`digest`](Sim::digest) by the clients' history and the fault schedule.
     pub fn sealed(&self) -> Digest {
         if self.digest.is_skipped {
             return Digest::NONE;

@@ -1,8 +1,8 @@
 //! Checks that the payloads of a simulated node can be sent over a real network.
 //!
-//! The simulator serializes nothing, so a type that cannot be serialized would pass every simulated test and fail in a real process. So the
-//! first payload of each variant is serialized, parsed and compared. In addition, further messages are checked at growing intervals, because
-//! a list that is empty at first may later hold a value that cannot be serialized. The cost is negligible.
+//! The simulator passes payloads by value, so a type that cannot be serialized would pass every simulated test and fail in a real process. To
+//! catch this, the first payload of each enum variant is serialized, parsed and compared. Later messages are checked at growing intervals,
+//! because a list that is empty at first may later hold an invalid value.
 
 use super::Sim;
 use crate::base::id::max_node_id;
@@ -52,10 +52,15 @@ impl SerializationCheck {
         self.messages.is_first(message) || sent >= self.next_check
     }
 
-    /// Checks a message. The check also fails if the message names a node that is not in the cluster.
-    pub(super) fn message<M: Data>(&mut self, message: &M, sent: u64, nodes: u32) -> IsSerializable {
+    /// Checks that a message is serializable and names only nodes of the cluster. Schedules the next spot check after 25% more messages.
+    pub(super) fn check_message<M: Data>(
+        &mut self,
+        message: &M,
+        sent: u64,
+        node_count: u32,
+    ) -> IsSerializable {
         self.next_check = sent + 1 + sent / 4;
-        match max_node_id(message).filter(|node| node.0 >= nodes) {
+        match max_node_id(message).filter(|node| node.0 >= node_count) {
             None => self.check_serializable(message),
             Some(node) => {
                 self.error.get_or_insert(NotSerializable::unknown_node(message, node));
@@ -64,6 +69,7 @@ impl SerializationCheck {
         }
     }
 
+    /// Checks that a payload survives a round trip through JSON. Stores the first error.
     pub(super) fn check_serializable<T: Data>(&mut self, payload: &T) -> IsSerializable {
         match check_round_trip(payload) {
             Ok(_) => IsSerializable::Yes,
@@ -100,7 +106,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
         self.serialization_check.clone()
     }
 
-    /// Checks that a payload can be serialized for the wire. Stops the run if the payload cannot be serialized.
+    /// Checks that a payload can be serialized. If not, stops the run by setting the event limit to 0.
     #[cold]
     #[inline(never)]
     pub(super) fn check_payload<T: Data>(&mut self, payload: &T) {
@@ -113,7 +119,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn check_message(&mut self, message: &N::Message) {
-        if self.serialization_check.message(message, self.counters.sent, self.members.id_count())
+        if self.serialization_check.check_message(message, self.counters.sent, self.members.id_count())
             == IsSerializable::No
         {
             self.bounds.max_events = 0;

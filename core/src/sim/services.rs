@@ -1,7 +1,7 @@
 //! Requests of nodes to services, and their responses. The content of a response is computed by [`Services`].
 //!
-//! Each direction takes as long as a message between nodes and counts as one message. Services never lose, duplicate or cut messages. A
-//! response is dropped if its node is down or has restarted; a paused node receives the response when it resumes.
+//! A request and a response each count as one message, and have the latency of a message between nodes. The network never loses or duplicates
+//! them. A response is dropped if its node is down or has restarted; a paused node receives the response when it resumes.
 
 use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
@@ -62,17 +62,17 @@ impl ServiceQueue {
         stable_hash(&(requests, responses))
     }
 
-    /// Returns the service's response at this time. Random draws are keyed by node, service and time, so other requests do not change
-    /// these draws.
+    /// Lets the service execute a request, and returns its response, if any. Random draws are keyed by node, service and time, so that other
+    /// requests do not change them.
     fn answer(
         &mut self,
         origin: RequestOrigin,
         request: &Ask,
         now: Time,
     ) -> Option<Result<Answer, Rejection>> {
-        let pair = u64::from(origin.node.0) << 32 | origin.service as u64;
-        let occurrence = self.occurrences.next(now, (pair, 0));
-        let mut rng = self.keys.at(now).with(pair).with(now.as_nanos()).with(occurrence).stream();
+        let node_and_service = u64::from(origin.node.0) << 32 | origin.service as u64;
+        let occurrence = self.occurrences.next(now, (node_and_service, 0));
+        let mut rng = self.keys.at(now).with(node_and_service).with(now.as_nanos()).with(occurrence).stream();
         self.services.ask(origin.service, origin.node.0, request, &mut rng)
     }
 }
@@ -96,8 +96,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::ServiceRequest(slot).into());
     }
 
-    /// Delivers a request to its service. In the profile "maelstrom", the request only leaves its node here, and then waits
-    /// for the service's deliverer.
+    /// Delivers a request to its service. In the profile "maelstrom", puts it into the service's delivery queue instead.
     #[cold]
     #[inline(never)]
     pub(super) fn forward_service_request(&mut self, slot: u32) {

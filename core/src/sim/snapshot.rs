@@ -9,8 +9,8 @@ use crate::workload::EventCollector;
 
 /// Non-inlined `clone`, so that the code for each `T` is shared by all node types.
 #[inline(never)]
-fn copy<T: Clone>(part: &T) -> T {
-    part.clone()
+fn copy<T: Clone>(value: &T) -> T {
+    value.clone()
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {

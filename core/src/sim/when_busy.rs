@@ -2,8 +2,8 @@
 
 /// Which client sends a request if the scheduled client still waits for a response.
 ///
-/// In the profile "maelstrom" the loop is closed: if no client is idle, the load waits. In the ideal profile, a fresh client sends
-/// the request if no client is idle, and always in the final phase.
+/// If no client is idle, the profile decides: in "maelstrom" the load waits, and in the ideal profile a fresh client sends the request. In the
+/// final phase, the ideal profile always replaces a busy client by a fresh one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum WhenBusy {
     /// A fresh client, in every profile. It sends the request to the scheduled node, so busy clients do not change which node gets a request.

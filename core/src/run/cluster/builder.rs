@@ -105,7 +105,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets the settings of the protocol.
+    /// Sets the protocol's configuration.
     pub fn config(mut self, config: &N::Config) -> Self {
         self.scenario.protocol.config = Raw::of_config(config);
         self
@@ -164,7 +164,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 }
 
-/// Creates the simulator for a cluster that is controlled by hand. It makes no final reads.
+/// Creates the simulator for a cluster that a test controls. The workload's final reads are left out.
 pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) -> Simulation<'a, N> {
     let mut setup: Setup<N> = scenario.setup::<N>();
     setup.operations.retain(|operation| operation.phase == Phase::Storm);

@@ -1,7 +1,7 @@
 //! The faults that a test can begin and end by hand.
 
 use super::journal::Command;
-use super::{Cluster, singleton};
+use super::{Cluster, single_node};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::node::Node;
@@ -13,16 +13,16 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Takes a node down. Its disk stays.
     #[track_caller]
     pub fn crash(&mut self, node: u32) {
-        self.begin(FaultKind::Crash(singleton(node)));
+        self.begin(FaultKind::Crash(single_node(node)));
     }
 
     /// Takes a node down and erases its disk.
     #[track_caller]
     pub fn wipe(&mut self, node: u32) {
-        self.begin(FaultKind::Wipe(singleton(node)));
+        self.begin(FaultKind::Wipe(single_node(node)));
     }
 
-    /// Starts a node again that this test has taken down or paused.
+    /// Restarts or resumes a node that this test has taken down or paused.
     ///
     /// # Panics
     /// If another fault keeps the node down.
@@ -36,7 +36,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
                 | FaultKind::Wipe(nodes)
                 | FaultKind::Kill(nodes)
                 | FaultKind::Pause(nodes)
-                | FaultKind::Suspend(nodes) if *nodes == singleton(node)
+                | FaultKind::Suspend(nodes) if *nodes == single_node(node)
             )
         });
         assert!(
@@ -48,7 +48,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Pauses a node. Its messages wait until it resumes.
     #[track_caller]
     pub fn pause(&mut self, node: u32) {
-        self.begin(FaultKind::Pause(singleton(node)));
+        self.begin(FaultKind::Pause(single_node(node)));
     }
 
     /// Resumes a node that this test has paused, suspended or slowed down.
@@ -56,8 +56,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub fn resume(&mut self, node: u32) {
         self.assert_member(node);
         self.end_faults(|fault| match fault {
-            FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => *nodes == singleton(node),
-            FaultKind::Busy(busy) => busy.nodes == singleton(node),
+            FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => *nodes == single_node(node),
+            FaultKind::Busy(busy) => busy.nodes == single_node(node),
             _ => false,
         });
     }
@@ -97,7 +97,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Holds back the messages from one node to another, until [`release`](Cluster::release) or [`heal`](Cluster::heal).
     #[track_caller]
     pub fn hold(&mut self, from: u32, to: u32) {
-        self.begin(FaultKind::Hold { from: singleton(from), to: singleton(to) });
+        self.begin(FaultKind::Hold { from: single_node(from), to: single_node(to) });
     }
 
     /// Ends a [`hold`](Cluster::hold). The held messages arrive at once and in order.
@@ -105,7 +105,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub fn release(&mut self, from: u32, to: u32) {
         self.assert_member(from);
         self.assert_member(to);
-        self.end(&FaultKind::Hold { from: singleton(from), to: singleton(to) });
+        self.end(&FaultKind::Hold { from: single_node(from), to: single_node(to) });
     }
 
     /// Changes the latency, loss or duplication of some links.
@@ -131,14 +131,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// If the fault does not fit the cluster.
     #[track_caller]
     pub fn begin(&mut self, fault: FaultKind) {
-        let at = Time::ZERO;
-        let problem = Fault { at, lasts: None, fault: fault.clone() }.problem(&self.scenario.members());
+        let problem =
+            Fault { at: Time::ZERO, lasts: None, fault: fault.clone() }.problem(&self.scenario.members());
         if let Some((_, text)) = problem {
             panic!("{}: {text}", fault.name());
         }
         let time = self.next_idle_instant();
         let index = self.schedule(Command::BeginFault(time, fault));
-        self.run_while(time, |_| true);
+        self.run_through(time);
         self.active_faults.push(index);
     }
 
@@ -151,20 +151,20 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Ends all faults of the test for which `should_end` returns `true`.
     #[track_caller]
     fn end_faults(&mut self, should_end: impl Fn(&FaultKind) -> bool) {
-        let (to_end, remaining) =
+        let (to_end, remaining): (Vec<usize>, _) =
             self.active_faults.iter().partition(|fault| should_end(&self.sim.faults()[**fault].fault));
-        let to_end: Vec<usize> = to_end;
         self.active_faults = remaining;
         if !to_end.is_empty() {
             let time = self.next_idle_instant();
             for fault in to_end {
                 self.schedule(Command::EndFault(time, fault));
             }
-            self.run_while(time, |_| true);
+            self.run_through(time);
         }
     }
 }
 
+/// Returns the partition that separates one node from all others.
 fn isolation(node: u32) -> FaultKind {
-    FaultKind::Partition(Partition::Groups(vec![Group::Nodes(singleton(node)), Group::Rest]))
+    FaultKind::Partition(Partition::Groups(vec![Group::Nodes(single_node(node)), Group::Rest]))
 }

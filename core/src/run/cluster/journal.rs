@@ -12,13 +12,14 @@ use crate::sim::fault::FaultKind;
 use crate::sim::{Digest, Observer};
 use crate::workload::{Operation, Workload};
 
-/// Something that a test adds to the schedule.
+/// A request or a fault transition that a test adds to the schedule.
 pub(super) enum Command<Q> {
     Request(Operation<Q>),
     BeginFault(Time, FaultKind),
     EndFault(Time, usize),
 }
 
+/// The commands of a test, for replaying its run.
 pub(super) struct Journal<Q> {
     /// Number of steps that the simulator has made.
     pub(super) steps: u64,
@@ -38,12 +39,13 @@ impl<Q> Journal<Q> {
 impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Schedules a command and records it. Returns the index of its operation or fault.
     pub(super) fn schedule(&mut self, command: Command<RequestOf<N>>) -> usize {
-        let index = Self::apply(&mut self.sim, &command);
+        let index = Self::apply_command(&mut self.sim, &command);
         self.journal.commands.push((self.journal.steps, command));
         index
     }
 
-    fn apply(sim: &mut Simulation<'_, N>, command: &Command<RequestOf<N>>) -> usize {
+    /// Adds a command to the simulator's schedule. Returns the index of its operation or fault.
+    fn apply_command(sim: &mut Simulation<'_, N>, command: &Command<RequestOf<N>>) -> usize {
         match command {
             Command::Request(operation) => sim.add_operation(operation.clone()),
             Command::BeginFault(time, fault) => sim.add_fault(*time, fault.clone()),
@@ -60,13 +62,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
         let is_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
         let node_has_panicked = self.sim.handling().is_some();
-        if *checks_determinism && !is_checked && !node_has_panicked && self.repeat(None) != self.digest() {
-            panic!("{}", describe_difference(&|observer| _ = self.repeat(Some(observer))));
+        if *checks_determinism && !is_checked && !node_has_panicked && self.replay(None) != self.digest() {
+            panic!("{}", describe_difference(&|observer| _ = self.replay(Some(observer))));
         }
     }
 
     /// Replays the journal in a fresh simulator, and returns the digest.
-    fn repeat(&self, observer: Option<&mut dyn Observer>) -> Digest {
+    fn replay(&self, observer: Option<&mut dyn Observer>) -> Digest {
         let mut sim = build_sim::<N>(&self.scenario);
         if let Some(observer) = observer {
             sim = sim.watched_by(observer);
@@ -78,7 +80,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             sim.start_nodes();
             for step in 0..self.journal.steps {
                 while let Some((_, command)) = commands.next_if(|(steps_before, _)| *steps_before == step) {
-                    Self::apply(&mut sim, command);
+                    Self::apply_command(&mut sim, command);
                 }
                 sim.process_next(FOREVER);
             }

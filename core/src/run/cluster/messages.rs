@@ -1,7 +1,7 @@
 //! Single messages and timers of a cluster.
 
 use super::journal::Command;
-use super::{Cluster, NANOSECOND, singleton};
+use super::{Cluster, NANOSECOND, single_node};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::Node;
@@ -27,14 +27,14 @@ pub struct InFlight<'a, M> {
 impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the messages between nodes that are in flight and not [held](Cluster::hold). The message that arrives first comes first.
     pub fn in_flight(&self) -> Vec<InFlight<'_, N::Message>> {
-        let message = |(due, Envelope { src, dst, sent }, message)| InFlight {
+        let to_in_flight = |(due, Envelope { src, dst, sent }, message)| InFlight {
             from: src.0,
             to: dst.0,
             sent,
             due,
             message,
         };
-        self.sim.in_flight().into_iter().map(message).collect()
+        self.sim.in_flight().into_iter().map(to_in_flight).collect()
     }
 
     /// Returns the pending timers of a node, each with the time at which it fires. The timer that fires first comes first.
@@ -55,7 +55,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     pub fn deliver(&mut self, from: u32, to: u32) {
         let due = self.next_arrival(from, to);
-        self.run_while(due, |_| true);
+        self.run_through(due);
     }
 
     /// Loses the next message from one node to another: the link is cut at the instant at which the message would arrive. The cluster runs
@@ -66,11 +66,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     pub fn lose(&mut self, from: u32, to: u32) {
         let due = self.next_arrival(from, to);
-        self.run_while(Time::from_nanos(due.as_nanos() - 1), |_| true);
-        let fault = FaultKind::Cut { from: singleton(from), to: singleton(to) };
+        self.run_through(Time::from_nanos(due.as_nanos() - 1));
+        let fault = FaultKind::Cut { from: single_node(from), to: single_node(to) };
         let index = self.schedule(Command::BeginFault(due, fault));
         self.schedule(Command::EndFault(due + NANOSECOND, index));
-        self.run_while(due + NANOSECOND, |_| true);
+        self.run_through(due + NANOSECOND);
     }
 
     #[track_caller]

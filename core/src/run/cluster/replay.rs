@@ -22,14 +22,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// the final reads.
     pub fn scenario(&self) -> Scenario {
         const MILLISECOND: u64 = 1_000_000;
-        let end = Time::from_nanos((self.now.as_nanos() / MILLISECOND + 1) * MILLISECOND);
+        let next_millisecond = Time::from_nanos((self.now.as_nanos() / MILLISECOND + 1) * MILLISECOND);
         let time_limit = N::Workload::time_limit(&self.scenario.workload_config::<N::Workload>());
         let storm_end = Time::ZERO + self.scenario.warmup + time_limit;
-        let end = end.max(storm_end);
-        let mut load: serde_json::Value =
+        let end = next_millisecond.max(storm_end);
+        let mut settings: serde_json::Value =
             serde_json::from_str(&self.scenario.workload.config.0).unwrap_or_default();
-        load["time_limit"] = format!("{}ms", end.as_nanos() / MILLISECOND).into();
-        let workload = Choice { config: Raw(load.to_string()), ..self.scenario.workload.clone() };
+        settings["time_limit"] = format!("{}ms", end.as_nanos() / MILLISECOND).into();
+        let workload = Choice { config: Raw(settings.to_string()), ..self.scenario.workload.clone() };
         Scenario {
             workload,
             warmup: Span::ZERO,
@@ -42,7 +42,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Runs [`scenario`](Cluster::scenario) to its end, and judges it.
     ///
     /// # Panics
-    /// If the nodes are not deterministic, because the judge would then see another run than the test.
+    /// If the nodes are not deterministic. The judged run would then differ from the test's run.
     #[track_caller]
     pub fn judge(&self) -> Summary {
         self.assert_deterministic();
@@ -59,16 +59,16 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
         if std::thread::panicking() {
             let (scenario, run_failed) = (self.scenario(), self.run_failed.get());
             let checks_determinism = self.journal.checks_determinism;
-            // The replay may panic again. That would abort on this thread, which is already unwinding.
+            // Replay on another thread. A second panic on this one, which is already unwinding, would abort the process.
             let report = std::thread::scope(|scope| {
-                let report = || {
+                let build_report = || {
                     if checks_determinism && let Err(difference) = check_scenario(of::<N>(), &scenario) {
                         return format!("There is no scenario to replay: {difference}");
                     }
                     let report = failure_report(of::<N>(), &scenario, run_failed, MAX_SHRINK_CANDIDATES);
                     format!("{report}\n{}", replay_hint(type_name::<N>(), "cluster.json"))
                 };
-                scope.spawn(report).join().unwrap_or_default()
+                scope.spawn(build_report).join().unwrap_or_default()
             });
             eprintln!("{report}");
         } else {
@@ -77,7 +77,7 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
     }
 }
 
-/// Returns a report with a scenario that repeats the run. If the run itself failed, and not only the test, the scenario is shrunk first.
+/// Returns a report with a scenario that repeats the run. If an invariant or the judge failed (`run_failed`), the scenario is shrunk first.
 fn failure_report(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
@@ -91,7 +91,7 @@ fn failure_report(
         Some((reason, _)) => {
             let mut shrinker = Shrinker::new(original);
             let still_fails = |candidate: &Scenario| reason.holds(protocol, candidate);
-            // With one thread, each batch is one candidate.
+            // With one thread, `shrink` asks whether to continue before each candidate.
             let mut budget = 0..max_candidates;
             shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
             _ = writeln!(

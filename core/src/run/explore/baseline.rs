@@ -41,6 +41,7 @@ fn deterministic_link(change: &LinkOverride) -> Option<LinkOverride> {
     Some(LinkOverride { latency: Some(latency), loss: None, duplicate: None, ..change.clone() })
 }
 
+/// Removes the randomness from a link fault, or returns `None` if nothing else remains of it. Other faults are unchanged.
 fn deterministic_fault(fault: Fault) -> Option<Fault> {
     match &fault.fault {
         FaultKind::Link(change) => {

@@ -11,7 +11,7 @@ use crate::sim::deviations::{
 const SIDES: [Side; 2] = [Side::Before, Side::After];
 
 /// Returns all deviations that the bounds allow at these injection points, in the order of the points.
-pub(super) fn enumerate_injections(
+pub(super) fn possible_deviations(
     points: &[InjectionPoint],
     bounds: &Bounds,
     storm_end: Time,
@@ -26,12 +26,15 @@ pub(super) fn enumerate_injections(
             InjectionTarget::Message { from, to } if in_bounds(from) => {
                 let late = |until| Late { from, to, at, nth, until };
                 // Deliver the message just after all other messages that are in flight at the same time, or at the end of the storm.
-                let times = || late_time.into_iter().chain([storm_end]).filter(|until| *until > point.due);
+                let arrival_times =
+                    || late_time.into_iter().chain([storm_end]).filter(|until| *until > point.due);
                 for kind in &bounds.kinds {
                     match kind {
                         Kind::Lose => add(Deviation::Lose(Sent { from, to, at, nth })),
-                        Kind::Delay => times().for_each(|until| add(Deviation::Delay(late(until)))),
-                        Kind::Duplicate => times().for_each(|until| add(Deviation::Duplicate(late(until)))),
+                        Kind::Delay => arrival_times().for_each(|until| add(Deviation::Delay(late(until)))),
+                        Kind::Duplicate => {
+                            arrival_times().for_each(|until| add(Deviation::Duplicate(late(until))))
+                        }
                         Kind::Crash | Kind::Wipe | Kind::Pause => {}
                     }
                 }
@@ -55,31 +58,29 @@ pub(super) fn enumerate_injections(
     candidates
 }
 
-/// Returns a delivery time for each delayed message: just after the last message of its group has arrived.
+/// For each injection point that is a message, returns the time to which it can be delayed: just after the last message of its group arrives.
 ///
-/// Messages whose times in flight overlap, directly or through further messages, form a group. The last message of a group gets `None`,
-/// because a delay would not change the order.
+/// A group is a maximal run of messages whose intervals in flight overlap. The last message to arrive gets `None`, because delaying it would not
+/// change the order.
 fn delayed_deliveries(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let is_message = |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
     let messages: Vec<usize> = (0..points.len()).filter(is_message).collect();
     let mut late_times = vec![None; points.len()];
-    let mut first = 0;
-    while first < messages.len() {
-        let (mut end, mut next) = (first, first);
-        let mut last = messages[first];
-        while next < messages.len()
-            && (next == first || points[messages[next]].decided.at <= points[last].due)
+    let mut rest = &messages[..];
+    while let Some(&first) = rest.first() {
+        let (mut last_to_arrive, mut group_len) = (first, 1);
+        while let Some(&next) = rest.get(group_len)
+            && points[next].decided.at <= points[last_to_arrive].due
         {
-            if points[messages[next]].due >= points[last].due {
-                last = messages[next];
+            if points[next].due >= points[last_to_arrive].due {
+                last_to_arrive = next;
             }
-            next += 1;
-            end = next;
+            group_len += 1;
         }
-        let late_time = points[last].due + Span::from_nanos(1);
-        let earlier = messages[first..end].iter().filter(|index| **index != last);
+        let late_time = points[last_to_arrive].due + Span::from_nanos(1);
+        let earlier = rest[..group_len].iter().filter(|index| **index != last_to_arrive);
         earlier.for_each(|index| late_times[*index] = Some(late_time));
-        first = end;
+        rest = &rest[group_len..];
     }
     late_times
 }

@@ -93,6 +93,7 @@ impl Part {
         }
     }
 
+    /// Adds a kind of failure, or increases its count if it is already listed.
     fn merge_failure(&mut self, new: FailureKind) {
         let mut kinds = self.failures.iter_mut();
         match kinds.find(|kind| (kind.class, &kind.fingerprint) == (new.class, &new.fingerprint)) {
@@ -148,7 +149,7 @@ impl fmt::Display for Empty {
 pub struct Found(pub BTreeMap<u32, Level>);
 
 impl Found {
-    /// Adds the next partition of the runs with this number of deviations.
+    /// Adds the next part of the runs with this number of deviations.
     pub fn add(&mut self, deviations: u32, part: Part) {
         self.0.entry(deviations).or_default().join(part);
     }
@@ -158,16 +159,16 @@ impl Found {
         self.0.entry(deviations).or_default().cut_off();
     }
 
-    /// Returns the highest number of deviations up to which every run was made and none broke the protocol. `None` if the run without
-    /// deviations breaks it or is missing.
+    /// Returns the highest number of deviations that the protocol has survived in all possible runs. Returns `None` if the run without deviations
+    /// failed or was not made.
     pub fn closed(&self) -> Option<u32> {
         let passed_levels =
             self.0.iter().take_while(|(_, level)| level.is_whole() && level.failing(Class::Broken) == 0);
         passed_levels.last().map(|(deviations, _)| *deviations)
     }
 
-    /// Removes the results that an unsharded exploration would not have. A shard does not see the failures of the other shards, so it can
-    /// continue with more deviations than necessary.
+    /// Removes the levels beyond the first one at which the exploration is over. A shard may have continued past that level, because it does not
+    /// see the failures of other shards.
     #[must_use]
     pub fn as_if_whole(self) -> Found {
         let mut results = Found::default();
@@ -196,7 +197,7 @@ impl Found {
             || self.0.values().next_back().is_some_and(|level| level.runs == 0 && level.is_whole())
     }
 
-    /// Returns why the exploration proves nothing, if that is so.
+    /// Returns why the exploration proves nothing, or `None` if its result is meaningful.
     pub fn empty(&self) -> Option<Empty> {
         let level = |deviations: u32| self.0.get(&deviations);
         if level(0).is_some_and(|level| level.failing(Class::Unknown) > 0) {
@@ -249,6 +250,7 @@ impl fmt::Display for OfShard<'_> {
 }
 
 impl Found {
+    /// Writes one line for each number of deviations, and then the smallest failures.
     fn write(&self, f: &mut fmt::Formatter<'_>, pass_label: &str, no_runs_text: &str) -> fmt::Result {
         for (deviations, level) in &self.0 {
             let label = match (level.failing(Class::Broken), level.cut_off) {
@@ -270,6 +272,7 @@ impl Found {
     }
 }
 
+/// Summarizes the runs of one level, such as "120 runs, none fails".
 fn describe_level(level: &Level, no_runs_text: &str) -> String {
     let runs = match (level.runs, level.cut_off) {
         (0, false) => return no_runs_text.to_owned(),

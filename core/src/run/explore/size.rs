@@ -1,8 +1,8 @@
 //! Number of runs with a given number of deviations, before they are made: counted if that is quick, and otherwise estimated.
 //!
-//! Sets of deviations form a tree. On a random path through it, the product of the numbers of branches estimates the number of sets of a
-//! size without bias (Knuth, "Estimating the efficiency of backtrack programs", 1975). Each path gives an estimate for two consecutive
-//! sizes. Since the number of sets of the smaller size is known, the ratio of the two gives a better estimate than the product alone.
+//! Sets of deviations form a tree. The product of the branching factors along a random path is an unbiased estimate of the number of sets at that
+//! depth (Knuth, "Estimating the efficiency of backtrack programs", 1975). The number of sets at the previous depth is known, so the paths are
+//! used only to estimate the growth from there, which is more precise.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use crate::base::text::grouped;
 use crate::run::RepeatedRuns;
 use crate::sim::deviations::Deviation;
 
-/// The number of runs with n deviations is counted if at most this many runs have n - 1 deviations. Otherwise it is estimated.
+/// Maximum number of runs with n - 1 deviations for which the runs with n deviations are counted instead of estimated.
 const MAX_COUNTED_SETS: u64 = 300;
 /// Number of random paths for an estimate.
 const SAMPLED_PATHS: u64 = 100;
@@ -54,18 +54,16 @@ impl Explorer<'_> {
         if depth == 0 || self.roots.is_empty() {
             return Some(Size::Exactly(self.ways() as u64));
         }
-        let mut trials = self.protocol.trials(self.scenario);
+        let mut reruns = self.protocol.trials(self.scenario);
         if parent_runs <= MAX_COUNTED_SETS {
-            let count = self.count_sets(&mut *trials, &self.roots, (&mut Vec::new(), depth), keep_going);
+            let count = self.count_sets(&mut *reruns, &self.roots, &mut Vec::new(), depth, keep_going);
             return count.map(Size::Exactly);
         }
         let (mut parents, mut leaves) = (0.0, 0.0);
-        for products in (0..SAMPLED_PATHS)
-            .take_while(|_| keep_going())
-            .map(|sample| self.sample_path(&mut *trials, sample, depth))
-        {
-            parents += products[0];
-            leaves += products[1];
+        for sample in (0..SAMPLED_PATHS).take_while(|_| keep_going()) {
+            let [parent_estimate, leaf_estimate] = self.sample_path(&mut *reruns, sample, depth);
+            parents += parent_estimate;
+            leaves += leaf_estimate;
         }
         (leaves > 0.0).then(|| Size::About((parent_runs as f64 * leaves / parents) as u64))
     }
@@ -73,9 +71,10 @@ impl Explorer<'_> {
     /// Counts the sets that extend `set` by one of the candidates in `next` and then by `depth` further deviations.
     fn count_sets(
         &self,
-        trials: &mut dyn RepeatedRuns,
+        reruns: &mut dyn RepeatedRuns,
         next: &[Candidate],
-        (set, depth): (&mut Vec<Deviation>, u32),
+        set: &mut Vec<Deviation>,
+        depth: u32,
         keep_going: &dyn Fn() -> bool,
     ) -> Option<u64> {
         if depth == 0 {
@@ -87,8 +86,8 @@ impl Explorer<'_> {
                 return None;
             }
             set.push(candidate.deviation);
-            let children = self.candidates(trials, set);
-            count += self.count_sets(trials, &children, (set, depth - 1), keep_going)?;
+            let children = self.candidates(reruns, set);
+            count += self.count_sets(reruns, &children, set, depth - 1, keep_going)?;
             set.pop();
         }
         Some(count)
@@ -96,15 +95,16 @@ impl Explorer<'_> {
 
     /// Takes one sample of Knuth's tree-size estimator: the product of the branching factors along a random path. Returns the estimated numbers of
     /// sets with `depth` and with `depth + 1` deviations.
-    fn sample_path(&self, trials: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
-        let pick = |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
+    fn sample_path(&self, reruns: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
+        let pick_index =
+            |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
         let mut rng = Key::new(sample, "size").stream();
-        let first = &self.roots[pick(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
+        let first = &self.roots[pick_index(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
         let (mut set, mut products) = (vec![first.deviation], [1.0, self.roots.len() as f64]);
         for step in 1..=depth {
-            let next = self.candidates(trials, &set);
+            let next = self.candidates(reruns, &set);
             products = [products[1], products[1] * next.len() as f64];
-            match next.get(pick(next.len(), rng.word())) {
+            match next.get(pick_index(next.len(), rng.word())) {
                 Some(candidate) => set.push(candidate.deviation),
                 None if step < depth => return [0.0; 2],
                 None => {}

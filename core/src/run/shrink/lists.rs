@@ -69,6 +69,7 @@ impl List {
     }
 }
 
+/// Marks nodes as absent, and removes their operations and all other references to them.
 fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     let operations = scenario.operations.as_ref().map(|list| {
         let remaining = list.iter().filter(|operation| !removed.contains(operation.node));
@@ -113,6 +114,7 @@ fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
 
 /// Removes nodes from a link override. Returns `None` if it would apply to no link.
 fn link_without_nodes(change: &LinkOverride, removed: &NodeSet) -> Option<LinkOverride> {
+    // An unset side means all nodes, and stays unset. The outer `None` means that a side became empty.
     let prune = |nodes: &Option<NodeSet>| match nodes {
         None => Some(None),
         Some(nodes) => subtract(nodes, removed).map(Some),
@@ -130,11 +132,11 @@ fn fault_without_nodes(fault: &Fault, removed: &NodeSet) -> Option<Fault> {
     let mut fault = fault.clone();
     match &mut fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => {
-            let group = |group: &Group| match group {
+            let prune_group = |group: &Group| match group {
                 Group::Nodes(nodes) => prune(nodes).map(Group::Nodes),
                 Group::Rest => Some(Group::Rest),
             };
-            *groups = groups.iter().filter_map(group).collect();
+            *groups = groups.iter().filter_map(prune_group).collect();
             if groups.len() < 2 {
                 return None;
             }

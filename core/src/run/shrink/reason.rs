@@ -7,8 +7,7 @@ use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
 use crate::workload::Metric;
 
-/// Maximum number of events of a candidate, as a multiple of the events in the original run. A run that does not end is a different
-/// failure, so there is no need to wait for it.
+/// Maximum number of events of a candidate, as a multiple of the events in the original run. It stops candidates that never end.
 const MAX_EVENTS_FACTOR: u64 = 4;
 
 /// Why a scenario fails.
@@ -16,8 +15,8 @@ const MAX_EVENTS_FACTOR: u64 = 4;
 pub struct Reason {
     fingerprint: String,
     /// Whether the scenario passes once faults and message loss are removed.
-    needs_storm: bool,
-    /// Whether any request was acknowledged. If none was, no protocol could pass.
+    needs_faults: bool,
+    /// Whether any request was acknowledged.
     has_acknowledgements: bool,
     /// Whether every disk that held a lost value was wiped. That is a different reason from a bug in the protocol.
     no_disk_left: bool,
@@ -38,24 +37,22 @@ impl Reason {
         let max_events = summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000);
         let mut reason = Reason {
             fingerprint,
-            needs_storm: false,
+            needs_faults: false,
             has_acknowledgements: has_acknowledged(&summary),
             no_disk_left: has_no_disk_left(protocol, scenario, &summary),
             is_connected: is_connected(scenario),
             max_events,
         };
-        reason.needs_storm = reason.passes_without_faults(protocol, scenario);
+        reason.needs_faults = reason.passes_without_faults(protocol, scenario);
         Some((reason, summary))
     }
 
     /// Returns whether another scenario fails for the same reason.
     ///
-    /// If the original scenario passes without its faults and message loss, `candidate` must pass without them, too. Otherwise the
-    /// cause may be a topology that removed nodes have split. If the original run acknowledged a request, the run of `candidate` must
-    /// acknowledge one, too. Without an acknowledged request there is nothing to judge.
-    ///
-    /// If the original fails even without faults, or if some links never work, that test cannot detect a split topology. Then `candidate` must be
-    /// connected if the original is.
+    /// Besides the fingerprint, `candidate` must keep each of these properties if the original has it. Otherwise every protocol might fail it:
+    /// - It passes without faults and message loss.
+    /// - It acknowledges a request.
+    /// - Its topology is connected. This is checked only if the first property cannot detect a split topology.
     pub fn holds(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
         let needs_connection = self.keeps_connected() || dead_links(candidate).next().is_some();
         if self.is_connected && needs_connection && !is_connected(candidate) {
@@ -65,12 +62,12 @@ impl Reason {
         summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
             && (!self.has_acknowledgements || has_acknowledged(&summary))
             && self.no_disk_left == has_no_disk_left(protocol, candidate, &summary)
-            && (!self.needs_storm || self.passes_without_faults(protocol, candidate))
+            && (!self.needs_faults || self.passes_without_faults(protocol, candidate))
     }
 
     /// Returns whether shrinking must keep the topology connected.
     pub fn keeps_connected(&self) -> bool {
-        self.is_connected && !self.needs_storm
+        self.is_connected && !self.needs_faults
     }
 
     /// Returns the judge and the kind of failure.
@@ -83,12 +80,14 @@ impl Reason {
         self.run(protocol, &calm).fingerprint(&calm).is_none()
     }
 
+    /// Runs a scenario with the event limit for candidates.
     fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
         let max_events = scenario.max_events.min(self.max_events);
         protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
     }
 }
 
+/// Returns whether wipes destroyed every durable copy of the values that the run lost.
 fn has_no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {
     let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
     summary.counters.wipes > 0 && no_disk_left(protocol, scenario, &values)

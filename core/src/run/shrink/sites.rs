@@ -1,8 +1,7 @@
-//! The sites of a scenario: all values outside its lists that can be simplified.
+//! The settings of a scenario that the shrinker simplifies, such as latencies, durations and times.
 //!
-//! Each proposed value is smaller than the current one by some measure, such as a duration, a time or a number of nodes. So the search
-//! terminates. Limits for the protocol are not simplified: with a shorter settle time or client timeout, every scenario would fail sooner
-//! or later.
+//! Each proposed value is smaller than the current one by some measure, so the search terminates. The settle time and the client timeout are
+//! never shortened, because every scenario fails if they are short enough.
 
 use super::lists::{targets_mut, without_references};
 use super::without_range;
@@ -17,13 +16,13 @@ use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
 
 /// A value, or a group of values, that can be simplified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ShrinkStep {
+pub(super) enum Setting {
     /// The network: loss, duplicates, latencies, link overrides and order.
     Network,
     /// The duration of syncs.
     Disk,
-    /// The number of nodes and the numbers of the clients, which can be too high after nodes and operations were removed.
-    Numbers,
+    /// The number of nodes, the edges, the regions and the clients.
+    ClusterShape,
     /// All times and durations, rounded together.
     AllTimes,
     /// All times, moved earlier by the same amount.
@@ -43,33 +42,29 @@ pub(super) enum ShrinkStep {
 /// Units for rounding times and durations, in milliseconds, the coarsest first.
 const UNITS_MS: [u64; 5] = [10_000, 1_000, 100, 10, 1];
 
-impl ShrinkStep {
-    pub(super) const fn first() -> ShrinkStep {
-        ShrinkStep::Network
-    }
+impl Setting {
+    pub(super) const FIRST: Setting = Setting::Network;
 
-    /// Returns the following step: global settings come first, then each fault, each operation, and the time limit.
-    pub(super) fn next(self, scenario: &Scenario) -> Option<ShrinkStep> {
+    /// Returns the next setting to simplify: global settings come first, then each fault, each operation, and the time limit.
+    pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
         let (faults, operations) = (scenario.faults.len(), scenario.operations.as_ref().map_or(0, Vec::len));
-        let fault_or = |site: fn(usize) -> ShrinkStep, i: usize, fallback: ShrinkStep| {
-            if i < faults { site(i) } else { fallback }
-        };
-        let operation = |i| if i < operations { ShrinkStep::Operation(i) } else { ShrinkStep::TimeLimit };
+        let operation = |i| if i < operations { Setting::Operation(i) } else { Setting::TimeLimit };
+        let fault = |i| if i < faults { Setting::FaultDuration(i) } else { operation(0) };
         Some(match self {
-            ShrinkStep::Network => ShrinkStep::Disk,
-            ShrinkStep::Disk => ShrinkStep::Numbers,
-            ShrinkStep::Numbers => ShrinkStep::AllTimes,
-            ShrinkStep::AllTimes => ShrinkStep::Shift,
-            ShrinkStep::Shift => fault_or(ShrinkStep::FaultDuration, 0, operation(0)),
-            ShrinkStep::FaultDuration(i) => ShrinkStep::FaultTargets(i),
-            ShrinkStep::FaultTargets(i) => ShrinkStep::FaultStart(i),
-            ShrinkStep::FaultStart(i) => fault_or(ShrinkStep::FaultDuration, i + 1, operation(0)),
-            ShrinkStep::Operation(i) => operation(i + 1),
-            ShrinkStep::TimeLimit => return None,
+            Setting::Network => Setting::Disk,
+            Setting::Disk => Setting::ClusterShape,
+            Setting::ClusterShape => Setting::AllTimes,
+            Setting::AllTimes => Setting::Shift,
+            Setting::Shift => fault(0),
+            Setting::FaultDuration(i) => Setting::FaultTargets(i),
+            Setting::FaultTargets(i) => Setting::FaultStart(i),
+            Setting::FaultStart(i) => fault(i + 1),
+            Setting::Operation(i) => operation(i + 1),
+            Setting::TimeLimit => return None,
         })
     }
 
-    /// Returns the scenario with each simpler value of this site, the simplest first.
+    /// Returns one scenario for each simpler value of this setting, the simplest first.
     pub(super) fn candidates(self, scenario: &Scenario) -> Vec<Scenario> {
         let edit = |change: &dyn Fn(&mut Scenario)| {
             let mut copy = scenario.clone();
@@ -78,38 +73,38 @@ impl ShrinkStep {
         };
         let edit_fault = |i: usize, change: &dyn Fn(&mut Fault)| edit(&|copy| change(&mut copy.faults[i]));
         match self {
-            ShrinkStep::Network => shrink_network(&scenario.network)
+            Setting::Network => shrink_network(&scenario.network)
                 .into_iter()
                 .map(|network| edit(&|copy| copy.network = network.clone()))
                 .chain(
                     (scenario.profile != Profile::Ideal).then(|| edit(&|copy| copy.profile = Profile::Ideal)),
                 )
                 .collect(),
-            ShrinkStep::Disk if scenario.disk.is_default() => Vec::new(),
-            ShrinkStep::Disk => {
+            Setting::Disk if scenario.disk.is_default() => Vec::new(),
+            Setting::Disk => {
                 let times =
                     [DiskConfig::default().sync].into_iter().chain(shrink_latency(scenario.disk.sync));
                 times.map(|sync| edit(&|copy| copy.disk.sync = sync)).collect()
             }
-            ShrinkStep::Numbers => shrink_numbers(scenario),
-            ShrinkStep::AllTimes => {
+            Setting::ClusterShape => shrink_cluster_shape(scenario),
+            Setting::AllTimes => {
                 UNITS_MS.into_iter().filter_map(|millis| round_all_times(scenario, millis)).collect()
             }
-            ShrinkStep::Shift => shift_earlier(scenario),
-            ShrinkStep::FaultDuration(i) => match scenario.faults[i].lasts {
+            Setting::Shift => shift_earlier(scenario),
+            Setting::FaultDuration(i) => match scenario.faults[i].lasts {
                 None | Some(Span::EVER) => Vec::new(),
                 Some(lasts) => shorter_spans(lasts, Span::from_millis(1))
                     .map(|lasts| edit_fault(i, &|copy| copy.lasts = Some(lasts)))
                     .collect(),
             },
-            ShrinkStep::FaultTargets(i) => shrink_fault_targets(&scenario.faults[i].fault)
+            Setting::FaultTargets(i) => shrink_fault_targets(&scenario.faults[i].fault)
                 .into_iter()
                 .map(|kind| edit_fault(i, &|copy| copy.fault = kind.clone()))
                 .collect(),
-            ShrinkStep::FaultStart(i) => earlier_times(scenario.faults[i].at)
+            Setting::FaultStart(i) => earlier_times(scenario.faults[i].at)
                 .map(|time| edit_fault(i, &|copy| copy.at = time))
                 .collect(),
-            ShrinkStep::Operation(i) => {
+            Setting::Operation(i) => {
                 let operations = scenario.operations.as_deref().unwrap_or_default();
                 let with_time = |time| {
                     edit(&|copy| {
@@ -120,7 +115,7 @@ impl ShrinkStep {
                 };
                 earlier_times(operations[i].at).map(with_time).collect()
             }
-            ShrinkStep::TimeLimit => shrink_time_limit(scenario),
+            Setting::TimeLimit => shrink_time_limit(scenario),
         }
     }
 }
@@ -142,6 +137,7 @@ fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
     candidates
 }
 
+/// Returns simpler latencies: shorter constant ones, and a constant version of a random latency.
 fn shrink_latency(latency: Latency) -> Vec<Latency> {
     let (typical, is_constant) = match latency {
         Latency::Constant(span) => (span, true),
@@ -164,14 +160,14 @@ fn without_regions(scenario: &Scenario) -> Scenario {
 }
 
 /// Returns candidates that each drop one thing: trailing absent nodes, edges, regions, client ids above their node's id, or `concurrency`.
-fn shrink_numbers(scenario: &Scenario) -> Vec<Scenario> {
+fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
-    let last = scenario.members().iter().last().map_or(0, |node| node.0);
-    if last + 1 < scenario.nodes {
-        let absent = NodeSet::of(scenario.absent.iter().filter(|node| node.0 <= last));
+    let last_id = scenario.members().iter().last().map_or(0, |node| node.0);
+    if last_id + 1 < scenario.nodes {
+        let absent = NodeSet::of(scenario.absent.iter().filter(|node| node.0 <= last_id));
         // Faults and links can name nodes that were absent from the start.
-        let removed = NodeSet::of((last + 1..scenario.nodes).map(NodeId));
-        candidates.push(Scenario { nodes: last + 1, absent, ..without_references(scenario, &removed) });
+        let removed = NodeSet::of((last_id + 1..scenario.nodes).map(NodeId));
+        candidates.push(Scenario { nodes: last_id + 1, absent, ..without_references(scenario, &removed) });
     }
     if scenario.edges.is_some() {
         candidates.push(Scenario { edges: None, ..scenario.clone() });
@@ -179,11 +175,11 @@ fn shrink_numbers(scenario: &Scenario) -> Vec<Scenario> {
     if scenario.regions.is_some() {
         candidates.push(without_regions(scenario));
     }
-    let by_node =
+    let with_client_of_node =
         |operation: &ExplicitOperation| ExplicitOperation { client: operation.node.0, ..operation.clone() };
     let operations = scenario.operations.as_deref().unwrap_or_default();
     if operations.iter().any(|operation| operation.client > operation.node.0) {
-        let operations = Some(operations.iter().map(by_node).collect());
+        let operations = Some(operations.iter().map(with_client_of_node).collect());
         candidates.push(Scenario { operations, concurrency: None, ..scenario.clone() });
     }
     if scenario.concurrency.is_some() {
@@ -231,11 +227,11 @@ fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
             if rounded == Span::ZERO { lasts } else { rounded }
         });
     }
-    (!instants(&copy).eq(instants(scenario)) || copy.faults != scenario.faults).then_some(copy)
+    (!event_times(&copy).eq(event_times(scenario)) || copy.faults != scenario.faults).then_some(copy)
 }
 
 /// Returns the times of all operations, faults and deviations.
-fn instants(scenario: &Scenario) -> impl Iterator<Item = Time> {
+fn event_times(scenario: &Scenario) -> impl Iterator<Item = Time> {
     let operations = scenario.operations.iter().flatten().map(|operation| operation.at);
     let deviations = scenario.deviations.iter().map(|deviation| deviation.decided().at);
     operations.chain(scenario.faults.iter().map(|fault| fault.at)).chain(deviations)
@@ -243,7 +239,7 @@ fn instants(scenario: &Scenario) -> impl Iterator<Item = Time> {
 
 /// Moves all times earlier: by the whole time before the first event, or by half of it.
 fn shift_earlier(scenario: &Scenario) -> Vec<Scenario> {
-    let first = instants(scenario).min().unwrap_or_default() - Time::ZERO;
+    let first = event_times(scenario).min().unwrap_or_default() - Time::ZERO;
     let shift_by = |span: Span| {
         let shift = |time: Time| Time::from_nanos(time.as_nanos() - span.as_nanos());
         let mut copy = scenario.clone();
@@ -256,17 +252,17 @@ fn shift_earlier(scenario: &Scenario) -> Vec<Scenario> {
     spans.into_iter().filter(|span| *span > Span::from_millis(1)).map(shift_by).collect()
 }
 
-/// Returns the fault with each of its nodes removed in turn.
+/// Returns copies of the fault, each with one node less.
 fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
     let mut candidates = Vec::new();
-    for (side, nodes) in targets_mut(&mut kind.clone()).into_iter().enumerate() {
+    for (set_index, nodes) in targets_mut(&mut kind.clone()).into_iter().enumerate() {
         let nodes: Vec<NodeId> = nodes.iter().collect();
         if nodes.len() < 2 {
             continue;
         }
         for index in 0..nodes.len() {
             let mut smaller = kind.clone();
-            *targets_mut(&mut smaller)[side] = NodeSet::of(without_range(&nodes, index..index + 1));
+            *targets_mut(&mut smaller)[set_index] = NodeSet::of(without_range(&nodes, index..index + 1));
             candidates.push(smaller);
         }
     }
@@ -276,7 +272,7 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
 /// Returns scenarios whose storm ends earlier, but not before the last operation, fault or deviation has started.
 fn shrink_time_limit(scenario: &Scenario) -> Vec<Scenario> {
     let Some(limit) = time_limit(&scenario.workload) else { return Vec::new() };
-    let last = instants(scenario).max().unwrap_or_default() - Time::ZERO;
+    let last = event_times(scenario).max().unwrap_or_default() - Time::ZERO;
     let end = |fault: &Fault| match fault.lasts {
         None | Some(Span::EVER) => Span::ZERO,
         Some(lasts) => fault.at + lasts - Time::ZERO,
@@ -288,17 +284,18 @@ fn shrink_time_limit(scenario: &Scenario) -> Vec<Scenario> {
     let mut limits: Vec<Span> = ends.filter(|end| *end < limit).collect();
     limits.sort_unstable();
     limits.dedup();
-    let candidate = |limit| Scenario { workload: with_limit(&scenario.workload, limit), ..scenario.clone() };
+    let candidate =
+        |limit| Scenario { workload: with_time_limit(&scenario.workload, limit), ..scenario.clone() };
     limits.into_iter().map(candidate).collect()
 }
 
-/// Returns the end of the storm from the configuration of the workload.
+/// Reads `time_limit`, the length of the storm, from the workload's settings.
 pub(super) fn time_limit(workload: &Choice) -> Option<Span> {
     let config = Document::parse("the workload", &workload.config.0).ok()?;
     config.get("time_limit")?.ok()
 }
 
-fn with_limit(workload: &Choice, limit: Span) -> Choice {
+fn with_time_limit(workload: &Choice, limit: Span) -> Choice {
     let mut config = Document::parse("the workload", &workload.config.0).expect("its knobs were read before");
     config.set(&format!("time_limit={limit}")).expect("knobs are an object");
     Choice { name: workload.name.clone(), config: Raw(config.root().json()) }

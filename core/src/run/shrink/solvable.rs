@@ -1,8 +1,7 @@
 //! Checks that a correct node could pass a smaller scenario.
 //!
-//! A search for small failing scenarios also finds those that every node fails: neighbours are removed until some nodes cannot reach the
-//! others, a partition that never ends begins with the only request, or the nodes that are left have no majority. Such a scenario says
-//! nothing about the tested node.
+//! Shrinking can produce scenarios that every protocol fails: the topology is split, a permanent partition isolates the only request, or the
+//! remaining nodes have no majority. Such a scenario says nothing about the tested node.
 
 use crate::base::id::{Members, NodeId};
 use crate::base::ratio::Chance;
@@ -48,25 +47,26 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         None => Adjacency::new(scenario.topology, &members),
     };
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
-    let is_open = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
+    let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
     let mut reached = vec![false; members.id_count() as usize];
-    let mut queue: Vec<NodeId> = members.iter().take(1).collect();
-    let mut missing = members.present();
-    while let Some(node) = queue.pop() {
+    let mut stack: Vec<NodeId> = members.iter().take(1).collect();
+    let mut unreached_count = members.present();
+    while let Some(node) = stack.pop() {
         if std::mem::replace(&mut reached[node.index()], true) {
             continue;
         }
-        missing -= 1;
+        unreached_count -= 1;
+        // `None` means that all other nodes are neighbours.
         match neighbours.of(node) {
             None if dead.is_empty() => return true,
-            None => queue.extend(unreached(&members, &reached).filter(|peer| is_open(node, *peer))),
+            None => stack.extend(unreached(&members, &reached).filter(|peer| is_usable(node, *peer))),
             Some(peers) => {
-                let next = peers.iter().filter(|peer| !reached[peer.index()] && is_open(node, **peer));
-                queue.extend(next);
+                let next = peers.iter().filter(|peer| !reached[peer.index()] && is_usable(node, **peer));
+                stack.extend(next);
             }
         }
     }
-    missing == 0
+    unreached_count == 0
 }
 
 fn unreached<'a>(members: &'a Members, reached: &'a [bool]) -> impl Iterator<Item = NodeId> + 'a {

@@ -10,7 +10,7 @@ use crate::base::rng::Reseed;
 
 /// Runs that wait for a thread, and the outcomes of those that have ended.
 #[derive(Debug, Default)]
-struct Samples {
+struct JobQueue {
     waiting: Vec<Reseed>,
     running: usize,
     outcomes: Vec<ReplayOutcome>,
@@ -20,51 +20,54 @@ struct Samples {
 /// The job queue that the worker threads share.
 #[derive(Debug, Default)]
 pub(super) struct ReplayPool {
-    samples: Mutex<Samples>,
+    queue: Mutex<JobQueue>,
     changed: Condvar,
 }
 
 /// A guard for a running job, with its outcome once known. Dropping it marks the job as finished, even after a panic.
-struct ReplayGuard<'a>(&'a ReplayPool, Option<ReplayOutcome>);
+struct ReplayGuard<'a> {
+    pool: &'a ReplayPool,
+    outcome: Option<ReplayOutcome>,
+}
 
 impl Drop for ReplayGuard<'_> {
     fn drop(&mut self) {
-        let mut samples = self.0.lock();
-        samples.running -= 1;
-        samples.outcomes.extend(self.1);
-        self.0.changed.notify_all();
+        let mut queue = self.pool.lock();
+        queue.running -= 1;
+        queue.outcomes.extend(self.outcome);
+        self.pool.changed.notify_all();
     }
 }
 
 impl ReplayPool {
-    fn lock(&self) -> MutexGuard<'_, Samples> {
+    fn lock(&self) -> MutexGuard<'_, JobQueue> {
         // Poisoning can be ignored, because jobs run without the lock.
-        self.samples.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn take(&self, samples: &mut Samples) -> Option<(Reseed, ReplayGuard<'_>)> {
-        let reseed = samples.waiting.pop()?;
-        samples.running += 1;
-        Some((reseed, ReplayGuard(self, None)))
+    fn take_job(&self, queue: &mut JobQueue) -> Option<(Reseed, ReplayGuard<'_>)> {
+        let reseed = queue.waiting.pop()?;
+        queue.running += 1;
+        Some((reseed, ReplayGuard { pool: self, outcome: None }))
     }
 
     /// Worker loop: runs queued jobs until the pool is closed.
-    fn work(&self, mut replay: impl FnMut(Reseed) -> ReplayOutcome) {
+    fn run_worker(&self, mut replay: impl FnMut(Reseed) -> ReplayOutcome) {
         loop {
-            let mut samples = self.lock();
+            let mut queue = self.lock();
             let (reseed, mut guard) = loop {
-                match self.take(&mut samples) {
+                match self.take_job(&mut queue) {
                     Some(job) => break job,
-                    None if samples.is_closed => return,
-                    None => samples = self.changed.wait(samples).unwrap_or_else(PoisonError::into_inner),
+                    None if queue.is_closed => return,
+                    None => queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner),
                 }
             };
-            drop(samples);
-            guard.1 = Some(replay(reseed));
+            drop(queue);
+            guard.outcome = Some(replay(reseed));
         }
     }
 
-    /// Performs these runs, also on the calling thread, and returns their outcomes in any order. Returns `None` if `stop` was set.
+    /// Runs these jobs on the workers and on the calling thread. Returns their outcomes in any order, or `None` if `stop` was set.
     pub(super) fn run_all(
         &self,
         runs: impl Iterator<Item = Reseed>,
@@ -74,19 +77,19 @@ impl ReplayPool {
         self.lock().waiting.extend(runs);
         self.changed.notify_all();
         loop {
-            let mut samples = self.lock();
+            let mut queue = self.lock();
             if stop.load(Ordering::Relaxed) {
-                samples.waiting.clear();
+                queue.waiting.clear();
             }
-            if let Some((reseed, mut guard)) = self.take(&mut samples) {
-                drop(samples);
-                guard.1 = Some(replay(reseed));
+            if let Some((reseed, mut guard)) = self.take_job(&mut queue) {
+                drop(queue);
+                guard.outcome = Some(replay(reseed));
                 continue;
             }
-            while samples.running > 0 {
-                samples = self.changed.wait(samples).unwrap_or_else(PoisonError::into_inner);
+            while queue.running > 0 {
+                queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
             }
-            let outcomes = std::mem::take(&mut samples.outcomes);
+            let outcomes = std::mem::take(&mut queue.outcomes);
             return (!stop.load(Ordering::Relaxed)).then_some(outcomes);
         }
     }
@@ -110,7 +113,7 @@ pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
     std::thread::scope(|scope| {
         for _ in 1..jobs {
             // If spawning fails, continue with fewer threads.
-            if Builder::new().spawn_scoped(scope, || pool.work(new_replay())).is_err() {
+            if Builder::new().spawn_scoped(scope, || pool.run_worker(new_replay())).is_err() {
                 break;
             }
         }

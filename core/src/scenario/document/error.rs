@@ -17,6 +17,7 @@ pub struct ScenarioError {
     pub allowed: Vec<String>,
     /// Position in the file, such as "scenarios/a.json:12:7".
     pub place: String,
+    /// Origin of the invalid value, from which `place` is computed.
     pub(super) at: Option<ItemOrigin>,
 }
 
@@ -74,8 +75,9 @@ impl ScenarioError {
 pub fn nearest<'a>(word: &str, allowed: &[&'a str]) -> Option<&'a str> {
     let distance =
         |candidate: &str| strsim::damerau_levenshtein(&word.to_lowercase(), &candidate.to_lowercase());
-    let best = allowed.iter().map(|candidate| (distance(candidate), *candidate)).min()?;
-    (best.0 <= 1 + word.chars().count() / 3).then_some(best.1)
+    let (min_distance, closest) = allowed.iter().map(|candidate| (distance(candidate), *candidate)).min()?;
+    let max_typos = 1 + word.chars().count() / 3;
+    (min_distance <= max_typos).then_some(closest)
 }
 
 impl de::Error for ScenarioError {

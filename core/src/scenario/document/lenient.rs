@@ -3,53 +3,54 @@
 //! Everything that is not JSON is replaced by spaces of the same length, so that positions in the text stay valid.
 
 /// Typographic quotes that word processors use instead of `"`.
-const QUOTES: [char; 5] = ['“', '”', '„', '‟', '″'];
+const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‟', '″'];
 
 /// Blanks out comments and trailing commas, and normalizes quotes and white space. Byte offsets are preserved.
 pub(super) fn to_strict_json(text: &str) -> String {
     let mut json = String::with_capacity(text.len());
-    // Position of the last comma, if only white space or comments have followed.
-    let mut comma = None;
+    // Position of the last comma, if nothing but white space and comments has followed it.
+    let mut trailing_comma = None;
     let mut rest = text;
     while let Some(c) = rest.chars().next() {
-        let length = match c {
+        let token_len = match c {
             '"' => string_len(rest),
-            _ if QUOTES.contains(&c) => typographic_string_len(rest),
+            _ if TYPOGRAPHIC_QUOTES.contains(&c) => typographic_string_len(rest),
             '/' if rest.starts_with("//") => line_len(rest),
             '/' if rest.starts_with("/*") => rest.find("*/").map_or(rest.len(), |end| end + 2),
             '#' => line_len(rest),
             _ => c.len_utf8(),
         };
-        let (token, tail) = rest.split_at(length);
+        let (token, tail) = rest.split_at(token_len);
         match c {
             '"' => json.push_str(token),
-            _ if QUOTES.contains(&c) => {
+            _ if TYPOGRAPHIC_QUOTES.contains(&c) => {
                 let closing_len =
-                    token.chars().next_back().filter(|_| length > c.len_utf8()).map_or(0, char::len_utf8);
+                    token.chars().next_back().filter(|_| token_len > c.len_utf8()).map_or(0, char::len_utf8);
                 if closing_len == 0 {
                     json.push(c);
                 } else {
+                    // Replace both quotes by `"`, and pad with spaces outside the string to keep the length.
                     json.extend([" ".repeat(c.len_utf8() - 1).as_str(), "\""]);
-                    json.push_str(&token[c.len_utf8()..length - closing_len]);
+                    json.push_str(&token[c.len_utf8()..token_len - closing_len]);
                     json.extend(["\"", " ".repeat(closing_len - 1).as_str()]);
                 }
             }
             '#' => push_spaces(token, &mut json),
-            '/' if length > 1 => push_spaces(token, &mut json),
+            '/' if token_len > 1 => push_spaces(token, &mut json),
             _ if c.is_whitespace() || c == '\u{feff}' || c == '\u{200b}' => push_spaces(token, &mut json),
             '}' | ']' => {
-                if let Some(index) = comma {
+                if let Some(index) = trailing_comma {
                     json.replace_range(index..=index, " ");
                 }
                 json.push(c);
             }
             _ => json.push(c),
         }
-        comma = match c {
+        trailing_comma = match c {
             ',' => Some(json.len() - 1),
-            '#' => comma,
-            '/' if length > 1 => comma,
-            _ if c.is_whitespace() => comma,
+            '#' => trailing_comma,
+            '/' if token_len > 1 => trailing_comma,
+            _ if c.is_whitespace() => trailing_comma,
             _ => None,
         };
         rest = tail;
@@ -85,17 +86,17 @@ fn string_len(text: &str) -> usize {
 fn typographic_string_len(text: &str) -> usize {
     let opening_len = text.chars().next().map_or(0, char::len_utf8);
     let end = text[opening_len..]
-        .find(|c| "\n\r\"".contains(c) || QUOTES.contains(&c))
+        .find(|c| "\n\r\"".contains(c) || TYPOGRAPHIC_QUOTES.contains(&c))
         .map(|index| index + opening_len);
     match end.and_then(|index| Some((index, text[index..].chars().next()?))) {
-        Some((index, c)) if QUOTES.contains(&c) => index + c.len_utf8(),
+        Some((index, c)) if TYPOGRAPHIC_QUOTES.contains(&c) => index + c.len_utf8(),
         _ => opening_len,
     }
 }
 
-/// Returns the position and a description of a common syntax error. `offset` is where the parser stopped.
+/// Recognizes common syntax errors, and returns the position and a hint. `offset` is where the parser stopped.
 pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str)> {
-    let file_cause = match text.trim_start() {
+    let whole_file_hint = match text.trim_start() {
         "" => Some("the file is empty"),
         start if start.starts_with('<') => Some("this is a web page; download the file itself"),
         start if start.starts_with("```") => {
@@ -107,7 +108,7 @@ pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str
         _ => None,
     };
     let before = text[..offset].trim_end();
-    let local_cause = || match text[offset..].chars().next() {
+    let local_hint = || match text[offset..].chars().next() {
         None => Some("the text ends too early: a bracket or a quote is not closed"),
         Some('\'' | '‘' | '’' | '`') => Some("write strings in double quotes"),
         Some(c) if c.is_alphabetic() && before.ends_with(['{', ',']) => Some("write keys in double quotes"),
@@ -121,15 +122,15 @@ pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str
         Some('=') => Some("write a colon between a key and its value"),
         Some(_) => None,
     };
-    file_cause.map(|cause| (0, cause)).or_else(|| local_cause().map(|cause| (offset, cause)))
+    whole_file_hint.map(|hint| (0, hint)).or_else(|| local_hint().map(|hint| (offset, hint)))
 }
 
 /// Returns whether a text starts like YAML: with a document marker or with a key without quotes.
 fn is_yaml(start: &str) -> bool {
     let line = start.lines().next().unwrap_or_default();
-    let is_plain =
+    let is_unquoted_key =
         |key: &str| !key.is_empty() && key.chars().all(|c| c.is_alphanumeric() || "_-$. ".contains(c));
-    line == "---" || line.split_once(':').is_some_and(|(key, _)| is_plain(key))
+    line == "---" || line.split_once(':').is_some_and(|(key, _)| is_unquoted_key(key))
 }
 
 #[cfg(test)]

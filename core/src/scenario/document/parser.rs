@@ -18,6 +18,7 @@ impl<'a> ItemParser<'a> {
         (part.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
     }
 
+    /// Converts valid JSON into an item, recursively. Fails on duplicate keys and on nesting that is too deep.
     pub(super) fn parse_item(&self, raw: &'a RawValue, depth: usize) -> Result<Item, ScenarioError> {
         let json = raw.get();
         let origin = ItemOrigin::Text(self.offset(json));
@@ -33,11 +34,13 @@ impl<'a> ItemParser<'a> {
                 let RawFields(fields) = serde_json::from_str(json).map_err(to_error)?;
                 let mut object: Vec<(String, Item)> = Vec::with_capacity(fields.len());
                 let mut keys = std::collections::BTreeSet::new();
-                let mut end = self.offset(json) + 1;
+                let mut previous_end = self.offset(json) + 1;
                 for (key, raw) in fields {
                     // Only a comma and white space separate a value from the next key.
-                    let origin = ItemOrigin::Text(end + self.text[end..].find('"').unwrap_or_default());
-                    end = self.offset(raw.get()) + raw.get().len();
+                    let origin = ItemOrigin::Text(
+                        previous_end + self.text[previous_end..].find('"').unwrap_or_default(),
+                    );
+                    previous_end = self.offset(raw.get()) + raw.get().len();
                     if !keys.insert(key.clone()) {
                         return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
                     }

@@ -16,7 +16,8 @@ use super::{Item, ItemKind, ItemOrigin, ScenarioError};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Raw(pub String);
 
-const RAW: &str = "$rumormill::raw";
+/// Newtype name by which [`Raw`] asks the deserializer for the JSON text of a value.
+const RAW_TYPE_NAME: &str = "$rumormill::raw";
 
 impl<'de> Deserialize<'de> for Raw {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Raw, D::Error> {
@@ -30,7 +31,7 @@ impl<'de> Deserialize<'de> for Raw {
                 Ok(Raw(json.to_owned()))
             }
         }
-        deserializer.deserialize_newtype_struct(RAW, RawVisitor)
+        deserializer.deserialize_newtype_struct(RAW_TYPE_NAME, RawVisitor)
     }
 }
 
@@ -78,7 +79,7 @@ impl<'de> Deserializer<'de> for &Item {
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         match name {
-            RAW => visitor.visit_string(self.json()),
+            RAW_TYPE_NAME => visitor.visit_string(self.json()),
             _ => visitor.visit_newtype_struct(self),
         }
     }
@@ -87,9 +88,10 @@ impl<'de> Deserializer<'de> for &Item {
     fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
         match &self.kind {
             ItemKind::Object(fields) if fields.is_empty() => visitor.visit_unit(),
-            ItemKind::Object(fields) => Err(ScenarioError::word("key", &fields[0].0, &[])
-                .below(&fields[0].0)
-                .or_origin(&fields[0].1.origin)),
+            ItemKind::Object(fields) => {
+                let (key, item) = &fields[0];
+                Err(ScenarioError::word("key", key, &[]).below(key).or_origin(&item.origin))
+            }
             ItemKind::Null
             | ItemKind::Bool(_)
             | ItemKind::Number(_)
@@ -151,7 +153,7 @@ impl<'de> Deserializer<'de> for &Item {
         }
     }
 
-    /// Rejects lists of another length. Otherwise serde would ignore what comes after the last entry that it needs.
+    /// Rejects a list of the wrong length. Serde alone would ignore extra entries.
     fn deserialize_tuple<V: Visitor<'de>>(
         self,
         length: usize,
@@ -248,6 +250,7 @@ impl<'de> de::MapAccess<'de> for ObjectAccess<'_> {
     }
 }
 
+/// An enum variant in a document: `"tag"` or `{ "tag": content }`.
 struct Variant<'a> {
     tag: &'a str,
     content: Option<&'a Item>,

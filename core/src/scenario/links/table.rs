@@ -24,8 +24,8 @@ struct Layout {
     delimiter: Option<char>,
     columns: [usize; 2],
     heading: Heading,
-    /// Number of rows before the first link.
-    skipped: usize,
+    /// Index of the first row that holds a link.
+    first_data_row: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,9 +50,9 @@ pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
     let rows = split_rows(&text);
     let layout = Layout::detect(&rows);
     let (mut links, mut first_width) = (Vec::new(), None);
-    for (line, row) in &rows[layout.skipped..] {
+    for (line, row) in &rows[layout.first_data_row..] {
         let cells = split_cells(row, layout.delimiter);
-        // Below a heading there may be a row with units.
+        // Skip rows without nodes, such as a row of units below the heading.
         if layout.columns.iter().all(|column| cells.get(*column).is_some_and(String::is_empty)) {
             continue;
         }
@@ -90,13 +90,21 @@ impl Layout {
             |row: &str| split_cells(row, delimiter).iter().take(2).any(|cell| is_number_or_node(cell));
         let preamble: Vec<&str> =
             rows[start..].iter().map(|(_, row)| *row).take_while(|row| !begins_with_node(row)).collect();
-        let mut last_to_first = preamble.iter().enumerate().rev();
-        let named = last_to_first.find_map(|(index, row)| Some((index, named_columns(row, delimiter)?)));
-        if let Some((index, (delimiter, columns))) = named {
-            let skipped = start + index + 1;
-            return Layout { delimiter: Some(delimiter), columns, heading: Heading::NamesColumns, skipped };
+        let named_heading = preamble
+            .iter()
+            .enumerate()
+            .rev()
+            .find_map(|(index, row)| Some((index, named_columns(row, delimiter)?)));
+        if let Some((index, (delimiter, columns))) = named_heading {
+            let first_data_row = start + index + 1;
+            return Layout {
+                delimiter: Some(delimiter),
+                columns,
+                heading: Heading::NamesColumns,
+                first_data_row,
+            };
         }
-        // A single cell is a title.
+        // A row with a single cell is a title, not a heading.
         let is_heading =
             |row: &&str| split_cells(row, delimiter).iter().filter(|cell| !cell.is_empty()).count() > 1;
         let mut headings = preamble.iter().enumerate().filter(|(_, row)| is_heading(row));
@@ -109,18 +117,18 @@ impl Layout {
             None => (Heading::Missing, 0),
         };
         // Treat a second header-like row as data, so that its misspelt node names are reported.
-        let skipped = start + headings.next().map_or(preamble.len(), |(index, _)| index);
-        Layout { delimiter, columns: [column, column + 1], heading, skipped }
+        let first_data_row = start + headings.next().map_or(preamble.len(), |(index, _)| index);
+        Layout { delimiter, columns: [column, column + 1], heading, first_data_row }
     }
 
-    /// Returns whether a row might be an adjacency list, or have its nodes in other columns. `width` and `first_width` count the non-empty cells of
-    /// this row and of the first data row.
+    /// Returns whether a row may mean something other than one pair, such as an adjacency list. `width` is the number of non-empty cells in this
+    /// row, and `first_width` that in the first data row.
     fn is_ambiguous(&self, cells: &[String], width: usize, first_width: usize) -> bool {
-        let names = || (0..cells.len()).filter(|column| is_node_name(&cells[*column]));
-        let has_names_elsewhere = || names().any(|column| !self.columns.contains(&column));
+        let name_columns = || (0..cells.len()).filter(|column| is_node_name(&cells[*column]));
+        let has_names_elsewhere = || name_columns().any(|column| !self.columns.contains(&column));
         match self.heading {
             Heading::NamesColumns => false,
-            Heading::Unclear => has_names_elsewhere() && names().count() == 2,
+            Heading::Unclear => has_names_elsewhere() && name_columns().count() == 2,
             Heading::Missing => {
                 let has_only_nodes = cells.iter().all(|cell| cell.is_empty() || parse_node(cell).is_some());
                 has_names_elsewhere() || (width != first_width && width > 2 && has_only_nodes)
@@ -145,7 +153,7 @@ fn split_rows(text: &str) -> Vec<NumberedRow<'_>> {
     rows
 }
 
-/// Whether a row begins with `#`, and not with an error of a spreadsheet such as `#REF!`.
+/// Returns whether a row is a comment: it begins with `#`, but not with a spreadsheet error such as `#REF!`.
 fn is_comment(row: &str) -> bool {
     let is_error_char = |c: char| c.is_uppercase() || "/0!?".contains(c);
     row.strip_prefix('#').is_some_and(|rest| match rest.split_once(DELIMITERS) {
@@ -156,12 +164,14 @@ fn is_comment(row: &str) -> bool {
 
 /// Returns the characters outside quoted cells with their byte offsets. A quote opens a cell only at its beginning.
 fn unquoted_chars(text: &str) -> impl Iterator<Item = (usize, char)> {
-    let (mut is_quoted, mut is_start) = (false, true);
+    let (mut is_quoted, mut at_cell_start) = (false, true);
     text.char_indices().filter(move |(_, c)| {
         match c {
-            '"' if is_quoted || is_start => is_quoted = !is_quoted,
-            // Two quotes in a quoted cell stand for one.
-            _ if !is_quoted => is_start = *c == '\n' || DELIMITERS.contains(c) || (is_start && *c == ' '),
+            '"' if is_quoted || at_cell_start => is_quoted = !is_quoted,
+            // `at_cell_start` stays set during a quoted cell, so an escaped quote (`""`) closes and reopens the quoting.
+            _ if !is_quoted => {
+                at_cell_start = *c == '\n' || DELIMITERS.contains(c) || (at_cell_start && *c == ' ')
+            }
             _ => {}
         }
         !is_quoted && *c != '"'
@@ -171,7 +181,10 @@ fn unquoted_chars(text: &str) -> impl Iterator<Item = (usize, char)> {
 /// Splits a row into trimmed, unquoted cells. Detects the delimiter if the `expected` one does not occur.
 fn split_cells(row: &str, expected: Option<char>) -> Vec<String> {
     let detect = || unquoted_chars(row).map(|(_, c)| c).find(|c| DELIMITERS.contains(c));
-    match expected.and_then(|delimiter| split(row, delimiter)).or_else(|| split(row, detect()?)) {
+    match expected
+        .and_then(|delimiter| split_at_delimiter(row, delimiter))
+        .or_else(|| split_at_delimiter(row, detect()?))
+    {
         Some(cells) => cells,
         // Some programs quote whole rows.
         None if row.contains('"') && row.contains(DELIMITERS) => split_cells(&row.replace('"', ""), expected),
@@ -180,7 +193,7 @@ fn split_cells(row: &str, expected: Option<char>) -> Vec<String> {
 }
 
 /// Splits a row at a delimiter outside quotes. Returns `None` if there is none.
-fn split(row: &str, delimiter: char) -> Option<Vec<String>> {
+fn split_at_delimiter(row: &str, delimiter: char) -> Option<Vec<String>> {
     let (mut cells, mut start) = (Vec::new(), 0);
     for (offset, _) in unquoted_chars(row).filter(|(_, c)| *c == delimiter) {
         cells.push(trim_cell(&row[start..offset]));
@@ -198,14 +211,14 @@ fn trim_cell(cell: &str) -> String {
 fn named_columns(row: &str, delimiter: Option<char>) -> Option<(char, [usize; 2])> {
     let delimiters = delimiter.map_or(DELIMITERS.to_vec(), |delimiter| vec![delimiter]);
     delimiters.into_iter().find_map(|delimiter| {
-        let cells = split(row, delimiter)?;
-        let column = |names: &[&str]| {
+        let cells = split_at_delimiter(row, delimiter)?;
+        let find_column = |names: &[&str]| {
             let has_name = |cell: &String| {
                 cell.to_lowercase().split(|c: char| !c.is_alphanumeric()).any(|word| names.contains(&word))
             };
             cells.iter().position(has_name)
         };
-        let columns = [column(&FROM_WORDS)?, column(&TO_WORDS)?];
+        let columns = [find_column(&FROM_WORDS)?, find_column(&TO_WORDS)?];
         (columns[0] != columns[1]).then_some((delimiter, columns))
     })
 }
@@ -216,7 +229,7 @@ fn parse_node(cell: &str) -> Option<NodeId> {
     super::parse_node(if is_node_name(cell) { &cell[1..] } else { number })
 }
 
-/// Whether a cell has the form of a node's name, such as `n3`.
+/// Returns whether a cell has the form of a node's name, such as `n3`.
 fn is_node_name(cell: &str) -> bool {
     cell.strip_prefix(['n', 'N'])
         .is_some_and(|digits| super::parse_node(digits).is_some() && !digits.starts_with('n'))

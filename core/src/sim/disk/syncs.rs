@@ -37,9 +37,9 @@ impl<N: Node> Disk<N> {
         (self.pending.is_empty() && !self.blocks_node()).then(|| Disk::new(self.synced.clone()))
     }
 
-    /// Returns the states that may be on disk, from the synced one to the last one written.
+    /// Returns every state that a crash could leave on disk, oldest first: the synced state, each pending sync, and the current state.
     fn into_versions(self, node: &N) -> Vec<N::Durable> {
-        // Skip the current state of a blocked node: it includes writes after the `fsync`, which a real program would not have reached yet.
+        // A blocked node's current state includes writes that follow its sync. A real program would not have made those writes yet.
         let current = (!self.blocks_node()).then(|| node.to_durable());
         let pending = self.pending.into_iter().map(|(_, sync)| sync.state);
         std::iter::once(self.synced).chain(pending).chain(current).collect()
@@ -57,6 +57,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         std::mem::take(&mut outbox.syncs)
     }
 
+    /// Queues a sync behind the node's pending syncs, and schedules its completion.
     pub(crate) fn begin_sync(&mut self, id: NodeId, sync: SyncRequest<N>) {
         self.disks.counters.syncs += 1;
         self.record_rare(TraceEvent::Sync { node: id, blocks: sync.timer.is_none() }, &());
@@ -67,13 +68,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::FinishSync(id).into());
     }
 
-    /// Finishes the sync that is due now. There is none if the node has crashed since the sync began.
+    /// Finishes the node's oldest sync, and then fires its timer or unblocks the node. Does nothing if the node has crashed since the sync began.
     pub(crate) fn finish_sync(&mut self, id: NodeId) {
         let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
         if disk.pending.front().is_none_or(|(due, _)| *due > self.now) {
             return;
         }
-        if self.disks.fails_sync(id) {
+        if self.disks.check_sync_failure(id) {
             return self.take_down(id, DataLoss::SomeUnsynced);
         }
         let (_, sync) = disk.pending.pop_front().expect("a sync is due");
@@ -99,13 +100,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the state that survives if the node goes down now, and whether writes are lost. `None` if it is down, or loses its whole disk.
+    /// Returns the state that survives if the node goes down now, and whether any writes are lost. Returns `None` if the node is already down or
+    /// loses its whole disk.
     pub(crate) fn surviving_state(&mut self, id: NodeId, loss: DataLoss) -> Option<(N::Durable, bool)> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
         let versions = disk.into_versions(self.node(id)?);
-        let (written, stream) = (versions.last()?, &mut self.disks.key(id, self.now).stream());
+        let latest = versions.last()?;
+        let stream = &mut self.disks.key(id, self.now).stream();
         let state = match loss {
-            DataLoss::Nothing => written.clone(),
+            DataLoss::Nothing => latest.clone(),
             DataLoss::SomeUnsynced if N::DURABILITY == Durability::FilesOnSync => {
                 mix_files(&versions, stream)
             }
@@ -113,7 +116,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             DataLoss::AllUnsynced => versions[0].clone(),
             DataLoss::WholeDisk => return None,
         };
-        let loses_writes = hash_of(&state) != hash_of(written);
+        let loses_writes = hash_of(&state) != hash_of(latest);
         Some((state, loses_writes))
     }
 }

@@ -18,7 +18,8 @@ pub struct FaultHistory<'a> {
 
 impl FaultLog for FaultHistory<'_> {
     fn periods(&self) -> Vec<FaultPeriod> {
-        let period = |fault: &Fault| {
+        let to_period = |fault: &Fault| {
+            let (from, to) = fault.period(self.storm_end);
             let nodes = match &fault.fault {
                 FaultKind::Skew(skew) => Some(&skew.nodes),
                 FaultKind::Disk(disks) => Some(&disks.nodes),
@@ -27,17 +28,17 @@ impl FaultLog for FaultHistory<'_> {
             FaultPeriod {
                 kind: fault.fault.name(),
                 nodes: nodes.map_or(Vec::new(), |nodes| nodes.iter().collect()),
-                from: fault.period(self.storm_end).0,
-                to: fault.period(self.storm_end).1,
+                from,
+                to,
                 links: fault.cut(self.members).map(|cut| Arc::new(cut) as Arc<dyn CutLinks>),
             }
         };
-        self.faults.iter().map(period).collect()
+        self.faults.iter().map(to_period).collect()
     }
 
     fn gone(&self) -> Vec<(NodeId, Time)> {
-        let losses = self.faults.iter().filter_map(|fault| Some((fault.gone()?, fault.at)));
-        losses.flat_map(|(nodes, time)| nodes.iter().map(move |node| (node, time))).collect()
+        let permanent_outages = self.faults.iter().filter_map(|fault| Some((fault.gone()?, fault.at)));
+        permanent_outages.flat_map(|(nodes, time)| nodes.iter().map(move |node| (node, time))).collect()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The nemesis: random faults that are drawn from the seed before the run.
 //!
-//! Each kind of fault has its own sequence of random numbers. So removing one kind does not change the faults of other
-//! kinds. Only in the profile "maelstrom", kills and suspensions have a common schedule.
+//! Each kind of fault has its own random stream, so removing one kind does not change the faults of other kinds. The exception is the profile
+//! "maelstrom", in which kills and suspensions share a schedule.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -160,16 +160,17 @@ impl Nemesis {
         let mut faults = Vec::new();
         let end = Time::ZERO + time_limit;
         let max_delay = self.interval + self.interval;
+        let key_of = |kind: NemesisKind| Key::new(seed, "nemesis").with(kind as u64);
         let process_kinds = [NemesisKind::Kill, NemesisKind::Suspend];
-        let is_shared =
+        let shares_schedule =
             profile == Profile::Maelstrom && process_kinds.iter().all(|kind| self.kinds.contains(kind));
-        if is_shared {
-            let mut stream = Key::new(seed, "nemesis").with(NemesisKind::Kill as u64).stream();
+        if shares_schedule {
+            let mut stream = key_of(NemesisKind::Kill).stream();
             faults.extend(draw_shared_schedule(process_kinds, max_delay, end, members, &mut stream));
         }
-        for kind in self.kinds.iter().filter(|kind| !(is_shared && process_kinds.contains(kind))) {
+        for kind in self.kinds.iter().filter(|kind| !(shares_schedule && process_kinds.contains(kind))) {
             if *kind == NemesisKind::Churn {
-                let key = Key::new(seed, "nemesis").with(*kind as u64);
+                let key = key_of(*kind);
                 let churn = self.churn.unwrap_or_default();
                 let nodes = (0..members.id_count()).map(NodeId);
                 faults.extend(
@@ -177,7 +178,7 @@ impl Nemesis {
                 );
                 continue;
             }
-            let mut stream = Key::new(seed, "nemesis").with(*kind as u64).stream();
+            let mut stream = key_of(*kind).stream();
             let random_start = Time::ZERO + stream.span(Span::from_nanos(1), max_delay);
             let maelstrom_start = match kind {
                 NemesisKind::Partition => Some(Time::ZERO),
@@ -235,22 +236,22 @@ pub(super) fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
     // In small clusters, a third or a minority may be 0 nodes.
     sizes.retain(|size| *size > 0);
     let size = sizes[stream.below(sizes.len() as u64) as usize];
+    draw_nodes(members, stream, |_| size)
+}
+
+/// Shuffles all nodes, and returns as many of them as `draw_size` then asks for.
+fn draw_nodes(members: &Members, stream: &mut Stream, draw_size: impl Fn(&mut Stream) -> u64) -> NodeSet {
     let mut nodes: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut nodes);
-    nodes.truncate(size as usize);
+    nodes.truncate(draw_size(stream) as usize);
     nodes.sort_unstable();
     NodeSet::of(nodes)
 }
 
-/// Draws the details of a random fault.
+/// Draws one fault of this kind: the nodes that it affects, and its parameters.
 pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
-    let pick_nodes = |stream: &mut Stream, max: u64| {
-        let mut nodes: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
-        stream.shuffle(&mut nodes);
-        nodes.truncate(1 + stream.below(max.max(1)) as usize);
-        nodes.sort_unstable();
-        NodeSet::of(nodes)
-    };
+    let pick_up_to =
+        |stream: &mut Stream, max: u64| draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)));
     let third = u64::from(members.id_count()) / 3;
     let all_links = LinkOverride::default();
     match kind {
@@ -264,9 +265,9 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             let kind = kinds[stream.below(kinds.len() as u64) as usize];
             FaultKind::Partition(draw_partition(kind, members, stream))
         }
-        NemesisKind::Crash => FaultKind::Crash(pick_nodes(stream, third)),
-        NemesisKind::Wipe => FaultKind::Wipe(pick_nodes(stream, 1)),
-        NemesisKind::Pause => FaultKind::Pause(pick_nodes(stream, third)),
+        NemesisKind::Crash => FaultKind::Crash(pick_up_to(stream, third)),
+        NemesisKind::Wipe => FaultKind::Wipe(pick_up_to(stream, 1)),
+        NemesisKind::Pause => FaultKind::Pause(pick_up_to(stream, third)),
         NemesisKind::Flaky => {
             let (loss, duplicate) = (Chance::new(0.3), Chance::new(0.1));
             FaultKind::Link(LinkOverride { loss, duplicate, ..all_links })
@@ -276,7 +277,8 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             FaultKind::Link(LinkOverride { latency, ..all_links })
         }
         NemesisKind::Skew => {
-            let nodes = pick_nodes(stream, third);
+            let nodes = pick_up_to(stream, third);
+            // The offset is from -5 s to 5 s, and the rate from 0.5 to 2.
             let millis = stream.below(10_001) as i64 - 5_000;
             let rate =
                 Rate::new((50 + stream.below(151)) as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
@@ -285,7 +287,7 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),
         NemesisKind::Disk => {
-            let (nodes, fails) = (pick_nodes(stream, third), stream.below(4) == 0);
+            let (nodes, fails) = (pick_up_to(stream, third), stream.below(4) == 0);
             let sync = (!fails).then_some(Latency::Exponential { mean: Span::from_millis(200) });
             FaultKind::Disk(DiskFault { nodes, sync, fails })
         }

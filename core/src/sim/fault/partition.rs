@@ -146,18 +146,19 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
         nodes.sort_unstable();
         Group::Nodes(NodeSet::of(nodes))
     };
-    let split = |size: usize| match size {
+    let split_off = |size: usize| match size {
         0 => Partition::Groups(vec![group(&shuffled), Group::Rest]),
         size => Partition::Groups(vec![group(&shuffled[..size]), Group::Rest]),
     };
     match kind {
-        DrawnPartition::Halves => split(shuffled.len() / 2),
-        DrawnPartition::IsolateOne => split(1),
-        DrawnPartition::MinorityThird => split(shuffled.len() / 3),
+        DrawnPartition::Halves => split_off(shuffled.len() / 2),
+        DrawnPartition::IsolateOne => split_off(1),
+        DrawnPartition::MinorityThird => split_off(shuffled.len() / 3),
         DrawnPartition::Ring => Partition::Ring { ring: NodeSet::of(shuffled) },
-        DrawnPartition::Bridge if shuffled.len() < 3 => split(shuffled.len() / 2),
+        DrawnPartition::Bridge if shuffled.len() < 3 => split_off(shuffled.len() / 2),
         DrawnPartition::Bridge => {
             let half = (shuffled.len() - 1) / 2;
+            // `shuffled[0]` is the bridge: it is in no group, so it keeps all its links.
             Partition::Groups(vec![group(&shuffled[1..=half]), group(&shuffled[half + 1..])])
         }
     }
@@ -201,7 +202,7 @@ impl Fault {
                     len += 1;
                 }
                 if len == 3 {
-                    // With three nodes, the nearest majority would be all of them. So cut one link, and the ring becomes a path.
+                    // In a ring of three, each node would reach both others. So only the link between positions 0 and 2 is cut.
                     return Some(Cut::Groups(
                         positions.iter().map(|position| position.filter(|position| *position != 1)).collect(),
                     ));

@@ -11,11 +11,11 @@ pub struct FaultTransition {
     pub fault: usize,
 }
 
-/// Start or end of a fault. At one instant, starts are sorted first, so that two adjoining crashes act as one.
+/// What a fault does at a transition. `Begin` sorts before `End`, so that two back-to-back crashes act as one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TransitionKind {
     Begin,
-    /// The nodes of a fault [`Busy`](FaultKind::Busy) handle an input.
+    /// The nodes of a [`Busy`](FaultKind::Busy) fault get to handle an input.
     Run,
     /// The busy nodes stop again. Only for real processes.
     Stop,
@@ -41,10 +41,9 @@ pub fn end_pulses(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool 
     let is_pulse = |transition: &FaultTransition| {
         transition.fault == fault && matches!(transition.side, TransitionKind::Stop | TransitionKind::Run)
     };
-    let index = transitions.iter().rposition(is_pulse);
-    index
-        .map(|index| transitions.remove(index))
-        .is_some_and(|transition| transition.side == TransitionKind::Run)
+    let Some(index) = transitions.iter().rposition(is_pulse) else { return false };
+    // Nodes that wait for a `Run` are stopped.
+    transitions.remove(index).side == TransitionKind::Run
 }
 
 /// Inserts a transition into a sorted list, which starts with the latest transition.
@@ -59,10 +58,11 @@ pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTrans
     let mut transitions = Vec::with_capacity(2 * faults.len());
     for (fault, entry) in faults.iter().enumerate() {
         let (begin, end) = entry.period(storm_end);
-        if begin < end {
-            transitions.push(FaultTransition { at: begin, side: TransitionKind::Begin, fault });
+        if begin >= end {
+            continue;
         }
-        if begin < end && end < Time::MAX {
+        transitions.push(FaultTransition { at: begin, side: TransitionKind::Begin, fault });
+        if end < Time::MAX {
             transitions.push(FaultTransition { at: end, side: TransitionKind::End, fault });
         }
     }

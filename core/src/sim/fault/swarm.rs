@@ -9,65 +9,72 @@ use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::sim::network::Profile;
 
-/// The kinds of a swarm that names no others.
+/// The fault kinds that a swarm picks from if the scenario lists none.
 const DEFAULT_KINDS: [NemesisKind; 5] = {
     use NemesisKind::{Crash, Flaky, Partition, Pause, Slow};
     [Partition, Crash, Pause, Flaky, Slow]
 };
 
-/// The shortest mean gap between two faults of a kind is the length of the storm divided by this number.
+/// Approximate maximum number of faults of one kind in a run. It sets the shortest mean gap between them.
 const MAX_FAULTS_OF_A_KIND: u64 = 512;
 
 impl Nemesis {
-    pub(super) fn draw_swarm(&self, seed: u64, storm: Span, members: &Members) -> Vec<Fault> {
+    /// Picks a random subset of the fault kinds, and draws a series of faults for each.
+    pub(super) fn draw_swarm(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let key = Key::new(seed, "swarm");
         let stream = &mut key.stream();
         let mut kinds = if self.kinds.len() == 1 { DEFAULT_KINDS.to_vec() } else { self.kinds.clone() };
         kinds.retain(|kind| *kind != NemesisKind::Swarm);
         stream.shuffle(&mut kinds);
         kinds.truncate(1 + stream.below(kinds.len() as u64) as usize);
-        // The last quarter is calm, so that clients get answers that show the damage.
-        let length = Span::from_nanos(storm.as_nanos() / 4 * 3);
+        // The last quarter of the storm has no faults, so that clients get responses that reveal the damage.
+        let fault_window = Span::from_nanos(storm_length.as_nanos() / 4 * 3);
         let mut faults = Vec::new();
         for kind in kinds {
             if kind == NemesisKind::Churn {
                 let churn = Nemesis { kinds: vec![kind], ..*self };
-                faults.extend(churn.draw(seed, length, members, Profile::Ideal));
+                faults.extend(churn.draw(seed, fault_window, members, Profile::Ideal));
             } else {
-                faults.extend(self.draw_series(kind, length, members, &mut key.with(kind as u64).stream()));
+                faults.extend(self.draw_series(
+                    kind,
+                    fault_window,
+                    members,
+                    &mut key.with(kind as u64).stream(),
+                ));
             }
         }
         crate::base::sort::by_key(&mut faults, |fault| fault.at);
         faults
     }
 
-    /// Draws a rate and a mean duration for one kind, and then its faults.
+    /// Draws the faults of one kind within `fault_window`. Their mean gap and mean duration are drawn first, on a logarithmic scale.
     fn draw_series(
         &self,
         kind: NemesisKind,
-        length: Span,
+        fault_window: Span,
         members: &Members,
         stream: &mut Stream,
     ) -> Vec<Fault> {
-        let longest_gap = self.interval.as_nanos().min(length.as_nanos() / 4).max(1);
-        let shortest_gap = (length.as_nanos() / MAX_FAULTS_OF_A_KIND).clamp(1, longest_gap);
+        let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
+        let shortest_gap = (fault_window.as_nanos() / MAX_FAULTS_OF_A_KIND).clamp(1, longest_gap);
         let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
-        // A crash does its harm however short it is. Other faults need time to have an effect, so fewer and longer ones are drawn.
+        // Even a very short crash has its full effect. Other faults need time, so they are drawn less often and last longer.
         let is_crash = matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe);
-        let gap = longest_gap >> stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });
-        let duration = if is_crash { gap >> stream.below(8) } else { gap << stream.below(2) };
+        let halvings = stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });
+        let mean_gap = longest_gap >> halvings;
+        let mean_duration = if is_crash { mean_gap >> stream.below(8) } else { mean_gap << stream.below(2) };
         let may_crash_all = kind == NemesisKind::Crash && stream.below(2) == 1;
         let draw_span = |stream: &mut Stream, mean: u64| Span::from_nanos(1 + stream.below(2 * mean.max(1)));
-        let (mut at, end) = (Time::ZERO + draw_span(stream, gap), Time::ZERO + length);
+        let (mut at, end) = (Time::ZERO + draw_span(stream, mean_gap), Time::ZERO + fault_window);
         let mut faults = Vec::new();
         while at < end {
-            let lasts = draw_span(stream, duration).min(end.since(at));
+            let lasts = draw_span(stream, mean_duration).min(end.since(at));
             let fault = match may_crash_all {
                 true => FaultKind::Crash(draw_targets(members, stream)),
                 false => draw_kind(kind, members, stream),
             };
             faults.push(Fault { at, lasts: Some(lasts), fault });
-            at = at + lasts + draw_span(stream, gap);
+            at = at + lasts + draw_span(stream, mean_gap);
         }
         faults
     }

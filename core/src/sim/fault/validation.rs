@@ -5,7 +5,7 @@ use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::Rate;
 use crate::base::time::{Offset, Span};
 
-/// The error is the path of the invalid key and a description.
+/// The result of a check. An error is (path of the invalid key, description).
 type Validation = Result<(), (String, String)>;
 
 impl Fault {
@@ -22,11 +22,12 @@ impl Fault {
         let disk_fails = matches!(self.fault, FaultKind::Disk(DiskFault { fails: true, .. }));
         let never_returns = "a disk cannot fail for ever; for a node that never returns, write a `crash`";
         reject_if(disk_fails && self.lasts == Some(Span::EVER), "for", never_returns)?;
-        let in_fault = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
-        validate_kind(&self.fault, members).map_err(in_fault)
+        let prefix_path = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
+        validate_kind(&self.fault, members).map_err(prefix_path)
     }
 }
 
+/// Checks the settings of a fault. The path of an error is relative to the fault's kind, such as ".nodes".
 fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
     let check_nodes = |path: &str, nodes: &NodeSet| {
         let Some(node) = nodes.greatest() else { return reject_if(true, path, "no node is named") };
@@ -93,6 +94,7 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
     }
 }
 
+/// Rejects a set that names a node twice.
 fn check_distinct(path: &str, nodes: &NodeSet) -> Validation {
     let mut sorted: Vec<NodeId> = nodes.iter().collect();
     sorted.sort_unstable();

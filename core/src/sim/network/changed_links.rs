@@ -9,8 +9,8 @@ use crate::base::ratio::Chance;
 pub struct NodeBits(Vec<u64>);
 
 impl NodeBits {
-    pub fn of(nodes: impl IntoIterator<Item = NodeId>, count: u32) -> NodeBits {
-        let mut bits = vec![0; count.div_ceil(64) as usize];
+    pub fn of(nodes: impl IntoIterator<Item = NodeId>, node_count: u32) -> NodeBits {
+        let mut bits = vec![0; node_count.div_ceil(64) as usize];
         nodes.into_iter().for_each(|node| bits[node.index() / 64] |= 1 << (node.0 % 64));
         NodeBits(bits)
     }
@@ -62,14 +62,11 @@ pub struct Override {
 
 impl Override {
     pub fn new(change: &LinkOverride, members: &Members) -> Override {
-        let bits = |nodes: &Option<NodeSet>| {
-            nodes.as_ref().map(|nodes| NodeBits::of(nodes.iter(), members.id_count()))
-        };
-        let group = |nodes: &NodeSet| NodeBits::of(nodes.iter(), members.id_count());
+        let to_bits = |nodes: &NodeSet| NodeBits::of(nodes.iter(), members.id_count());
         Override {
-            between: change.between.as_ref().map(|[a, b]| [group(a), group(b)]),
-            from: bits(&change.from),
-            to: bits(&change.to),
+            between: change.between.as_ref().map(|[a, b]| [to_bits(a), to_bits(b)]),
+            from: change.from.as_ref().map(to_bits),
+            to: change.to.as_ref().map(to_bits),
             latency: change.latency,
             loss: change.loss,
             duplicate: change.duplicate,

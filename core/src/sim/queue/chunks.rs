@@ -80,8 +80,8 @@ impl<T: Copy> Chunks<T> {
         chain.last = chunk;
     }
 
-    /// Returns the positions of the first chunk of items and removes it from the chain. Returns `None` if the chain is empty. The chunk
-    /// is not free until [`free_chain`](Chunks::free_chain).
+    /// Removes the first chunk from a chain, and returns the index range of its items. The items stay valid until
+    /// [`free_chain`](Chunks::free_chain).
     #[inline]
     pub(super) fn pop_chunk(&self, chain: &mut ChunkChain) -> Option<Range<usize>> {
         if chain.len == 0 {
