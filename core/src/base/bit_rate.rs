@@ -48,10 +48,10 @@ impl FromStr for BitRate {
 
     fn from_str(text: &str) -> Result<BitRate, ParseBitRateError> {
         let parse = || {
-            let split = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-            let (number, unit) = text.split_at(split);
-            let unit = UNITS.iter().find(|(name, _)| *name == unit.trim_start())?.1;
-            let bits = number.parse::<f64>().ok()? * unit as f64;
+            let unit_start = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
+            let (number, unit) = text.split_at(unit_start);
+            let (_, bits_per_unit) = UNITS.iter().find(|(name, _)| *name == unit.trim_start())?;
+            let bits = number.parse::<f64>().ok()? * *bits_per_unit as f64;
             (1.0..1e18).contains(&bits).then(|| BitRate(bits.round() as u64))
         };
         parse().ok_or_else(|| ParseBitRateError(text.to_owned()))
@@ -60,7 +60,8 @@ impl FromStr for BitRate {
 
 impl fmt::Display for BitRate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (unit, bits) = UNITS.iter().find(|(_, bits)| self.0.is_multiple_of(*bits)).unwrap_or(&UNITS[3]);
+        let (unit, bits) =
+            UNITS.iter().find(|(_, bits)| self.0.is_multiple_of(*bits)).unwrap_or(&("bit/s", 1));
         write!(f, "{}{unit}", self.0 / bits)
     }
 }

@@ -113,15 +113,15 @@ pub const fn joined<const N: usize>(a: &[Figure], b: &[Figure]) -> [Figure; N] {
 }
 
 impl Unit {
-    /// Whether a lower value is worse for figures of this unit. For all other units a higher value is worse.
+    /// Returns whether a lower value is worse. Otherwise a higher value is worse.
     pub const fn less_is_worse(self) -> bool {
         matches!(self, Unit::Gain | Unit::Share | Unit::Within)
     }
 }
 
-/// Returns the limit at the end of `name`, if `name` begins with `figure`, the name of a [`Unit::Within`] figure.
-fn parse_limit(figure: &str, name: &str) -> Option<Span> {
-    name.strip_prefix(figure)?.parse().ok()
+/// Parses the duration that follows `prefix` in `name`, such as 400ms in `time_to_all_within_400ms`.
+fn parse_limit(prefix: &str, name: &str) -> Option<Span> {
+    name.strip_prefix(prefix)?.parse().ok()
 }
 
 /// Returns the JSON key or column head for a figure. Durations get the suffix `_ns`.

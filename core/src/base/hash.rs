@@ -3,9 +3,8 @@
 //! The hasher absorbs an integer as one 64-bit word (a 128-bit integer as two), and text as little-endian words followed by its length. It
 //! serves digests, hash tables and fingerprints. It does not resist deliberate collisions.
 //!
-//! Digests hash events through `serde`, so they do not depend on the standard library. Timer keys are the exception: they are not
-//! serializable, so they use [`hash_of`] and depend on how Rust derives `Hash`. A test pins that behaviour. If a new toolchain changes it,
-//! the engine version must be raised.
+//! Digests hash events through `serde`, so they do not depend on the standard library. Timer keys are not serializable, so they use [`hash_of`],
+//! which depends on how Rust derives `Hash`. If a new toolchain changes that, a test fails, and the engine version must be raised.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 

@@ -36,20 +36,22 @@ impl NodeId {
     fn with_name<T>(self, f: impl FnOnce(&str) -> T) -> T {
         let mut digits = itoa::Buffer::new();
         let digits = digits.format(self.0).as_bytes();
+        // Room for "n" and the ten digits of a `u32`.
         let mut name = [b'n'; 1 + u32::MAX.ilog10() as usize + 1];
         name[1..=digits.len()].copy_from_slice(digits);
         f(std::str::from_utf8(&name[..=digits.len()]).expect("the name of a node is ASCII"))
     }
 }
 
-/// A node id hashes as a 128-bit word with a marker that no other type uses, so that `max_node_id` can find ids in any message.
+/// Hashes as a 128-bit word with a unique tag, so that `max_node_id` can recognize node ids in any message.
 impl Hash for NodeId {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        state.write_u128(NODE_MARK | u128::from(self.0));
+        state.write_u128(NODE_ID_TAG | u128::from(self.0));
     }
 }
 
-const NODE_MARK: u128 = 0x6E6F_6465 << 64;
+/// "node" in ASCII, in the high half of the word.
+const NODE_ID_TAG: u128 = 0x6E6F_6465 << 64;
 
 /// Returns the greatest node id in a payload, such as a message. It finds ids by hashing the payload: each id hashes as a `u128` with a tag.
 pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
@@ -57,7 +59,7 @@ pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
     impl Hasher for MaxNodeIdFinder {
         fn write(&mut self, _: &[u8]) {}
         fn write_u128(&mut self, word: u128) {
-            if word & !u128::from(u32::MAX) == NODE_MARK {
+            if word & !u128::from(u32::MAX) == NODE_ID_TAG {
                 self.0 = self.0.max(Some(NodeId(word as u32)));
             }
         }
@@ -141,7 +143,7 @@ impl NodeSet {
         NodeRangeIter { ranges: &self.ranges, next: None }
     }
 
-    /// Whether the node is in the set.
+    /// Returns whether the node is in the set.
     pub fn contains(&self, node: NodeId) -> bool {
         self.ranges.iter().any(|(first, last)| (*first..=*last).contains(&node))
     }
@@ -152,7 +154,7 @@ impl NodeSet {
         self.ranges.iter().copied()
     }
 
-    /// Whether the set is empty.
+    /// Returns whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.ranges.is_empty()
     }
@@ -163,7 +165,7 @@ impl NodeSet {
     }
 
     /// Parses one node ("n3") or inclusive range ("n0..n11"), and appends it.
-    fn add(&mut self, text: &str) -> Result<(), ParseNodesError> {
+    fn parse_and_push(&mut self, text: &str) -> Result<(), ParseNodesError> {
         let (first, last) = text.split_once("..").unwrap_or((text, text));
         match (parse_node(first), parse_node(last)) {
             (Some(first), Some(last)) if first <= last => {
@@ -175,7 +177,7 @@ impl NodeSet {
     }
 }
 
-/// An iterator over the nodes of ranges. Written by hand, because nested standard iterators are slow to compile for each use.
+/// An iterator over the nodes of ranges. Implemented directly, because nested iterator adapters are slow to compile.
 struct NodeRangeIter<'a> {
     /// The ranges that are not finished yet.
     ranges: &'a [(NodeId, NodeId)],
@@ -232,7 +234,7 @@ impl FromStr for NodeSet {
 
     fn from_str(text: &str) -> Result<NodeSet, ParseNodesError> {
         let mut set = NodeSet::default();
-        set.add(text)?;
+        set.parse_and_push(text)?;
         Ok(set)
     }
 }
@@ -244,6 +246,7 @@ impl fmt::Display for NodeSet {
 }
 
 impl NodeSet {
+    /// Formats each range, as "n3" or "n0..n11".
     fn names(&self) -> Vec<String> {
         let name = |(first, last): &(NodeId, NodeId)| match first == last {
             true => first.to_string(),
@@ -268,14 +271,12 @@ impl<'de> Deserialize<'de> for NodeSet {
                 f.write_str("a list of nodes, such as [\"n3\", \"n5..n7\"]")
             }
             fn visit_str<E: de::Error>(self, text: &str) -> Result<NodeSet, E> {
-                let mut set = NodeSet::default();
-                set.add(text).map_err(E::custom)?;
-                Ok(set)
+                text.parse().map_err(E::custom)
             }
             fn visit_seq<A: de::SeqAccess<'de>>(self, mut names: A) -> Result<NodeSet, A::Error> {
                 let mut set = NodeSet::default();
                 while let Some(name) = names.next_element::<Cow<'de, str>>()? {
-                    set.add(&name).map_err(de::Error::custom)?;
+                    set.parse_and_push(&name).map_err(de::Error::custom)?;
                 }
                 Ok(set)
             }
@@ -284,7 +285,7 @@ impl<'de> Deserialize<'de> for NodeSet {
     }
 }
 
-/// Returns the schema of a set of nodes that may also be "rest": all nodes that the other side of a partition does not name.
+/// Returns the schema of a set of nodes that may also be "rest": all nodes that the other side of a fault or link does not name.
 pub fn or_rest(_: &mut SchemaGenerator) -> Schema {
     let names = serde_json::json!({ "type": "string", "pattern": "^(rest|n[0-9]+(\\.\\.n[0-9]+)?)$" });
     json_schema!({ "anyOf": [{ "type": "array", "items": names }, names] })
@@ -312,13 +313,14 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
     }
 }
 
-/// Cluster membership: the ids from 0 to `count` - 1, except the nodes that were removed.
+/// Cluster membership: the ids from 0 to `id_count` - 1, except the nodes that were removed.
 ///
 /// Removing a node does not renumber the others, so their random keys, ids and positions in the topology stay the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Members {
     id_count: u32,
     present: u32,
+    /// The highest present id plus 1.
     end_of_present: u32,
     /// Bit set of the removed nodes, indexed by node id. Empty if none was removed.
     absent: Vec<u64>,
@@ -353,7 +355,7 @@ impl Members {
     /// Removes the nodes of `absent` from the cluster.
     ///
     /// # Panics
-    /// If a removed node has an id of `count` or more.
+    /// If a removed node has an id of `id_count` or more.
     pub fn without(mut self, absent: &NodeSet) -> Members {
         for node in absent.iter() {
             assert!(node.0 < self.id_count, "{node} is not one of {} nodes", self.id_count);
@@ -392,7 +394,7 @@ impl Members {
         self.present
     }
 
-    /// Whether the node is present.
+    /// Returns whether the node is present.
     pub fn contains(&self, node: NodeId) -> bool {
         node.0 < self.id_count
             && self.absent.get(node.index() / 64).is_none_or(|word| word & (1 << (node.0 % 64)) == 0)

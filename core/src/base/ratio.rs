@@ -1,7 +1,7 @@
 //! Numbers that are not integers: a probability ([`Chance`]), the speed of a clock ([`Rate`]) and a [`Quotient`].
 //!
-//! Chances and rates influence a run, so they decide by integer arithmetic and do not depend on a platform's rounding. A quotient only
-//! appears in reports.
+//! Chances and rates influence a run, so they use integer arithmetic, which gives the same result on every platform. A quotient appears only in
+//! reports.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -27,10 +27,11 @@ impl Chance {
 
     /// Returns the given probability, or `None` if it is not from 0 to 1.
     pub fn new(probability: f64) -> Option<Chance> {
+        // `abs` turns -0.0 into 0.0.
         (0.0..=1.0).contains(&probability).then(|| Chance { bits: probability.abs().to_bits() })
     }
 
-    /// Whether the event happens, given a uniformly random 64-bit word. The result is the same on every platform, because the only float
+    /// Returns whether the event happens, given a uniformly random 64-bit word. The result is the same on every platform, because the only float
     /// operation is an exact multiplication by 2^53.
     pub fn happens(self, word: u64) -> bool {
         self.threshold().happens(word)
@@ -54,7 +55,7 @@ pub struct ChanceThreshold(u64);
 impl ChanceThreshold {
     pub const NONE: ChanceThreshold = ChanceThreshold(0);
 
-    /// Whether the event happens, given a uniformly random 64-bit word. The result equals that of [`Chance::happens`].
+    /// Returns whether the event happens, by comparing the top 53 bits of a uniformly random word with the threshold.
     pub const fn happens(self, word: u64) -> bool {
         word >> 11 < self.0
     }
@@ -108,16 +109,16 @@ impl Rate {
 
     /// Returns how far a clock of this rate advances during `span` of real time, rounded down.
     pub fn counted(self, span: Span) -> Span {
-        Self::scaled(span, self.0, BILLION, 0)
+        Self::mul_div(span, self.0, BILLION, 0)
     }
 
     /// Returns the real time in which a clock of this rate advances by `span`, rounded up.
     pub fn takes(self, span: Span) -> Span {
-        Self::scaled(span, BILLION, self.0, self.0 - 1)
+        Self::mul_div(span, BILLION, self.0, self.0 - 1)
     }
 
     /// Returns `(span * factor + bias) / divisor`, saturating. A bias of 0 rounds down, and `divisor - 1` rounds up.
-    fn scaled(span: Span, factor: u64, divisor: u64, bias: u64) -> Span {
+    fn mul_div(span: Span, factor: u64, divisor: u64, bias: u64) -> Span {
         let nanos =
             (u128::from(span.as_nanos()) * u128::from(factor) + u128::from(bias)) / u128::from(divisor);
         Span::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))

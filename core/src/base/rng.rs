@@ -1,8 +1,8 @@
 //! Deterministic random numbers: every random decision has a key of its own, and no two decisions share a generator.
 //!
-//! A [`Key`] is built from the run's seed, a domain ("net", "node", ...) and words that identify the decision. A [`Stream`] is the
-//! generator seeded with a key. An [`OccurrenceCounter`] numbers equal decisions at the same instant, so that unrelated events cannot shift
-//! the numbering. The key scheme never changes: golden tests pin it.
+//! A [`Key`] is built from the run's seed, a domain ("net", "node", ...) and words that identify the decision. A [`Stream`] is the generator
+//! seeded with a key. If the same decision occurs several times at one instant, an [`OccurrenceCounter`] numbers the occurrences, so that each
+//! gets its own key. Golden tests ensure that keys never change.
 
 use std::convert::Infallible;
 
@@ -78,6 +78,7 @@ impl DomainKeys {
         (self.from, self.after) = (from, Key::new(seed, domain));
     }
 
+    /// Returns the key that applies at `now`.
     #[inline]
     pub fn at(self, now: Time) -> Key {
         if now < self.from { self.before } else { self.after }
@@ -183,16 +184,18 @@ pub struct OccurrenceCounter {
     now: Time,
     /// All pairs that occurred at the current instant, in order.
     pairs: Vec<(u64, u64)>,
-    /// Index in `pairs`: the pairs before this index are known to differ from all later pairs and need not be compared.
+    /// Lookups scan `pairs` from this index. Earlier pairs are known to differ from the current ones.
     scan_start: usize,
     /// Number of lookups at the current instant that had to search more than `MAX_LINEAR_SCAN` pairs.
     slow_lookups: usize,
     table: PairCounts,
 }
 
-/// Maximum number of pairs that are always scanned linearly. Also the number of longer scans per instant after which lookups switch to the
-/// hash table.
+/// Maximum number of pairs that a lookup always scans linearly.
 const MAX_LINEAR_SCAN: usize = 8;
+
+/// Number of longer scans at one instant after which lookups switch to the hash table.
+const MAX_SLOW_LOOKUPS: usize = 8;
 
 fn count_equal(pairs: &[(u64, u64)], target: (u64, u64)) -> u64 {
     pairs.iter().map(|pair| u64::from(*pair == target)).sum()
@@ -215,13 +218,13 @@ impl OccurrenceCounter {
         self.count_earlier()
     }
 
-    /// Counts one occurrence of the pair at the instant of the last [`compare`](OccurrenceCounter::compare).
+    /// Records an occurrence of the pair in the current batch, which [`compare`](OccurrenceCounter::compare) has started.
     #[inline(always)]
     pub fn note(&mut self, pair: (u64, u64)) {
         self.pairs.push(pair);
     }
 
-    /// Whether the next pair may equal an earlier pair of the current instant.
+    /// Returns whether a lookup of the next pair has any earlier pairs to compare it with.
     #[inline(always)]
     pub fn before(&self) -> MayRepeat {
         if self.scan_start == self.pairs.len() { MayRepeat::No } else { MayRepeat::Possibly }
@@ -236,19 +239,20 @@ impl OccurrenceCounter {
         if candidates.len() <= MAX_LINEAR_SCAN && !candidates.iter().any(|other| other == pair) {
             0
         } else {
-            self.count_last_slow_path()
+            self.count_earlier_slow_path()
         }
     }
 
+    /// Counts the earlier occurrences of the last pair: by a scan, or in the hash table if this instant has had many long scans.
     #[inline(never)]
-    fn count_last_slow_path(&mut self) -> u64 {
+    fn count_earlier_slow_path(&mut self) -> u64 {
         let (pair, previous) = self.pairs.split_last().expect("`note` is called before this function");
         let (pair, candidates) = (*pair, &previous[self.scan_start..]);
         if candidates.len() <= MAX_LINEAR_SCAN {
             return count_equal(candidates, pair);
         }
         self.slow_lookups += 1;
-        if self.slow_lookups <= MAX_LINEAR_SCAN {
+        if self.slow_lookups <= MAX_SLOW_LOOKUPS {
             count_equal(candidates, pair)
         } else {
             self.table.count(previous, pair)
@@ -265,6 +269,7 @@ impl OccurrenceCounter {
         };
     }
 
+    /// Resets all counts if `now` is a new instant.
     #[inline(always)]
     fn advance_to(&mut self, now: Time) {
         if now != self.now {
@@ -299,7 +304,7 @@ struct PairSlot {
 }
 
 impl PairCounts {
-    /// Returns how often `pair` occurs in `pairs`. The list `pairs` must begin with the pairs of the previous call at this instant.
+    /// Returns how often `pair` occurs in `pairs`. Inserts only the pairs that were appended since the previous call at this instant.
     #[inline(never)]
     fn count(&mut self, pairs: &[(u64, u64)], pair: (u64, u64)) -> u64 {
         if self.inserted == 0 {

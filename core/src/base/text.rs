@@ -6,7 +6,7 @@ use std::borrow::Cow;
 pub mod decode;
 pub mod file_names;
 
-/// Whether a character is invisible and can reorder a line or make different words look the same. Zero-width joiners are allowed, because
+/// Returns whether a character is invisible and can reorder a line or make different words look the same. Zero-width joiners are allowed, because
 /// some scripts and emoji need them.
 fn is_deceptive(c: char) -> bool {
     matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
@@ -67,20 +67,25 @@ pub const WIDTH: usize = 80;
 /// semicolon if that fills more than two thirds of the line.
 pub fn wrapped(text: &str, indent: usize) -> String {
     let (mut lines, mut rest, mut width) = (String::new(), text.trim_end(), WIDTH);
-    while rest.chars().count() > width {
-        // Do not break inside leading spaces.
-        let start = rest.len() - rest.trim_start().len();
-        let spaces = || rest.char_indices().filter(|(i, c)| *c == ' ' && *i > start);
-        let breaks = || spaces().take_while(|(i, _)| rest[..*i].chars().count() <= width).map(|(i, _)| i);
-        let after_phrase = breaks().filter(|i| rest[..*i].ends_with([',', ';', ':'])).last();
-        let after_phrase = after_phrase.filter(|i| 3 * rest[..*i].chars().count() > 2 * width);
-        let Some(i) = after_phrase.or(breaks().last()).or(spaces().next().map(|(i, _)| i)) else { break };
-        lines += rest[..i].trim_end();
+    while rest.chars().count() > width
+        && let Some(end) = line_break(rest, width)
+    {
+        lines += rest[..end].trim_end();
         lines += "\n";
         lines += &" ".repeat(indent);
-        (rest, width) = (rest[i..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
+        (rest, width) = (rest[end..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
     }
     lines + rest
+}
+
+/// Returns the offset of the space at which to end a line of `width` columns. If the first word is too long, that is the space after it.
+fn line_break(text: &str, width: usize) -> Option<usize> {
+    let column = |offset: usize| text[..offset].chars().count();
+    let indent_len = text.len() - text.trim_start().len();
+    let spaces = || text.match_indices(' ').map(|(offset, _)| offset).filter(|offset| *offset > indent_len);
+    let fitting = || spaces().take_while(|offset| column(*offset) <= width);
+    let after_phrase = fitting().filter(|offset| text[..*offset].ends_with([',', ';', ':'])).last();
+    after_phrase.filter(|offset| 3 * column(*offset) > 2 * width).or(fitting().last()).or(spaces().next())
 }
 
 /// Formats a count with its noun: "1 node", "3 nodes".
@@ -101,7 +106,7 @@ pub fn shell_word(text: &str) -> String {
     if !text.is_empty() && text.chars().all(is_safe) {
         text.to_owned()
     } else if text.chars().any(|c| file_names::raw_byte(c).is_some()) {
-        // Uses `printf`, because not every shell supports $'...' quoting.
+        // Bytes that are not UTF-8 need escapes. Use `printf`, because not every shell supports $'...' quoting.
         let escape = |c: char| match (file_names::raw_byte(c), c) {
             (Some(byte), _) => format!("\\{byte:03o}"),
             (None, '%') => "%%".to_owned(),
@@ -115,7 +120,7 @@ pub fn shell_word(text: &str) -> String {
     }
 }
 
-/// Formats a standard error as " +- 1.00e-3". Zero would suggest an exact result, so it becomes a note that all trials were equal.
+/// Formats a standard error, such as " +- 1.00e-3". An error of zero would suggest an exact result, so it is replaced by a note.
 pub fn plus_minus(error: f64) -> String {
     if error > 0.0 { format!(" +- {error:.2e}") } else { " (all trials gave equal results)".to_owned() }
 }

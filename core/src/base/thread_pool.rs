@@ -6,8 +6,8 @@ use std::thread::Builder;
 
 /// Runs `work` once for each item of `items`, each on its own thread, and returns the results. The calling thread takes the first item.
 ///
-/// If the system refuses to create a thread, the remaining items are skipped and their results are missing. So `work` should take tasks
-/// from a shared queue until the queue is empty, instead of relying on its item.
+/// If a thread cannot be created, the remaining items are skipped. So `work` should take its tasks from a shared queue, instead of relying on its
+/// item.
 ///
 /// # Panics
 /// Panics if `work` panics.

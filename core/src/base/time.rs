@@ -64,7 +64,7 @@ impl Span {
     /// The duration of something that never ends.
     pub const EVER: Span = Span(u64::MAX);
 
-    /// Whether the duration is 0.
+    /// Returns whether the duration is 0.
     pub const fn is_zero(&self) -> bool {
         self.0 == 0
     }
@@ -160,7 +160,7 @@ impl fmt::Display for Span {
             n if n >= 1_000 => (1_000, "us"),
             _ => (1, "ns"),
         };
-        f.pad(&format!("{}{name}", decimal(self.0, unit)))
+        f.pad(&format!("{}{name}", format_decimal(self.0, unit)))
     }
 }
 
@@ -184,7 +184,7 @@ impl fmt::Debug for Offset {
 }
 
 /// Returns `value / unit` as an exact decimal without trailing zeros. `unit` is a power of ten.
-fn decimal(value: u64, unit: u64) -> String {
+fn format_decimal(value: u64, unit: u64) -> String {
     let (integer, fraction) = (value / unit, value % unit);
     if fraction == 0 {
         return integer.to_string();
@@ -245,19 +245,20 @@ impl FromStr for Span {
 
 /// Parses a decimal number with a unit, such as "1.5s", to nanoseconds. Saturates on overflow.
 fn parse_nanos(text: &str) -> Option<u64> {
-    let split = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-    let (number, unit) = text.split_at(split);
+    let unit_start = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
+    let (number, unit) = text.split_at(unit_start);
     let unit = UNITS.iter().find(|(name, _)| *name == unit.trim_start())?.1;
     let (integer, fraction) = number.split_once('.').unwrap_or((number, "0"));
     if integer.is_empty() || fraction.is_empty() || fraction.len() > 12 || fraction.contains('.') {
         return None;
     }
     let scale = 10_u128.pow(fraction.len() as u32);
-    let scaled = u128::from(fraction.parse::<u64>().ok()?) * u128::from(unit);
-    if scaled % scale != 0 {
+    let scaled_fraction = u128::from(fraction.parse::<u64>().ok()?) * u128::from(unit);
+    if scaled_fraction % scale != 0 {
         return None; // finer than a nanosecond
     }
-    let nanos = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * u128::from(unit) + scaled / scale;
+    let nanos =
+        u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * u128::from(unit) + scaled_fraction / scale;
     Some(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 
@@ -281,7 +282,7 @@ impl FromStr for Offset {
 }
 
 /// Implements serde and `JsonSchema` for a type that is written as a string, in the `Display` format of `$written`.
-macro_rules! as_text {
+macro_rules! impl_text_format {
     ($type:ident, $written:ident, $pattern:literal, $about:literal) => {
         impl Serialize for $type {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -320,19 +321,19 @@ macro_rules! as_text {
     };
 }
 
-as_text!(
+impl_text_format!(
     Time,
     Span,
     "^[0-9]+(\\.[0-9]+)? ?(ns|us|ms|s|m|min|h)$",
     "The time since the run began, such as \"5.01s\"."
 );
-as_text!(
+impl_text_format!(
     Span,
     Span,
     "^[0-9]+(\\.[0-9]+)? ?(ns|us|ms|s|m|min|h)$",
     "A length of time, such as \"250ms\", \"1.5s\" or \"2min\"."
 );
-as_text!(
+impl_text_format!(
     Offset,
     Offset,
     "^-?[0-9]+(\\.[0-9]+)? ?(ns|us|ms|s|m|min|h)$",

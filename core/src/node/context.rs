@@ -66,8 +66,7 @@ impl<'a, N: Node> Context<'a, N> {
         members.iter().filter(move |node| *node != me)
     }
 
-    /// Returns the neighbours of this node in the topology: a grid, unless the scenario names another one. [`peers`](Context::peers) are all
-    /// other nodes.
+    /// Returns this node's neighbours in the scenario's topology, which is a grid by default. For all other nodes, see [`peers`](Context::peers).
     pub fn neighbours(&self) -> Neighbours<'a> {
         let HandlerEnv { me, members, adjacency, .. } = &self.env;
         Neighbours::new(*me, members, adjacency.of(*me))
@@ -87,8 +86,8 @@ impl<'a, N: Node> Context<'a, N> {
     /// It never picks this node, `except`, or a peer that is already in `picked`. If only `k` peers or fewer are left, it appends all of
     /// them and draws no random number.
     ///
-    /// Otherwise it draws about one random number for each peer, and draws again if the number selects an excluded or absent node. So if a
-    /// node is removed from the cluster, the other picks stay the same.
+    /// Otherwise it uses rejection sampling, with about one random number for each peer. Removing a node from the cluster therefore does not
+    /// change the other picks.
     pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
         self.sample_peers(k, except, picked, 0);
     }
@@ -98,16 +97,17 @@ impl<'a, N: Node> Context<'a, N> {
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let (me, members) = (self.me(), self.nodes());
         let except = except.unwrap_or(me);
-        let is_complete = members.present() == members.id_count();
-        let is_member = |node: NodeId| is_complete || members.contains(node);
+        let has_no_absent_nodes = members.present() == members.id_count();
+        let is_member = |node: NodeId| has_no_absent_nodes || members.contains(node);
         let is_peer = |node: NodeId| node != me && node != except && is_member(node);
-        let is_free =
+        let can_pick =
             |node: NodeId, list: &[NodeId]| is_peer(node) && list[start..].iter().all(|other| *other != node);
-        let mut excluded = usize::from(is_member(me)) + usize::from(except != me && members.contains(except));
+        let mut excluded_count =
+            usize::from(is_member(me)) + usize::from(except != me && members.contains(except));
         for node in &list[start..] {
-            excluded += usize::from(is_peer(*node) && members.contains(*node));
+            excluded_count += usize::from(is_peer(*node) && members.contains(*node));
         }
-        let available = members.present() as usize - excluded;
+        let available = members.present() as usize - excluded_count;
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
             // Rejection sampling would repeat too many draws.
@@ -115,14 +115,14 @@ impl<'a, N: Node> Context<'a, N> {
             if k < available {
                 self.rng().shuffle(&mut candidates);
             }
-            candidates.retain(|node| is_free(*node, list));
+            candidates.retain(|node| can_pick(*node, list));
             return list.extend(&candidates[..k.min(available)]);
         }
-        // While the generator is a local variable, the compiler can keep its state in registers during the loop.
+        // Move the generator into a local variable, so that its state can stay in registers during the loop.
         let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
         while list.len() < target_len {
             let node = NodeId(stream.below(members.id_count().into()) as u32);
-            if is_free(node, list) {
+            if can_pick(node, list) {
                 list.push(node);
             }
         }
@@ -149,9 +149,9 @@ impl<'a, N: Node> Context<'a, N> {
         self.sample_peers(k, except, &mut receivers, start);
         let count = receivers.len() - start;
         // A message with one receiver is moved, not copied.
-        let single = if count == 1 { receivers.pop() } else { None };
+        let only_receiver = if count == 1 { receivers.pop() } else { None };
         self.outbox.receivers = receivers;
-        match single {
+        match only_receiver {
             Some(to) => self.outbox.push(Effect::Send(to, message)),
             None if count > 0 => self.outbox.effects.push(QueuedEffect::SendToMany(count as u32, message)),
             None => {}
@@ -210,7 +210,7 @@ pub enum Neighbours<'a> {
     Listed(&'a [NodeId]),
 }
 
-/// An iterator over neighbours. Written by hand, because nested standard iterators are slow to compile for each node type.
+/// An iterator over neighbours. Implemented directly, because nested iterator adapters are slow to compile for each node type.
 struct NeighbourIter<'a> {
     neighbours: Neighbours<'a>,
     /// The next node id for `All`, or the next list index for `Listed`.

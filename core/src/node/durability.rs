@@ -11,8 +11,8 @@ pub enum Durability {
     AtOnce,
     /// When a [sync](Context::sync) has finished. A crash keeps the state of the last finished sync, or a later state.
     OnSync,
-    /// Like `OnSync`, but each field of a struct, or each key of a map, is a separate file. A crash may keep the new version of one file
-    /// and the old version of another, and only the first of the elements that were appended to a list.
+    /// Like `OnSync`, but each field of a struct, or each key of a map, is a separate file. A crash may keep the new version of one file and the
+    /// old version of another. It may also keep only a prefix of the elements that were appended to a list.
     FilesOnSync,
 }
 
@@ -25,6 +25,7 @@ impl Durability {
 /// A sync that a handler has requested. Stored apart from other effects, so that nodes that never sync have no overhead.
 #[derive(Debug)]
 pub(crate) struct SyncRequest<N: Node> {
+    /// Lengths of the outbox's `effects` and `receivers` when the sync was requested.
     pub(super) effects_before: usize,
     pub(super) receivers_before: usize,
     pub(crate) state: N::Durable,
@@ -33,6 +34,7 @@ pub(crate) struct SyncRequest<N: Node> {
 }
 
 impl<N: Node> Context<'_, N> {
+    /// Fails to compile if a node syncs without setting `DURABILITY`.
     const CAN_SYNC: () = assert!(
         N::DURABILITY.needs_sync(),
         "a node that syncs needs `const DURABILITY: Durability = Durability::OnSync;`"

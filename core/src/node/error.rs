@@ -61,10 +61,11 @@ pub struct Rejection {
 impl Rejection {
     /// Creates a rejection from an error response.
     ///
-    /// Maelstrom reserves codes from 1000 up for applications. Such a code maps to [`Crash`](ErrorCode::Crash), since the request may have been
-    /// executed, and is kept as a prefix of the text: `error 1001: out of stock`. A new `ErrorCode` variant would break exhaustive matches.
+    /// Maelstrom reserves codes from 1000 up for applications. Such a code becomes [`Crash`](ErrorCode::Crash), since the request may have been
+    /// executed. The original code is kept as a prefix of the text: `error 1001: out of stock`.
     pub fn from_code(code: u64, text: String) -> Rejection {
         match ErrorCode::numbered(code) {
+            // The text already looks like a custom code. It gets a prefix, too, so that `code_and_text` can restore it.
             Some(ErrorCode::Crash) if parse_custom_code(&text).is_some() => {}
             Some(code) => return Rejection { code, text },
             None => {}

@@ -120,7 +120,7 @@ pub struct Outbox<N: Node> {
     pub(crate) syncs: Vec<SyncRequest<N>>,
 }
 
-/// A requested effect. Frequent effects have variants of their own, so that the host need not move them out of the list.
+/// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
 #[derive(Debug)]
 pub enum QueuedEffect<N: Node> {
     /// Send a message to the next receivers in [`Outbox::receivers`]. The first field is the number of receivers. The message is stored
@@ -177,7 +177,7 @@ impl<N: Node> Outbox<N> {
         }
     }
 
-    /// Removes and returns all that was requested after the first blocking sync. `None` if no sync blocks.
+    /// Removes and returns the effects and syncs that follow the first blocking sync. Returns `None` if no sync blocks.
     pub(crate) fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
         let blocking = self.syncs.iter().position(|sync| sync.timer.is_none())?;
         let SyncRequest { effects_before, receivers_before, .. } = self.syncs[blocking];
@@ -198,7 +198,8 @@ impl<N: Node> Outbox<N> {
         self.receivers.clear();
     }
 
-    /// Returns all effects, with one [`Effect::Send`] for each receiver of a message. For hosts whose syncs take no time.
+    /// Returns all effects, with one [`Effect::Send`] for each receiver of a message. Syncs count as finished at once, so their timers are set
+    /// without delay.
     pub fn effects(self) -> Vec<EffectOf<N>> {
         let (mut receivers, mut effects) = (self.receivers.into_iter(), Vec::new());
         for effect in self.effects {

@@ -22,7 +22,7 @@ pub enum Input<R, M, T> {
 /// The inputs of a node.
 pub type InputOf<N> = Input<RequestOf<N>, <N as Node>::Message, <N as Node>::Timer>;
 
-/// A client's request that has no answer yet: an opaque token, with which the node answers the request.
+/// An opaque token for answering a client's request.
 ///
 /// A call cannot be copied, so each request is answered at most once. If the call is dropped, the client's request times out.
 #[derive(Debug, PartialEq, Eq, Hash)]

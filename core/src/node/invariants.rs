@@ -92,7 +92,8 @@ pub(crate) struct Violation {
 
 impl Violation {
     fn new(name: &'static str, when: &str, time: Time, reason: &str) -> Violation {
-        let (colon, reason) = (if reason.is_empty() { "" } else { ": " }, printable(reason));
+        let colon = if reason.is_empty() { "" } else { ": " };
+        let reason = printable(reason);
         let text = format!("the invariant \"{name}\" does not hold {when} at {time}{colon}{reason}");
         Violation { name, text }
     }
@@ -189,12 +190,12 @@ impl<N> Invariants<N> {
     pub(crate) fn check(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
         let mut violation = None;
         for invariant in &mut self.0 {
-            let is_due = match invariant.kind {
+            let needs_check = match invariant.kind {
                 InvariantKind::Always => violation.is_none(),
                 InvariantKind::Sometimes => !invariant.has_held,
                 InvariantKind::Eventually => false,
             };
-            if is_due {
+            if needs_check {
                 let result = (invariant.holds)(View(state));
                 invariant.has_held = result.is_ok();
                 if let (InvariantKind::Always, Err(reason)) = (invariant.kind, result) {

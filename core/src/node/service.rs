@@ -194,8 +194,8 @@ pub fn parse_request(body: &str) -> Option<Ask> {
         #[serde(rename = "type")]
         tag: String,
     }
-    let head: TypeField = serde_json::from_str(body).ok()?;
-    decode(&head.tag, body).ok()
+    let header: TypeField = serde_json::from_str(body).ok()?;
+    decode(&header.tag, body).ok()
 }
 
 fn missing_key_error() -> Rejection {

@@ -1,9 +1,8 @@
 //! A host for a single node, for tests and examples: the test passes in each input and gets the effects back. There is no network and no
 //! other node.
 //!
-//! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any host: each timer is pending at most once. If the node sets
-//! a pending timer again, the timer fires only at the new time. A crash cancels all timers. Syncs take no time, and a crash
-//! loses all unsynced writes.
+//! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any other host. Syncs take no time, and a crash loses all unsynced
+//! writes.
 
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
@@ -135,7 +134,7 @@ impl<N: Node> Solo<N> {
     pub fn elapse(&mut self, span: Span) -> Vec<(N::Timer, Vec<EffectOf<N>>)> {
         let until = self.host.now + span;
         let mut fired = Vec::new();
-        while let Some(i) = self.next_timer().filter(|i| self.timers[*i].0 <= until) {
+        while let Some(i) = self.next_timer_index().filter(|i| self.timers[*i].0 <= until) {
             let (due, timer) = self.timers.remove(i);
             self.host.now = due;
             fired.push((timer, self.dispatch_input(Input::Timer(timer), Source::timer(&timer))));
@@ -167,7 +166,8 @@ impl<N: Node> Solo<N> {
         &self.start_effects
     }
 
-    fn next_timer(&self) -> Option<usize> {
+    /// Returns the index of the timer that is due first.
+    fn next_timer_index(&self) -> Option<usize> {
         (0..self.timers.len()).min_by_key(|i| self.timers[*i].0)
     }
 
@@ -180,6 +180,7 @@ impl<N: Node> Solo<N> {
         self.take_effects(outbox)
     }
 
+    /// Returns the effects of a handler, after applying its syncs, timers and service requests to this host.
     fn take_effects(&mut self, outbox: Outbox<N>) -> Vec<EffectOf<N>> {
         if let Some(sync) = outbox.syncs.last() {
             self.synced = sync.state.clone();

@@ -80,6 +80,7 @@ struct RunningHost {
 }
 
 impl RunningHost {
+    /// Returns this node's name.
     fn name(&self) -> &str {
         &self.names[self.me.index()]
     }
@@ -202,6 +203,7 @@ impl Stdio {
         }
     }
 
+    /// Answers `init`, starts the node, and handles the lines that were queued before.
     fn handle_init(&mut self, line: &Line<'_>, caller: &Caller, now: Time) {
         let (me, names) = match parse_init(line.body) {
             Ok(cluster) => cluster,
@@ -234,13 +236,14 @@ impl Stdio {
                 Err(error) => writer.skip(&format!("invalid response {tag:?} from {service}: {error}")),
             };
         }
-        let from = running.ids.get(line.src.as_ref()).copied().filter(|from| *from != running.me);
-        if let Some(from) = from {
-            match node.on_message(from, tag, line.body, now) {
+        let peer = running.ids.get(line.src.as_ref()).copied().filter(|id| *id != running.me);
+        if let Some(peer) = peer {
+            match node.on_message(peer, tag, line.body, now) {
                 Ok(()) => return self.apply_effects(),
                 Err(DecodeError::Malformed(text)) if !line.is_reply && !node.is_request(tag, line.body) => {
                     return writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
                 }
+                // Not a message of the protocol. A peer may also send requests, which are handled below.
                 Err(DecodeError::Unknown(_) | DecodeError::Malformed(_)) => {}
             }
         }
@@ -262,6 +265,7 @@ impl Stdio {
         }
     }
 
+    /// Passes a client's request to the node, and remembers the caller for the response.
     fn handle_request(&mut self, tag: &str, body: &str, caller: Caller, now: Time) {
         let Stdio { node, writer, state: InitState::Running(running), .. } = self else { return };
         let client = ClientId(hash_of(&caller.name) as u32);
@@ -296,6 +300,7 @@ impl Stdio {
         }
     }
 
+    /// Writes the messages and responses that the node has requested.
     fn apply_effects(&mut self) {
         let Stdio { node, writer, state: InitState::Running(running), wire_error, .. } = self else { return };
         for effect in node.take_effects() {
@@ -333,10 +338,11 @@ impl Stdio {
 impl RunningHost {
     /// Returns the open request to a service that a line answers, if there is one.
     fn answered_request(&self, line: &Line<'_>) -> Option<(Service, u64)> {
-        let request = self.open_requests.get(&line.in_reply_to?)?;
-        (line.src == request.0.name()).then_some(*request)
+        let &(service, request_id) = self.open_requests.get(&line.in_reply_to?)?;
+        (line.src == service.name()).then_some((service, request_id))
     }
 
+    /// Returns this node's neighbours from a `topology` request, sorted and without duplicates.
     fn parse_neighbours(&self, body: &str) -> Result<Vec<NodeId>, String> {
         let request = decode("topology", body).map_err(|error| error.to_string())?;
         let HostRequest::Topology { topology } = request else {

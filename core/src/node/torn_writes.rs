@@ -7,11 +7,11 @@ use serde_json::Value as Json;
 use crate::base::rng::Stream;
 use crate::node::Data;
 
-/// Picks the synced version in half of all cases, because that reveals the most bugs, and otherwise a later one.
+/// Picks the version that survives a crash. The synced version has probability 1/2, because losing all unsynced writes reveals the most bugs.
 pub(crate) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a T {
-    let unsynced = versions.len() as u64 - 1;
-    let keeps_unsynced = unsynced > 0 && stream.below(2) == 1;
-    &versions[if keeps_unsynced { 1 + stream.below(unsynced) as usize } else { 0 }]
+    let unsynced_count = versions.len() as u64 - 1;
+    let keeps_unsynced = unsynced_count > 0 && stream.below(2) == 1;
+    &versions[if keeps_unsynced { 1 + stream.below(unsynced_count) as usize } else { 0 }]
 }
 
 /// Treats each field as a file, and picks its surviving version independently. Falls back to the synced state if the mix is not a valid `D`.
@@ -24,6 +24,7 @@ pub(crate) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
     serde_json::from_str(&mixed.to_string()).unwrap_or_else(|_| versions[0].clone())
 }
 
+/// Builds a JSON object in which each field comes from an independently picked version. Any other value is treated as one file.
 fn mix_fields(versions: &[Json], stream: &mut Stream) -> Json {
     if !versions.iter().all(Json::is_object) {
         return pick_file(&versions.iter().map(Some).collect::<Vec<_>>(), stream).unwrap_or_default();

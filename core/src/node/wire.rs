@@ -77,7 +77,7 @@ impl<'a> Line<'a> {
         }
         let outer: Outer<'a> = serde_json::from_str(require_object(text)?)?;
         let header: BodyHeader<'a> = serde_json::from_str(require_object(outer.body.get())?)?;
-        let number = |raw: &RawValue| raw.get().parse::<u64>().ok().filter(|number| *number < 1 << 63);
+        let parse_id = |raw: &RawValue| raw.get().parse::<u64>().ok().filter(|number| *number < 1 << 63);
         let tag = match header.tag {
             None => Err("the body has no `type`"),
             Some(raw) => serde_json::from_str(raw.get()).map_err(|_| "the body's `type` is not a string"),
@@ -87,9 +87,9 @@ impl<'a> Line<'a> {
             dest: outer.dest,
             body: outer.body.get(),
             tag,
-            msg_id: header.msg_id.and_then(number),
+            msg_id: header.msg_id.and_then(parse_id),
             is_reply: header.in_reply_to.is_some(),
-            in_reply_to: header.in_reply_to.and_then(number),
+            in_reply_to: header.in_reply_to.and_then(parse_id),
         })
     }
 }
@@ -117,7 +117,7 @@ pub trait Payload: fmt::Debug {
         None
     }
 
-    /// Returns the payload with its Rust type, or `None` if it was read from a text.
+    /// Returns the payload for downcasting, or `None` if it was parsed from text.
     fn as_any(&self) -> Option<&dyn Any> {
         None
     }
@@ -133,7 +133,7 @@ pub trait Payload: fmt::Debug {
     /// Returns the hash of the payload. Two payloads of one type with the same hash count as equal.
     fn hashed(&self) -> u64;
 
-    /// Returns whether the payload left its sender. A message that would wait too long for bandwidth does not.
+    /// Returns whether the payload left its sender. `false` for a message that was dropped while it waited for bandwidth.
     #[doc(hidden)]
     fn was_sent(&self) -> bool {
         true
@@ -254,6 +254,7 @@ pub fn decode<T: DeserializeOwned>(tag: &str, body: &str) -> Result<T, DecodeErr
     T::deserialize(BodyDeserializer { tag, body: require_object(body)? })
 }
 
+/// Deserializes a flat body as an enum: `tag` selects the variant, and `body` has its fields.
 #[derive(Clone, Copy)]
 struct BodyDeserializer<'a> {
     tag: &'a str,
@@ -337,17 +338,17 @@ pub struct Envelope<'a> {
 pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     let Envelope { src, dest, in_reply_to, msg_id } = envelope;
     let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
-    let unclosed = body.strip_suffix('}').expect("the body of a message is a JSON object");
+    let open_body = body.strip_suffix('}').expect("the body of a message is a JSON object");
     let reply_to = in_reply_to.map_or(String::new(), |id| format!(", \"in_reply_to\": {id}"));
     let (src, dest) = (quote(src), quote(dest));
     let text = format!(
-        "{{\"src\": {src}, \"dest\": {dest}, \"body\": {unclosed}{reply_to}, \"msg_id\": {msg_id}}}}}\n"
+        "{{\"src\": {src}, \"dest\": {dest}, \"body\": {open_body}{reply_to}, \"msg_id\": {msg_id}}}}}\n"
     );
     line.extend_from_slice(text.as_bytes());
 }
 
-/// Returns the length in bytes of a message's JSON line, without the newline: as an external program printed it, or else as `serve` would write it.
-/// Overwrites the buffer `body` with the serialized body.
+/// Returns the length in bytes of a message's JSON line, without the newline. If an external program printed the message, that is the printed
+/// length; otherwise it is the length that `serve` would write. Leaves the serialized body in `body`.
 pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn Payload) -> u64 {
     /// The fixed part of a line: everything except the node numbers and the body.
     const FRAME: &str = r#"{"src": "n", "dest": "n", "body": , "msg_id": 1}}"#;

@@ -83,8 +83,7 @@ pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     result
 }
 
-/// A guard that silences panics of nodes, because reports already contain them. It stores their source locations. Other panics are printed as
-/// usual.
+/// A guard that silences panics of nodes, because reports already contain them. It stores their source locations. Other panics are printed as usual.
 #[derive(Debug)]
 pub struct QuietPanics(());
 

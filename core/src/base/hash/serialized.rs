@@ -55,7 +55,7 @@ impl ser::Error for Unserializable {
 type HashResult = Result<(), Unserializable>;
 
 /// Generates the integer methods of `Serializer`. Each forwards to the `Hasher` method for the same type.
-macro_rules! numbers {
+macro_rules! serialize_integers {
     ($($serialize:ident $write:ident $number:ty),*) => {
         $(#[inline(always)]
         fn $serialize(self, number: $number) -> HashResult {
@@ -76,8 +76,7 @@ impl<'a, C: HashState> Serializer for HashSerializer<'a, C> {
     type SerializeStruct = HashSerializer<'a, C>;
     type SerializeStructVariant = HashSerializer<'a, C>;
 
-    numbers! {
-        serialize_i8 write_i8 i8, serialize_i16 write_i16 i16, serialize_i32 write_i32 i32, serialize_i64 write_i64 i64,
+    serialize_integers! { serialize_i8 write_i8 i8, serialize_i16 write_i16 i16, serialize_i32 write_i32 i32, serialize_i64 write_i64 i64,
         serialize_u8 write_u8 u8, serialize_u16 write_u16 u16, serialize_u32 write_u32 u32, serialize_u64 write_u64 u64,
         serialize_i128 write_i128 i128, serialize_u128 write_u128 u128
     }
@@ -182,7 +181,7 @@ impl<'a, C: HashState> Serializer for HashSerializer<'a, C> {
 }
 
 impl<C: HashState> SeqHasher<'_, C> {
-    fn feed<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
+    fn hash_element<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
         self.count += 1;
         element.serialize(HashSerializer(self.hasher))
     }
@@ -198,7 +197,7 @@ impl<C: HashState> ser::SerializeSeq for SeqHasher<'_, C> {
     type Ok = ();
     type Error = Unserializable;
     fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> HashResult {
-        self.feed(element)
+        self.hash_element(element)
     }
     fn end(self) -> HashResult {
         self.finish()
@@ -209,10 +208,10 @@ impl<C: HashState> ser::SerializeMap for SeqHasher<'_, C> {
     type Ok = ();
     type Error = Unserializable;
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> HashResult {
-        self.feed(key)
+        self.hash_element(key)
     }
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> HashResult {
-        self.feed(value)
+        self.hash_element(value)
     }
     fn end(self) -> HashResult {
         self.finish()
@@ -220,7 +219,7 @@ impl<C: HashState> ser::SerializeMap for SeqHasher<'_, C> {
 }
 
 /// Implements serde's traits for structs, tuples and variants. The type fixes the field count, so no length is hashed.
-macro_rules! fields {
+macro_rules! impl_fixed_size {
     ($($kind:ident $serialize:ident ($($name:ty)?) { $($skip:item)? })*) => {
         $(impl<C: HashState> ser::$kind for HashSerializer<'_, C> {
             type Ok = ();
@@ -238,8 +237,7 @@ macro_rules! fields {
     };
 }
 
-fields! {
-    SerializeTuple serialize_element () {}
+impl_fixed_size! { SerializeTuple serialize_element () {}
     SerializeTupleStruct serialize_field () {}
     SerializeTupleVariant serialize_field () {}
     SerializeStruct serialize_field (&'static str) {

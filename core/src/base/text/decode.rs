@@ -42,7 +42,7 @@ pub fn utf8_reader(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     let rest = Cursor::new(start.split_off(bom_len)).chain(reader);
     Ok(match encoding {
         Encoding::Utf8 => Box::new(rest),
-        Encoding::Utf16(order) => Box::new(BufReader::new(Utf16 { rest, order, decoded: Vec::new() })),
+        Encoding::Utf16(order) => Box::new(BufReader::new(Utf16Reader { rest, order, decoded: Vec::new() })),
     })
 }
 
@@ -53,7 +53,7 @@ pub fn to_utf8(bytes: Vec<u8>) -> Vec<u8> {
         Encoding::Utf8 if bom_len == 0 => bytes,
         Encoding::Utf8 => bytes[bom_len..].to_vec(),
         Encoding::Utf16(order) => {
-            let units = bytes[bom_len..].chunks_exact(2).map(|unit| order.unit([unit[0], unit[1]]));
+            let units = bytes[bom_len..].chunks_exact(2).map(|unit| order.code_unit([unit[0], unit[1]]));
             let characters = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER));
             characters.collect::<String>().into_bytes()
         }
@@ -61,7 +61,7 @@ pub fn to_utf8(bytes: Vec<u8>) -> Vec<u8> {
 }
 
 impl ByteOrder {
-    fn unit(self, bytes: [u8; 2]) -> u16 {
+    fn code_unit(self, bytes: [u8; 2]) -> u16 {
         match self {
             ByteOrder::Little => u16::from_le_bytes(bytes),
             ByteOrder::Big => u16::from_be_bytes(bytes),
@@ -70,19 +70,19 @@ impl ByteOrder {
 }
 
 /// A reader that decodes UTF-16 one character at a time.
-struct Utf16<R> {
+struct Utf16Reader<R> {
     rest: R,
     order: ByteOrder,
     /// Decoded bytes of the last character that did not fit into the caller's buffer, in reverse order.
     decoded: Vec<u8>,
 }
 
-impl<R: Read> Utf16<R> {
+impl<R: Read> Utf16Reader<R> {
     /// Reads the next UTF-16 code unit; `None` at the end. If a truncated file ends with a single byte, that byte is dropped.
     fn read_unit(&mut self) -> io::Result<Option<u16>> {
         let mut bytes = [0; 2];
         match self.rest.read_exact(&mut bytes) {
-            Ok(()) => Ok(Some(self.order.unit(bytes))),
+            Ok(()) => Ok(Some(self.order.code_unit(bytes))),
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => Ok(None),
             Err(error) => Err(error),
         }
@@ -90,14 +90,14 @@ impl<R: Read> Utf16<R> {
 
     fn read_char(&mut self) -> io::Result<Option<char>> {
         let Some(first) = self.read_unit()? else { return Ok(None) };
-        let is_pair = (0xD800..0xDC00).contains(&first);
-        let second = if is_pair { self.read_unit()? } else { None };
+        let is_high_surrogate = (0xD800..0xDC00).contains(&first);
+        let second = if is_high_surrogate { self.read_unit()? } else { None };
         let decoded = char::decode_utf16([first].into_iter().chain(second)).next();
         Ok(decoded.map(|decoded| decoded.unwrap_or(char::REPLACEMENT_CHARACTER)))
     }
 }
 
-impl<R: Read> Read for Utf16<R> {
+impl<R: Read> Read for Utf16Reader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut count = 0;
         while count < buffer.len() {

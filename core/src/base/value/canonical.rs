@@ -1,15 +1,14 @@
 //! The canonical spelling of a JSON value, so that different spellings of one value are equal.
 //!
-//! Spellings are equal if every JSON library reads the same value from them: `"é"` and `"\u00e9"`, `1e2` and `100.0`, `-0` and `0`, and
-//! objects whose keys have a different order. Integers keep all their digits. `1` and `1.0` differ, because one is an integer and the other
-//! a float.
+//! Two spellings denote the same value if every JSON library reads them alike: `"é"` and `"\u00e9"`, `1e2` and `100.0`, `-0` and `0`, or objects
+//! with their keys in a different order. Integers keep all their digits. `1` and `1.0` differ, because one is an integer and the other a float.
 
 use std::fmt::Write as _;
 
 /// Returns the canonical spelling of valid JSON text, or `None` if the text already has it.
 pub(super) fn canonical(json: &str) -> Option<String> {
-    let plain_string = json.starts_with('"') && !json.contains('\\');
-    if plain_string || matches!(json, "null" | "true" | "false") {
+    let is_plain_string = json.starts_with('"') && !json.contains('\\');
+    if is_plain_string || matches!(json, "null" | "true" | "false") {
         return None;
     }
     let mut parser = Canonicalizer { rest: json, text: String::with_capacity(json.len()) };
@@ -52,44 +51,48 @@ impl<'a> Canonicalizer<'a> {
         taken
     }
 
+    /// Skips white space and one punctuation character, which valid JSON must have here.
+    fn skip(&mut self, punctuation: char) {
+        self.rest = self.rest.trim_start().strip_prefix(punctuation).expect("the text is valid JSON");
+    }
+
     fn write_list(&mut self) {
-        self.take(1);
+        self.skip('[');
         self.text.push('[');
-        let mut first = true;
         while self.peek() != Some(']') {
-            if !std::mem::take(&mut first) {
-                self.take(1);
+            if self.peek() == Some(',') {
+                self.skip(',');
                 self.text += ", ";
             }
             self.write_value();
         }
-        self.take(1);
+        self.skip(']');
         self.text.push(']');
     }
 
     /// Writes an object with sorted keys. If a key occurs twice, its last value counts, as in most libraries.
     fn write_object(&mut self) {
-        self.take(1);
+        self.skip('{');
         let mut fields = std::collections::BTreeMap::new();
         while self.peek() != Some('}') {
             if self.peek() == Some(',') {
-                self.take(1);
-                self.peek();
+                self.skip(',');
             }
             let key = self.read_string();
-            self.peek();
-            self.take(1);
-            let outer = std::mem::take(&mut self.text);
+            self.skip(':');
+            // Write the value to an empty buffer, so that it can be sorted with its key.
+            let outer_text = std::mem::take(&mut self.text);
             self.write_value();
-            fields.insert(key, std::mem::replace(&mut self.text, outer));
+            fields.insert(key, std::mem::replace(&mut self.text, outer_text));
         }
-        self.take(1);
+        self.skip('}');
         let fields: Vec<String> = fields.into_iter().map(|(key, value)| format!("{key}: {value}")).collect();
         _ = write!(self.text, "{{{}}}", fields.join(", "));
     }
 
     /// Consumes a string literal, and returns it with its quotes and with normalized escapes.
     fn read_string(&mut self) -> String {
+        self.rest = self.rest.trim_start();
         let mut escaped = false;
         let end = self.rest[1..].find(|c| {
             let is_end = c == '"' && !escaped;
@@ -117,9 +120,10 @@ fn normalize_escapes(string: &str) -> String {
             }
             continue;
         }
-        let unit = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
-        let low = || unit(rest.get(4..)?.strip_prefix("\\u")?);
-        let high = unit(rest).unwrap_or_default();
+        // `\u` is followed by four hex digits. A surrogate pair takes ten bytes: `XXXX\uXXXX`.
+        let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
+        let low = || parse_hex(rest.get(4..)?.strip_prefix("\\u")?);
+        let high = parse_hex(rest).unwrap_or_default();
         let pair = char::decode_utf16([high, low().unwrap_or_default()]).next();
         let single = char::from_u32(high.into());
         match (single, pair) {
@@ -174,12 +178,13 @@ fn canonical_huge_float(token: &str) -> String {
     let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));
     let mantissa = format!("{}{fraction}", integer.trim_start_matches('-'));
     let significant = mantissa.trim_start_matches('0').trim_end_matches('0');
-    let zeros = mantissa.len() - mantissa.trim_end_matches('0').len();
+    let trailing_zeros = mantissa.len() - mantissa.trim_end_matches('0').len();
     let sign = if token.starts_with('-') { "-" } else { "" };
     // A number whose exponent does not fit into 64 bits is returned unchanged.
     match exponent.parse::<i64>() {
         Ok(exponent) => {
-            format!("{sign}{significant}e{}", i128::from(exponent) - fraction.len() as i128 + zeros as i128)
+            let exponent = i128::from(exponent) - fraction.len() as i128 + trailing_zeros as i128;
+            format!("{sign}{significant}e{exponent}")
         }
         Err(_) => token.to_owned(),
     }

@@ -15,8 +15,7 @@ pub(super) struct Index {
     heads: Vec<u32>,
     /// For each position, the previous position in its chain.
     prev: Vec<u32>,
-    /// The wrapping sum of the fingerprints in each group of chains; the low bits of a fingerprint select the group. Wrapping is harmless,
-    /// because [`FINGERPRINTS`] divides 2^64.
+    /// For each group of chains, the wrapping sum of its fingerprints. Wrapping is harmless, because [`FINGERPRINTS`] divides 2^64.
     sums: Vec<u64>,
     /// Buffer for the result of [`sums`](Index::sums).
     bucket_sums: Vec<u64>,
@@ -40,13 +39,14 @@ impl Index {
     }
 
     /// Indexes the values that were added since the last call, and rebuilds with more chains if the chains have become long.
-    pub(super) fn catch_up<'a>(&mut self, new: impl Iterator<Item = &'a [Value]>) {
-        new.for_each(|values| self.hashes.extend(values.iter().map(fingerprint)));
+    pub(super) fn catch_up<'a>(&mut self, new_values: impl Iterator<Item = &'a [Value]>) {
+        new_values.for_each(|values| self.hashes.extend(values.iter().map(fingerprint)));
         if self.hashes.len() >= self.heads.len() && self.heads.len() < MAX_CHAINS {
             let chains = (2 * self.hashes.len()).next_power_of_two().min(MAX_CHAINS);
             (self.heads, self.sums) = (vec![END; chains], vec![0; chains.div_ceil(CHAINS_PER_GROUP)]);
             self.prev.clear();
         }
+        // Link each new position into its chain, and add its fingerprint to its group's sum.
         let start = self.prev.len();
         let Index { heads, sums, .. } = self;
         self.prev.extend((start as u32..).zip(&self.hashes[start..]).map(|(pos, hash)| {
@@ -60,8 +60,7 @@ impl Index {
         self.hashes[pos as usize]
     }
 
-    /// Whether each of `modulus` buckets consists of whole chains. If not, all values are scanned. That happens when a peer uses more buckets
-    /// than this index has chains, or, if the peer is another program, a number of buckets that is not a power of two.
+    /// Returns whether each of `modulus` buckets consists of whole chains, so that a bucket can be read without scanning all values.
     fn has_aligned_buckets(&self, modulus: u64) -> bool {
         modulus.is_power_of_two() && modulus <= self.heads.len() as u64
     }
@@ -113,9 +112,10 @@ impl Index {
         self.matches.map(get)
     }
 
-    /// Compares the given buckets with `remote`, a peer's fingerprints in these buckets. Returns the positions of the values that the peer lacks, in
-    /// ascending order and mapped by `get`, and the fingerprints that only the peer has. If two values have the same fingerprint, the peer may get
-    /// one of them again.
+    /// Compares the given buckets with a peer's fingerprints, `remote`. Returns the values that the peer lacks (`get` applied to their positions,
+    /// ascending), and the fingerprints that only the peer has.
+    ///
+    /// If two values have the same fingerprint, one of them may be returned although the peer has it.
     pub(super) fn differ<T>(
         &mut self,
         modulus: u64,
@@ -126,7 +126,7 @@ impl Index {
         self.find_buckets(modulus, buckets);
         let mut missing = Vec::new();
         for hash in remote {
-            match find(&self.hashes, &self.heads, &self.prev, *hash) {
+            match find_position(&self.hashes, &self.heads, &self.prev, *hash) {
                 Some(pos) => self.matches.remove(pos),
                 None => missing.push(*hash),
             }
@@ -134,17 +134,20 @@ impl Index {
         (self.matches.map(get), missing)
     }
 
-    /// Stores the positions of all values in the given buckets in `matches`.
+    /// Stores the positions of all values in the given buckets in `matches`. Either scans all fingerprints or walks the buckets' chains,
+    /// whichever is cheaper.
     fn find_buckets(&mut self, modulus: u64, buckets: &[u64]) {
         /// Cost of visiting a chain, relative to scanning one fingerprint. It is high because of branch mispredictions.
         const COST_PER_CHAIN: usize = 16;
         const COST_PER_CHAIN_ENTRY: usize = 4;
         /// Maximum number of buckets for a scan.
         const MAX_SCAN_BUCKETS: usize = 1_024;
-        let (len, chains) = (self.hashes.len(), self.heads.len() * buckets.len() / modulus as usize);
-        let expected = len * buckets.len() / modulus as usize;
+        let len = self.hashes.len();
+        let chains_to_walk = self.heads.len() * buckets.len() / modulus as usize;
+        let expected_matches = len * buckets.len() / modulus as usize;
         self.matches.clear(len);
-        let is_scan_cheaper = len <= COST_PER_CHAIN * chains + COST_PER_CHAIN_ENTRY * expected;
+        let is_scan_cheaper =
+            len <= COST_PER_CHAIN * chains_to_walk + COST_PER_CHAIN_ENTRY * expected_matches;
         if self.has_aligned_buckets(modulus) && modulus as usize <= MAX_SCAN_BUCKETS && is_scan_cheaper {
             let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
             let in_range = buckets.iter().filter(|bucket| **bucket < modulus);
@@ -153,7 +156,7 @@ impl Index {
             for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
                 *word = pack_bits(hashes, is_wanted);
             }
-            self.matches.count = expected;
+            self.matches.count = expected_matches;
         } else if self.has_aligned_buckets(modulus) {
             let Index { heads, prev, matches, .. } = self;
             for bucket in buckets.iter().filter(|bucket| **bucket < modulus) {
@@ -179,7 +182,7 @@ impl Index {
 
 /// Returns the position of the latest value with this fingerprint.
 #[inline]
-fn find(hashes: &[u64], heads: &[u32], prev: &[u32], hash: u64) -> Option<u32> {
+fn find_position(hashes: &[u64], heads: &[u32], prev: &[u32], hash: u64) -> Option<u32> {
     let mut pos = heads[hash as usize & (heads.len() - 1)];
     while *hashes.get(pos as usize)? != hash {
         pos = prev[pos as usize];
@@ -201,15 +204,15 @@ fn pack_bits(words: &[u64], bit: impl Fn(u64) -> u64) -> u64 {
 #[derive(Clone, Debug, Default)]
 struct PositionSet {
     bits: Vec<u64>,
-    /// Estimate of the number of positions. Counting the bits would take longer.
+    /// Approximate number of positions, used to preallocate the result of `map`.
     count: usize,
 }
 
 impl PositionSet {
-    /// Removes all positions, and makes room for positions below `count`.
-    fn clear(&mut self, count: usize) {
+    /// Removes all positions, and makes room for positions below `capacity`.
+    fn clear(&mut self, capacity: usize) {
         self.bits.clear();
-        self.bits.resize(count.div_ceil(64), 0);
+        self.bits.resize(capacity.div_ceil(64), 0);
         self.count = 0;
     }
 

@@ -14,19 +14,19 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::Value;
 use crate::base::hash::{WordHasher, absorb};
 
-const BLOCK: usize = 64;
+const BLOCK_LEN: usize = 64;
 
 /// An immutable list of values. It compares, prints and serializes like a plain list.
 #[derive(Clone, Default)]
 pub struct ValueList(Arc<Blocks>);
 
-/// An append-only list of values. A copy shares the full blocks of [`BLOCK`] values with the original.
+/// An append-only list of values. A copy shares the full blocks of [`BLOCK_LEN`] values with the original.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Blocks {
     len: usize,
     /// `None` as long as no block is full.
     full: Option<Arc<FullBlocks>>,
-    /// The values after the last full block, fewer than [`BLOCK`].
+    /// The values after the last full block, fewer than [`BLOCK_LEN`].
     rest: Vec<Value>,
 }
 
@@ -47,17 +47,18 @@ impl FullBlocks {
         self.blocks.push(block);
     }
 
+    /// Returns the hash state after all blocks. Hashes only the blocks after the checkpoint.
     fn hash_state(&self) -> &WordHasher {
         self.hash_state.get_or_init(|| {
-            let (count, mut hasher) = self.checkpoint.clone();
-            let values = self.blocks[count..].iter().flat_map(|block| &**block);
+            let (hashed_blocks, mut hasher) = self.checkpoint.clone();
+            let values = self.blocks[hashed_blocks..].iter().flat_map(|block| &**block);
             values.for_each(|value| absorb(value, &mut hasher));
             hasher
         })
     }
 }
 
-/// An iterator over values in blocks. Written by hand, because nested standard iterators are slow to compile for each use.
+/// An iterator over values in blocks. Implemented directly, because nested iterator adapters are slow to compile.
 pub(super) struct BlockIter<'a> {
     current: slice::Iter<'a, Value>,
     full: slice::Iter<'a, Arc<[Value]>>,
@@ -94,11 +95,11 @@ impl Blocks {
     }
 
     #[inline]
-    fn full(&self) -> &[Arc<[Value]>] {
+    fn full_blocks(&self) -> &[Arc<[Value]>] {
         self.full.as_ref().map_or(&[], |full| &full.blocks)
     }
 
-    fn hash_of_full(&self) -> u64 {
+    fn hash_of_full_blocks(&self) -> u64 {
         self.full.as_ref().map_or_else(|| WordHasher::default().finish(), |full| full.hash_state().finish())
     }
 
@@ -106,35 +107,36 @@ impl Blocks {
     pub(super) fn push(&mut self, value: Value) {
         self.rest.push(value);
         self.len += 1;
-        if self.rest.len() == BLOCK {
-            self.end_block();
+        if self.rest.len() == BLOCK_LEN {
+            self.seal_block();
         }
     }
 
     /// Moves the values of `rest` into a new shared block.
     #[inline(never)]
-    fn end_block(&mut self) {
+    fn seal_block(&mut self) {
         Arc::make_mut(self.full.get_or_insert_default()).push(self.rest.drain(..).collect());
     }
 
     #[inline]
     pub(super) fn get(&self, index: usize) -> &Value {
-        let full = self.full();
-        match full.get(index / BLOCK) {
-            Some(block) => &block[index % BLOCK],
-            None => &self.rest[index - full.len() * BLOCK],
+        let full = self.full_blocks();
+        match full.get(index / BLOCK_LEN) {
+            Some(block) => &block[index % BLOCK_LEN],
+            None => &self.rest[index - full.len() * BLOCK_LEN],
         }
     }
 
     /// Returns the values from index `start` on.
     pub(super) fn iter_from(&self, start: usize) -> BlockIter<'_> {
-        let (full, rest) = (self.full().get(start / BLOCK..).unwrap_or_default(), self.rest.as_slice());
+        let (full, rest) =
+            (self.full_blocks().get(start / BLOCK_LEN..).unwrap_or_default(), self.rest.as_slice());
         match full.split_first() {
             Some((block, others)) => {
-                BlockIter { current: block[start % BLOCK..].iter(), full: others.iter(), rest }
+                BlockIter { current: block[start % BLOCK_LEN..].iter(), full: others.iter(), rest }
             }
             None => {
-                let tail = rest.get(start - self.full().len() * BLOCK..).unwrap_or_default();
+                let tail = rest.get(start - self.full_blocks().len() * BLOCK_LEN..).unwrap_or_default();
                 BlockIter { current: tail.iter(), full: full.iter(), rest: &[] }
             }
         }
@@ -142,14 +144,15 @@ impl Blocks {
 
     /// Returns the values from index `start` on as consecutive slices.
     pub(super) fn slices_from(&self, start: usize) -> impl Iterator<Item = &[Value]> {
-        let mut offset = start % BLOCK;
-        let slices = self.slices().skip(start / BLOCK);
+        // The offset applies only to the first slice.
+        let mut offset = start % BLOCK_LEN;
+        let slices = self.slices().skip(start / BLOCK_LEN);
         slices.map(move |slice| slice.get(std::mem::take(&mut offset)..).unwrap_or_default())
     }
 
     /// Returns the values as consecutive slices; all but the last are full blocks.
     fn slices(&self) -> impl Iterator<Item = &[Value]> {
-        self.full().iter().map(|block| &**block).chain([&*self.rest])
+        self.full_blocks().iter().map(|block| &**block).chain([&*self.rest])
     }
 
     pub(super) fn to_list(&self) -> ValueList {
@@ -163,7 +166,7 @@ impl ValueList {
         self.0.len()
     }
 
-    /// Whether the list is empty.
+    /// Returns whether the list is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -173,7 +176,7 @@ impl ValueList {
         self.blocks().flatten()
     }
 
-    /// Whether the list contains a value. Takes linear time.
+    /// Returns whether the list contains a value. Takes linear time.
     pub fn contains(&self, value: &Value) -> bool {
         self.iter().any(|other| other == value)
     }
@@ -220,7 +223,7 @@ impl Serialize for ValueList {
         if serializer.is_human_readable() {
             return serializer.collect_seq(self.iter());
         }
-        (self.len(), self.0.hash_of_full(), &self.0.rest).serialize(serializer)
+        (self.len(), self.0.hash_of_full_blocks(), &self.0.rest).serialize(serializer)
     }
 }
 

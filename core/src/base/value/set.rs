@@ -29,8 +29,8 @@ struct IndexedValues {
     values: Blocks,
     /// Lookup table for small integers: `small[n]` is the position of `n` in `values` plus 1, or 0 if `n` is absent. Most workloads number
     /// their values, and this is several times as fast as the hash table.
-    small: Vec<u32>,
-    /// Positions in `values` of all values that `small` does not cover. To save memory in very large clusters, hashes are not stored: an
+    small_ints: Vec<u32>,
+    /// Positions in `values` of all values that `small_ints` does not cover. To save memory in very large clusters, hashes are not stored: an
     /// entry takes four bytes and a control byte.
     positions: HashTable<u32>,
     /// Index by fingerprint. Built and updated lazily by `update_index`, so it may lack the newest values.
@@ -41,14 +41,14 @@ impl IndexedValues {
     /// Inserts the value if it is absent. Returns its position, and whether it is new.
     #[inline]
     fn insert_full(&mut self, value: &Value) -> (u32, bool) {
-        let Some(number) = value.as_index().filter(|number| *number < self.small.len()) else {
+        let Some(number) = value.as_index().filter(|number| *number < self.small_ints.len()) else {
             return self.insert_slow(value);
         };
-        match self.small[number].checked_sub(1) {
+        match self.small_ints[number].checked_sub(1) {
             Some(pos) => (pos, false),
             None => {
                 let pos = self.next_position();
-                self.small[number] = pos + 1;
+                self.small_ints[number] = pos + 1;
                 self.values.push(value.clone());
                 (pos, true)
             }
@@ -59,19 +59,19 @@ impl IndexedValues {
         u32::try_from(self.values.len()).expect("a set holds fewer than 2^32 values")
     }
 
-    /// Inserts a value that `small` does not cover. Grows `small` if that table stays dense, and otherwise uses the hash table.
+    /// Inserts a value that `small_ints` does not cover. Grows `small_ints` if that table stays dense, and otherwise uses the hash table.
     #[inline(never)]
     fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
         const MAX_SLOTS_PER_VALUE: usize = 4;
         const MIN_SLOTS: usize = 8;
         let limit = MAX_SLOTS_PER_VALUE * self.values.len() + MIN_SLOTS;
         if let Some(number) = value.as_index().filter(|number| *number < limit) {
-            let old_len = self.small.len();
-            self.small.resize((number + 1).next_power_of_two().max(MIN_SLOTS), 0);
-            // Enter the integers that `small` now covers. Their hash table entries remain, but are no longer used.
+            let old_len = self.small_ints.len();
+            self.small_ints.resize((number + 1).next_power_of_two().max(MIN_SLOTS), 0);
+            // Enter the integers that `small_ints` now covers. Their hash table entries remain, but are no longer used.
             for (pos, member) in (1..).zip(self.values.iter_from(0)) {
                 if let Some(number) = member.as_index().filter(|number| *number >= old_len)
-                    && let Some(slot) = self.small.get_mut(number)
+                    && let Some(slot) = self.small_ints.get_mut(number)
                 {
                     *slot = pos;
                 }
@@ -98,7 +98,7 @@ impl IndexedValues {
     }
 
     fn contains(&self, value: &Value) -> bool {
-        if let Some(pos) = value.as_index().and_then(|number| self.small.get(number)) {
+        if let Some(pos) = value.as_index().and_then(|number| self.small_ints.get(number)) {
             return *pos > 0;
         }
         self.positions.find(hash_of(value), |pos| self.values.get(*pos as usize) == value).is_some()
@@ -151,7 +151,7 @@ impl ValueSet {
         }
     }
 
-    /// Whether the value is in the set.
+    /// Returns whether the value is in the set.
     #[inline]
     pub fn contains(&self, value: &Value) -> bool {
         match &self.0 {
@@ -187,7 +187,7 @@ impl ValueSet {
         }
     }
 
-    /// Returns the values in the given buckets out of `modulus`, with their fingerprints, in order of arrival.
+    /// Returns the values whose `fingerprint % modulus` is in `buckets`, with their fingerprints, in order of arrival.
     ///
     /// # Panics
     /// If `modulus` is 0.
@@ -209,7 +209,7 @@ impl ValueSet {
         }
     }
 
-    /// Returns the fingerprints of the values in the given buckets out of `modulus`, in order of arrival.
+    /// Returns the fingerprints for which `fingerprint % modulus` is in `buckets`, in order of arrival.
     pub fn fingerprints_in(&mut self, modulus: u64, buckets: &[u64]) -> Vec<u64> {
         match &mut self.0 {
             SetRepr::Many(set) => set.update_index().0.fingerprints_in(modulus, buckets),
@@ -217,8 +217,8 @@ impl ValueSet {
         }
     }
 
-    /// Compares the given buckets out of `modulus` with `remote`, the fingerprints that a peer has in these buckets. Returns the values that the
-    /// peer lacks, in order of arrival, and the fingerprints that only the peer has.
+    /// Compares some of `modulus` buckets with a peer's fingerprints in them, `remote`. Returns the values that the peer lacks, in order of
+    /// arrival, and the fingerprints that only the peer has.
     ///
     /// # Panics
     /// If `modulus` is 0.
@@ -265,7 +265,7 @@ impl ValueSet {
         }
     }
 
-    /// Whether the set is empty.
+    /// Returns whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }

@@ -1,10 +1,9 @@
 //! Reliable connections between nodes, over a network that loses, delays and duplicates messages.
 //!
-//! A connection works like one of TCP or QUIC: what a node sends arrives once and in order, or both ends learn that the connection is broken.
-//! Its acknowledgements and repetitions are ordinary messages, so they count in figures.
+//! As with TCP, messages arrive once and in order, or both ends learn that the connection is broken. Acknowledgements and retransmissions are
+//! ordinary messages, so they count in figures.
 //!
-//! Each endpoint picks a random connection id, and frames carry both ids. So stale frames, for example from before a restart, cannot be mistaken for
-//! frames of the current connection.
+//! Each endpoint picks a random connection id, and frames carry both ids. The ids identify stale frames, such as those from before a restart.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -113,6 +112,9 @@ struct Outgoing<M> {
 /// Number of retransmission ticks per connection timeout.
 const TICKS_PER_TIMEOUT: u64 = 10;
 
+/// Number of ticks without a sent frame after which a keep-alive is sent.
+const TICKS_PER_KEEP_ALIVE: u64 = 3;
+
 impl<M: Clone> Connections<M> {
     /// Returns an empty set of connections. A connection is broken if the peer is silent for `timeout`.
     pub fn new(timeout: Span) -> Connections<M> {
@@ -141,7 +143,7 @@ impl<M: Clone> Connections<M> {
         }
     }
 
-    /// Removes a connection, and returns its ends.
+    /// Removes a connection, remembers it as closed, and returns its connection ids.
     fn remove(&mut self, peer: NodeId) -> Option<Ends> {
         let connection = self.peers.remove(&peer)?;
         self.closed_ids.extend(connection.remote_id.map(|remote_id| (peer, remote_id)));
@@ -160,13 +162,18 @@ impl<M: Clone> Connections<M> {
         let is_known = self.peers.get(&from).is_some_and(|connection| connection.accepts(ends));
         match (&frame, ends.receiver) {
             (Frame::Close { .. }, _) => {
-                arrivals.extend(is_known.then(|| self.remove(from)).map(|_| Arrival::Broken));
+                if is_known {
+                    self.remove(from);
+                    arrivals.push(Arrival::Broken);
+                }
                 return arrivals;
             }
             _ if is_known => {}
-            // The peer opens a connection. If there was one, the peer has forgotten it.
+            // The peer opens a new connection, which replaces any existing one.
             (Frame::Data { .. }, None) if self.closed_ids.get(&from) != Some(&ends.sender) => {
-                arrivals.extend(self.remove(from).map(|_| Arrival::Broken));
+                if self.remove(from).is_some() {
+                    arrivals.push(Arrival::Broken);
+                }
                 let connection = Connection::new(ctx.rng().word(), Some(ends.sender), ctx.now());
                 self.peers.insert(from, connection);
             }
@@ -219,7 +226,7 @@ impl<M: Clone> Connections<M> {
             }
             // Keep-alive: without it, an idle connection would time out.
             if ends.receiver.is_some()
-                && now.since(connection.sent_at) >= Span::from_nanos(tick.as_nanos() * 3)
+                && now.since(connection.sent_at) >= Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE)
             {
                 connection.sent_at = now;
                 ctx.send(*peer, Frame::Ack { ends, received: connection.received });
@@ -271,6 +278,7 @@ impl<M> Connection<M> {
         ready
     }
 
+    /// Drops the buffered messages that a cumulative acknowledgement covers.
     fn handle_ack(&mut self, received: u64) {
         while self.acked < received && self.unacked.pop_front().is_some() {
             self.acked += 1;

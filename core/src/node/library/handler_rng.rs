@@ -15,8 +15,8 @@ thread_local! {
 
 /// A random number generator for libraries that store theirs.
 ///
-/// It has no state. All its copies draw from the random numbers that [`Context::lend_rng`] lends to them, so the run can be repeated. It
-/// implements the traits of the current version of `rand`.
+/// It has no state of its own. Inside [`Context::lend_rng`], every copy draws from the current handler's generator, so the run stays
+/// deterministic. It implements the traits of the current version of `rand`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HandlerRng;
 
@@ -33,9 +33,9 @@ impl HandlerRng {
 
 /// Draws from the generator of the running handler.
 #[track_caller]
-fn draw<T>(draw: impl FnOnce(&mut Stream) -> T) -> T {
+fn draw<T>(sample: impl FnOnce(&mut Stream) -> T) -> T {
     CURRENT_RNG.with_borrow_mut(|rng| match rng {
-        Some(stream) => draw(stream),
+        Some(stream) => sample(stream),
         None => panic!("the library draws a random number outside of `ctx.lend_rng(|ctx| ...)`"),
     })
 }
@@ -76,7 +76,7 @@ impl<'a, N: Node> Context<'a, N> {
                 CURRENT_RNG.set(self.0.take());
             }
         }
-        // A stream of its own, because `action` may also draw from the context.
+        // Derive a separate stream, because `action` may also draw from `ctx.rng()`.
         let stream = Key::new(self.rng().word(), "library").stream();
         let _restore = Restore(CURRENT_RNG.replace(Some(stream)));
         action(self)

@@ -19,7 +19,7 @@ use crate::base::value::{Value, feed_unreadable};
 /// assert_eq!(packet.bytes(), [1, 2, 3]);
 /// ```
 ///
-/// Without this information, reports make no claims about messages with values.
+/// Without `with_values`, reports do not say which messages carried a value.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Packet {
     text: String,
@@ -40,7 +40,7 @@ impl Packet {
         self
     }
 
-    /// Names all values of the workload that the packet contains. Call it also for a packet without any.
+    /// Declares the workload's values that the packet contains. For a packet without values, pass an empty list.
     #[must_use]
     pub fn with_values(mut self, values: impl IntoIterator<Item = Value>) -> Packet {
         self.values = Some(values.into_iter().collect());

@@ -56,7 +56,7 @@ impl<T> TimerMap<T> {
         self.pending.len()
     }
 
-    /// Whether no timer is pending.
+    /// Returns whether no timer is pending.
     pub fn is_empty(&self) -> bool {
         self.pending.is_empty()
     }

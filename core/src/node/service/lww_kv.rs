@@ -18,18 +18,20 @@ pub(super) struct LwwKv([Replica; REPLICAS]);
 struct Replica {
     /// Lamport clock of this replica.
     clock: u64,
+    /// Each value with the timestamp of its write.
     values: IndexMap<Value, (Value, u64), BuildWordHasher>,
 }
 
 impl LwwKv {
+    /// Merges one random replica into another, and then lets a random replica serve the request.
     pub(super) fn handle(
         &mut self,
         key: &Value,
         request: &Ask,
         rng: &mut Stream,
     ) -> Result<Answer, Rejection> {
-        let mut pick = || rng.below(REPLICAS as u64) as usize;
-        let (from, to, replica) = (pick(), pick(), pick());
+        let mut pick_replica = || rng.below(REPLICAS as u64) as usize;
+        let (from, to, replica) = (pick_replica(), pick_replica(), pick_replica());
         if from != to {
             let source = self.0[from].clone();
             self.0[to].merge(source);
@@ -39,6 +41,7 @@ impl LwwKv {
 }
 
 impl Replica {
+    /// Merges another replica into this one. For each key the later timestamp wins, and `source` wins ties.
     fn merge(&mut self, source: Replica) {
         self.clock = self.clock.max(source.clock);
         for (key, (value, timestamp)) in source.values {

@@ -1,8 +1,7 @@
 //! The sequentially consistent store seq-kv. A caller may read any state that is not older than the last one it has seen.
 //!
-//! Maelstrom keeps the last 32 states. If the last state that a caller has seen is older than these, Maelstrom's index wraps around, and
-//! the caller may read an older state than before. That breaks the promise of Maelstrom's manual. Here, such a caller reads one of the
-//! states that are kept.
+//! Maelstrom keeps the last 32 states, and has a bug: if a caller's last state is older than those, an index wraps around, and the caller may
+//! read backwards in time. Here, that caller reads one of the 32 states.
 
 use indexmap::IndexMap;
 
@@ -15,8 +14,8 @@ use crate::node::Rejection;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SeqKv {
-    states: VersionedMap,
-    /// The newest state that each caller has seen.
+    versions: VersionedMap,
+    /// The newest version that each caller has seen.
     last_seen: IndexMap<u32, u64, BuildWordHasher>,
 }
 
@@ -29,18 +28,18 @@ impl SeqKv {
         request: &Ask,
         rng: &mut Stream,
     ) -> Result<Answer, Rejection> {
-        let newest = self.states.newest();
-        let oldest = self.last_seen.get(&caller).copied().unwrap_or(0).max(self.states.oldest());
-        let state = oldest + rng.below(newest - oldest + 1);
-        let current = self.states.get(key, state);
+        let newest = self.versions.newest();
+        let oldest = self.last_seen.get(&caller).copied().unwrap_or(0).max(self.versions.oldest());
+        let version = oldest + rng.below(newest - oldest + 1);
+        let current = self.versions.get(key, version);
         let (answer, new_value) = apply_request(request, current);
-        // A request that changes nothing in an old state can take effect in that state.
+        // A request that changes nothing, such as a read, may be served from the old version.
         if new_value.is_none() || new_value.as_ref() == current {
-            self.last_seen.insert(caller, state);
+            self.last_seen.insert(caller, version);
             return answer;
         }
-        let (answer, new_value) = apply_request(request, self.states.get(key, newest));
-        self.states.push_state(key, new_value);
+        let (answer, new_value) = apply_request(request, self.versions.get(key, newest));
+        self.versions.push_version(key, new_value);
         self.last_seen.insert(caller, newest + 1);
         answer
     }

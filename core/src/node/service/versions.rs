@@ -5,14 +5,14 @@ use indexmap::IndexMap;
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 
-/// A map with its recent states. States are numbered from 0, which is the empty initial state.
+/// A map with its recent versions. Version 0 is the empty map.
 #[derive(Clone, Debug, Default)]
 pub(super) struct VersionedMap {
     newest: u64,
     keys: IndexMap<Value, Vec<(u64, Value)>, BuildWordHasher>,
 }
 
-/// Number of recent states of the map that are kept.
+/// Number of recent versions of the map that are kept.
 const MAX_VERSIONS: u64 = 32;
 
 impl VersionedMap {
@@ -20,27 +20,27 @@ impl VersionedMap {
         self.newest
     }
 
-    /// Returns the oldest state that is kept.
+    /// Returns the oldest version that is kept.
     pub(super) fn oldest(&self) -> u64 {
         (self.newest + 1).saturating_sub(MAX_VERSIONS)
     }
 
-    /// Returns the value of a key in a state that is still kept.
-    pub(super) fn get(&self, key: &Value, state: u64) -> Option<&Value> {
+    /// Returns the value of a key in a version that is still kept.
+    pub(super) fn get(&self, key: &Value, version: u64) -> Option<&Value> {
         let values = self.keys.get(key)?;
-        let end = values.partition_point(|(since, _)| *since <= state);
+        let end = values.partition_point(|(written_at, _)| *written_at <= version);
         end.checked_sub(1).map(|last| &values[last].1)
     }
 
-    /// Starts the next state of the map. In this state, `key` has the new value, unless `value` is `None`.
-    pub(super) fn push_state(&mut self, key: &Value, value: Option<Value>) {
+    /// Creates the next version of the map, in which `key` has the new value. If `value` is `None`, the content does not change.
+    pub(super) fn push_version(&mut self, key: &Value, value: Option<Value>) {
         self.newest += 1;
         let Some(value) = value else { return };
         let (newest, oldest) = (self.newest, self.oldest());
         let values = self.keys.entry(key.clone()).or_default();
         values.push((newest, value));
         // Garbage-collect values that were overwritten at or before the oldest retained version.
-        let obsolete = values.partition_point(|(since, _)| *since <= oldest).saturating_sub(1);
+        let obsolete = values.partition_point(|(written_at, _)| *written_at <= oldest).saturating_sub(1);
         values.drain(..obsolete);
     }
 }

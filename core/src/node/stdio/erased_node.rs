@@ -101,15 +101,16 @@ impl<N: Node> HostedNode<N> {
         }
     }
 
-    /// Applies the effects that the node requested when it started, if that has not happened yet, and then passes an input to the node.
+    /// Passes an input to the node. Before the first input, applies the effects of the node's start.
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source, now: Time) {
         let start_effects = std::mem::take(&mut self.start_effects);
-        self.apply(start_effects, HandlerTime::now(now));
-        let effects = self.handle(input, source, now);
-        self.apply(effects, HandlerTime::now(now));
+        self.apply_effects(start_effects, HandlerTime::on_time(now));
+        let effects = self.run_handler(input, source, now);
+        self.apply_effects(effects, HandlerTime::on_time(now));
     }
 
-    fn handle(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
+    /// Calls the node's handler for an input, and returns its effects.
+    fn run_handler(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
         let earlier = EarlierInputs::Known(self.inputs.next(now, (u64::from(self.me.0), source.word())));
         let rng = RngScope { run: &self.keys, incarnation: 0, source, earlier };
         let env =
@@ -125,7 +126,8 @@ impl<N: Node> HostedNode<N> {
         self.effects.push(effect.unwrap_or_else(WireEffect::Abort));
     }
 
-    fn apply(&mut self, effects: Vec<EffectOf<N>>, time: HandlerTime) {
+    /// Sets and cancels timers, and serializes the other effects for the host. Events are dropped.
+    fn apply_effects(&mut self, effects: Vec<EffectOf<N>>, time: HandlerTime) {
         for effect in effects {
             match effect {
                 Effect::Send(to, message) => {
@@ -199,11 +201,11 @@ impl<N: Node> ErasedNode for HostedNode<N> {
     }
 
     fn fire_timers(&mut self, now: Time) {
-        // Fire at most as many timers as are pending now: a node that sets timers without delay must not keep the host from reading input.
+        // Fire at most as many timers as are pending now. Otherwise a node that keeps setting timers without delay would starve the input.
         for _ in 0..self.timers.len() {
             let Some((due, timer)) = self.timers.take_due(now) else { return };
-            let effects = self.handle(Input::Timer(timer), Source::timer(&timer), now);
-            self.apply(effects, HandlerTime { due, now });
+            let effects = self.run_handler(Input::Timer(timer), Source::timer(&timer), now);
+            self.apply_effects(effects, HandlerTime { due, now });
         }
     }
 

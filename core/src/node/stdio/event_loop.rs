@@ -55,7 +55,7 @@ pub fn serve(
     loop {
         let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX));
         let timeout = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
-        let is_open = match next_event(&receiver, timeout) {
+        let is_input_open = match next_event(&receiver, timeout) {
             LoopEvent::Reader(ReaderEvent::Line(line)) => {
                 host.line(&line, now());
                 true
@@ -82,7 +82,7 @@ pub fn serve(
         if let Some(error) = host.stranded() {
             return Err(error.clone().into());
         }
-        if !is_open {
+        if !is_input_open {
             return Ok(());
         }
     }
@@ -94,6 +94,7 @@ enum LoopEvent {
     End,
 }
 
+/// Waits for input from the reader thread, for at most `timeout`.
 fn next_event(receiver: &Receiver<ReaderEvent>, timeout: Option<Duration>) -> LoopEvent {
     match receiver.try_recv() {
         Ok(event) => return LoopEvent::Reader(event),

@@ -26,7 +26,7 @@ pub struct Output {
 /// Writes messages with their `msg_id`, and counts skipped lines.
 #[derive(Debug, Default)]
 pub(super) struct Writer {
-    msg_id: u64,
+    next_msg_id: u64,
     pub(super) skipped: u64,
     pub(super) out: Output,
 }
@@ -41,9 +41,9 @@ pub(super) struct Caller {
 impl Writer {
     /// Writes a message and returns its `msg_id`.
     pub(super) fn send(&mut self, src: &str, dest: &str, in_reply_to: Option<u64>, body: &str) -> u64 {
-        let msg_id = self.msg_id;
+        let msg_id = self.next_msg_id;
         write_line(&mut self.out.lines, Envelope { src, dest, in_reply_to, msg_id }, body);
-        self.msg_id += 1;
+        self.next_msg_id += 1;
         msg_id
     }
 
@@ -51,6 +51,7 @@ impl Writer {
         self.reply_json(src, caller, &response.body());
     }
 
+    /// Sends a response, unless the caller expects none.
     pub(super) fn reply_json(&mut self, src: &str, caller: &Caller, body: &str) {
         if let Some(msg_id) = caller.msg_id {
             self.send(src, &caller.name, Some(msg_id), body);
@@ -70,6 +71,7 @@ impl Writer {
         }
     }
 
+    /// Counts and logs an input line that is ignored.
     pub(super) fn skip(&mut self, reason: &str) {
         self.skipped += 1;
         self.out.log.push(format!("{reason} (skipped, {} so far)", self.skipped));

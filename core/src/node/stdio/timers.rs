@@ -15,14 +15,14 @@ pub(super) struct HandlerTime {
 
 impl HandlerTime {
     /// Returns the times of a handler that runs exactly when it is due.
-    pub(super) fn now(now: Time) -> HandlerTime {
+    pub(super) fn on_time(now: Time) -> HandlerTime {
         HandlerTime { due: now, now }
     }
 
     /// Returns the deadline of a timer that this handler sets.
     ///
-    /// The delay counts from when the handler was due, so periodic timers do not drift. If the timer would then fire in the past, the delay
-    /// counts from the present, so missed periods are not made up.
+    /// The delay counts from when the handler was due, so periodic timers do not drift. If that deadline has already passed, the delay counts
+    /// from now, so missed periods are skipped.
     fn deadline(self, delay: Span) -> Time {
         let due = self.due + delay;
         if due > self.now { due } else { self.now + delay }

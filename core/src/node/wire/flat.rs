@@ -35,6 +35,7 @@ impl serde_json::ser::Formatter for SpacedFormatter {
         writer.write_all(b": ")
     }
     fn write_f64<W: ?Sized + io::Write>(&mut self, writer: &mut W, number: f64) -> io::Result<()> {
+        // Below 9e15, an `f64` holds every whole number exactly.
         if number.trunc() == number && number.abs() < 9e15 {
             return write!(writer, "{}", number as i64);
         }
@@ -52,7 +53,8 @@ struct FlatSerializer<'a> {
 struct FlatFields<'a>(&'a mut Vec<u8>);
 
 impl<'a> FlatSerializer<'a> {
-    fn open(self, tag: &'static str) -> FlatFields<'a> {
+    /// Writes the opening brace and the `type` field.
+    fn begin_body(self, tag: &'static str) -> FlatFields<'a> {
         self.text.extend_from_slice(b"{\"type\": ");
         write_name(self.text, tag);
         FlatFields(self.text)
@@ -71,7 +73,7 @@ fn write_name(text: &mut Vec<u8>, name: &str) {
 }
 
 impl FlatFields<'_> {
-    fn field(&mut self, key: &str, value: &(impl ?Sized + Serialize)) -> Result<(), serde_json::Error> {
+    fn write_field(&mut self, key: &str, value: &(impl ?Sized + Serialize)) -> Result<(), serde_json::Error> {
         self.0.extend_from_slice(b", ");
         write_name(self.0, key);
         self.0.extend_from_slice(b": ");
@@ -83,7 +85,7 @@ impl FlatFields<'_> {
     }
 }
 
-macro_rules! as_fields {
+macro_rules! impl_serialize_fields {
     ($trait:ident) => {
         impl $trait for FlatFields<'_> {
             type Ok = ();
@@ -93,7 +95,7 @@ macro_rules! as_fields {
                 key: &'static str,
                 value: &T,
             ) -> Result<(), serde_json::Error> {
-                self.field(key, value)
+                self.write_field(key, value)
             }
             fn end(self) -> Result<(), serde_json::Error> {
                 self.close();
@@ -103,15 +105,15 @@ macro_rules! as_fields {
     };
 }
 
-as_fields!(SerializeStruct);
-as_fields!(SerializeStructVariant);
+impl_serialize_fields!(SerializeStruct);
+impl_serialize_fields!(SerializeStructVariant);
 
 const MAP_FORM: &str = "a map";
 
 impl FlatSerializer<'_> {
     /// Returns the error for a type that does not fit into a flat body. `form` names the form in which serde serializes the type, such as
     /// "a list".
-    fn refuse<T>(&self, form: &str) -> Result<T, serde_json::Error> {
+    fn unsupported<T>(&self, form: &str) -> Result<T, serde_json::Error> {
         Err(serde::ser::Error::custom(match self.tag {
             None => format!(
                 "it is serialized as {form}, but a message must be an enum: one variant for each type of message, with named \
@@ -127,9 +129,9 @@ impl FlatSerializer<'_> {
     }
 }
 
-macro_rules! refuse {
+macro_rules! unsupported {
     ($($method:ident($type:ty) $what:literal)*) => {
-        $(fn $method(self, _: $type) -> Result<(), serde_json::Error> { self.refuse($what) })*
+        $(fn $method(self, _: $type) -> Result<(), serde_json::Error> { self.unsupported($what) })*
     };
 }
 
@@ -152,10 +154,10 @@ impl<'a> Serializer for FlatSerializer<'a> {
     ) -> Result<(), serde_json::Error> {
         match self.tag {
             None => {
-                self.open(tag).close();
+                self.begin_body(tag).close();
                 Ok(())
             }
-            Some(_) => self.refuse("an enum"),
+            Some(_) => self.unsupported("an enum"),
         }
     }
 
@@ -168,7 +170,7 @@ impl<'a> Serializer for FlatSerializer<'a> {
     ) -> Result<(), serde_json::Error> {
         match self.tag {
             None => value.serialize(FlatSerializer { tag: Some(tag), ..self }),
-            Some(_) => self.refuse("an enum"),
+            Some(_) => self.unsupported("an enum"),
         }
     }
 
@@ -180,20 +182,20 @@ impl<'a> Serializer for FlatSerializer<'a> {
         _: usize,
     ) -> Result<Self::SerializeStructVariant, serde_json::Error> {
         match self.tag {
-            None => Ok(self.open(tag)),
-            Some(_) => self.refuse("an enum"),
+            None => Ok(self.begin_body(tag)),
+            Some(_) => self.unsupported("an enum"),
         }
     }
 
     /// Serializes the struct inside a newtype variant.
     fn serialize_struct(self, _: &'static str, _: usize) -> Result<Self::SerializeStruct, serde_json::Error> {
         match self.tag {
-            Some(tag) => Ok(self.open(tag)),
-            None => self.refuse("a struct"),
+            Some(tag) => Ok(self.begin_body(tag)),
+            None => self.unsupported("a struct"),
         }
     }
 
-    refuse! {
+    unsupported! {
         serialize_bool(bool) "a boolean" serialize_i8(i8) "a number" serialize_i16(i16) "a number"
         serialize_i32(i32) "a number" serialize_i64(i64) "a number" serialize_u8(u8) "a number"
         serialize_u16(u16) "a number" serialize_u32(u32) "a number" serialize_u64(u64) "a number"
@@ -203,33 +205,33 @@ impl<'a> Serializer for FlatSerializer<'a> {
     }
 
     fn serialize_none(self) -> Result<(), serde_json::Error> {
-        self.refuse("an option")
+        self.unsupported("an option")
     }
     fn serialize_some<T: ?Sized + Serialize>(self, _: &T) -> Result<(), serde_json::Error> {
-        self.refuse("an option")
+        self.unsupported("an option")
     }
     fn serialize_unit(self) -> Result<(), serde_json::Error> {
-        self.refuse("nothing")
+        self.unsupported("nothing")
     }
     fn serialize_newtype_struct<T: ?Sized + Serialize>(
         self,
         _: &'static str,
         _: &T,
     ) -> Result<(), serde_json::Error> {
-        self.refuse("a struct")
+        self.unsupported("a struct")
     }
     fn serialize_seq(self, _: Option<usize>) -> Result<Self::SerializeSeq, serde_json::Error> {
-        self.refuse("a list")
+        self.unsupported("a list")
     }
     fn serialize_tuple(self, _: usize) -> Result<Self::SerializeTuple, serde_json::Error> {
-        self.refuse("a tuple")
+        self.unsupported("a tuple")
     }
     fn serialize_tuple_struct(
         self,
         _: &'static str,
         _: usize,
     ) -> Result<Self::SerializeTupleStruct, serde_json::Error> {
-        self.refuse("a tuple")
+        self.unsupported("a tuple")
     }
     fn serialize_tuple_variant(
         self,
@@ -243,6 +245,6 @@ impl<'a> Serializer for FlatSerializer<'a> {
         ))
     }
     fn serialize_map(self, _: Option<usize>) -> Result<Self::SerializeMap, serde_json::Error> {
-        self.refuse(MAP_FORM)
+        self.unsupported(MAP_FORM)
     }
 }

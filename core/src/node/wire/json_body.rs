@@ -13,7 +13,7 @@ use crate::base::value::Value;
 pub struct JsonBody {
     /// The JSON text.
     pub text: String,
-    /// The sender that the message names, if it is not the node that printed the message.
+    /// The line's `src`, if it differs from the node that printed the line.
     pub sender: Option<String>,
     /// Length in bytes of the line that the program printed, without its newline. `None` if no program printed the message.
     pub line_length: Option<u32>,

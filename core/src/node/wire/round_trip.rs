@@ -12,20 +12,23 @@ use crate::node::Data;
 
 /// The error for a payload that cannot be sent as JSON: the payload's type and variant, the reason, and a hint for the fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{what} cannot be sent between processes: {why}")]
+#[error("{type_path} cannot be sent between processes: {reason}")]
 pub struct NotSerializable {
-    what: String,
-    why: String,
+    type_path: String,
+    reason: String,
 }
 
 impl NotSerializable {
     /// Returns the error for a message that contains the id of a node outside the cluster. Its receiver would reject it.
     pub fn unknown_node<T: Data>(message: &T, node: NodeId) -> NotSerializable {
-        let why = format!(
+        let reason = format!(
             "it contains node number {}, which is not in the cluster; use an `Option<NodeId>` if there may be no node",
             node.0
         );
-        NotSerializable { what: variant_path(std::any::type_name::<T>(), &format!("{message:?}")), why }
+        NotSerializable {
+            type_path: variant_path(std::any::type_name::<T>(), &format!("{message:?}")),
+            reason,
+        }
     }
 }
 
@@ -40,14 +43,14 @@ pub fn check_round_trip<T: Data>(payload: &T) -> Result<String, NotSerializable>
     };
     let round_trip = RoundTripCheck { payload, hash: hash_of(payload), parse: &parse };
     let type_path = || variant_path(std::any::type_name::<T>(), &format!("{payload:?}"));
-    round_trip.check(encoded(payload)).map_err(|why| NotSerializable { what: type_path(), why })
+    round_trip.check(encoded(payload)).map_err(|reason| NotSerializable { type_path: type_path(), reason })
 }
 
 /// The type-erased part of the round-trip check, so that this part is compiled only once.
 struct RoundTripCheck<'a> {
     payload: &'a dyn fmt::Debug,
     hash: u64,
-    /// Parses a body as the payload's type. Returns the result and its hash.
+    /// Parses a `type` and a body as the payload's Rust type. Returns the hash of the result, and the result.
     parse: PayloadParser<'a>,
 }
 
@@ -71,6 +74,7 @@ impl RoundTripCheck<'_> {
                 body.len()
             ));
         }
+        // Send the body through a complete line. If the envelope does not come back intact, a field of the payload has overwritten it.
         let mut line = Vec::new();
         write_line(&mut line, Envelope { src: "n0", dest: "n1", in_reply_to: Some(1), msg_id: 2 }, &body);
         let line = String::from_utf8(line).expect("JSON is UTF-8");
@@ -116,7 +120,7 @@ fn abbreviate(text: &str) -> String {
     cut_short(&printable(text), MAX_PAYLOAD_CHARS).into_owned()
 }
 
-/// Returns the path of the payload's type and variant, as in the source code.
+/// Returns a path such as `my_crate::Message::Ping`, from the type's path and the payload's `Debug` output.
 fn variant_path(path: &str, debug: &str) -> String {
     let path = path.split('<').next().unwrap_or(path);
     let name = path.rsplit("::").next().unwrap_or(path);

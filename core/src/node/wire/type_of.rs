@@ -23,7 +23,7 @@ impl ser::Error for VariantName {
 }
 
 /// Generates the `Serializer` methods for non-enum values, which have no variant name.
-macro_rules! other {
+macro_rules! without_variant {
     ($($serialize:ident($($argument:ty),*) -> $result:ty;)*) => {
         $(fn $serialize(self, $(_: $argument),*) -> Result<$result, VariantName> { Err(VariantName(None)) })*
     };
@@ -40,7 +40,7 @@ impl Serializer for VariantNameFinder {
     type SerializeStruct = Impossible<(), VariantName>;
     type SerializeStructVariant = Impossible<(), VariantName>;
 
-    other! {
+    without_variant! {
         serialize_bool(bool) -> ();
         serialize_i8(i8) -> ();
         serialize_i16(i16) -> ();
