@@ -8,9 +8,15 @@ pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
 /// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the limit.
 const LINE_OVERHEAD: usize = 128;
 
-/// A shared counter of queued bytes with an upper limit. The condition variable signals that bytes were freed.
+/// A shared counter of queued bytes with an upper limit.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ByteBudget(Arc<(Mutex<BudgetUsage>, Condvar)>);
+pub(super) struct ByteBudget(Arc<SharedBudget>);
+
+#[derive(Debug, Default)]
+struct SharedBudget {
+    usage: Mutex<BudgetUsage>,
+    bytes_freed: Condvar,
+}
 
 #[derive(Debug, Default)]
 struct BudgetUsage {
@@ -30,8 +36,8 @@ impl ByteBudget {
     /// Reserves bytes for a line of this length. Blocks until enough bytes are free, so another thread must consume the queued lines.
     pub(super) fn reserve(&self, length: usize) -> BytePermit {
         let ByteBudget(budget) = self;
-        let usage = budget.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let usage = budget.1.wait_while(usage, |usage| {
+        let usage = budget.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let usage = budget.bytes_freed.wait_while(usage, |usage| {
             usage.has_waiter = !fits(usage.bytes, length);
             usage.has_waiter
         });
@@ -41,7 +47,7 @@ impl ByteBudget {
 
     /// Reserves bytes for a line of this length, or returns `None` if too few bytes are free.
     pub(super) fn try_reserve(&self, length: usize) -> Option<BytePermit> {
-        let mut usage = self.0.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = self.0.usage.lock().unwrap_or_else(PoisonError::into_inner);
         fits(usage.bytes, length).then(|| {
             usage.bytes += length + LINE_OVERHEAD;
             BytePermit { budget: self.clone(), bytes: length + LINE_OVERHEAD }
@@ -56,12 +62,12 @@ fn fits(reserved: usize, length: usize) -> bool {
 
 impl Drop for BytePermit {
     fn drop(&mut self) {
-        let (usage, freed) = &*self.budget.0;
+        let SharedBudget { usage, bytes_freed } = &*self.budget.0;
         let mut usage = usage.lock().unwrap_or_else(PoisonError::into_inner);
         usage.bytes -= self.bytes;
         // Notify only if a sender waits, because the notification is the most expensive step of this function.
         if usage.has_waiter {
-            freed.notify_one();
+            bytes_freed.notify_one();
         }
     }
 }

@@ -1,7 +1,7 @@
 //! A node's process: the threads for its pipes, its log file, its signals, and its termination.
 //!
-//! This module does not parse the lines. It never blocks the runner: a line that cannot be written is refused, and the lines that a node
-//! prints go to a bounded channel that all processes share. If that channel is full, the process blocks when it prints.
+//! This module does not parse the lines, and never blocks the runner. A line that cannot be written is refused. The lines that nodes print
+//! go to one bounded channel; while that channel is full, a process that prints blocks.
 
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
@@ -67,7 +67,7 @@ pub enum Logs {
     FolderForEachSeed(PathBuf),
 }
 
-/// Maximum number of lines that are queued for a process's stdin. If the queue is full, the process is reported as one that does not read.
+/// Maximum number of lines queued for a process's stdin. A full queue is reported as the violation "does not read".
 pub(super) const MAX_UNREAD_LINES: usize = 10_000;
 
 /// Maximum wait for the exit and the remaining stderr of a process that has closed its stdout.
@@ -77,7 +77,7 @@ pub(super) const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 #[derive(Debug)]
 pub(super) struct NodeOutput {
     pub(super) node: NodeId,
-    /// Incarnation of the node that printed the output. Output of earlier incarnations is ignored.
+    /// The node's incarnation when it printed the output. The runner ignores output from before a restart.
     pub(super) incarnation: u32,
     pub(super) event: StdoutEvent,
     /// Counts this output against the process's byte budget until the runner has handled it.
@@ -90,7 +90,7 @@ pub(super) enum StdoutEvent {
     /// A line, without its newline.
     Line(Vec<u8>),
     /// The start of a line whose newline has not been read yet.
-    NoNewline(Vec<u8>),
+    PartialLine(Vec<u8>),
     /// A line of more than 4 MiB. Its text is skipped.
     TooLong,
     /// The process has printed more lines in one second than are allowed. Its further lines in that second are skipped.
@@ -104,7 +104,7 @@ pub(super) enum StdoutEvent {
 impl StdoutEvent {
     fn length(&self) -> usize {
         match self {
-            StdoutEvent::Line(text) | StdoutEvent::NoNewline(text) => text.len(),
+            StdoutEvent::Line(text) | StdoutEvent::PartialLine(text) => text.len(),
             StdoutEvent::TooLong | StdoutEvent::Flood | StdoutEvent::NotStarted(_) | StdoutEvent::Eof => 0,
         }
     }
@@ -125,7 +125,7 @@ pub(super) struct RealTimeProcess {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StdinError {
     /// The queue of lines for the process's stdin is full.
-    DoesNotRead,
+    QueueFull,
     /// The process has closed its stdin or has exited.
     Closed,
 }
@@ -146,7 +146,7 @@ impl RealTimeProcess {
             let permit = budget.reserve(event.length());
             sender.send(NodeOutput { node, incarnation, event, permit }).is_ok()
         };
-        // If this function returns early from here on, it drops `process`, which kills the program.
+        // From here on, an early return drops `process`, which kills the program.
         let mut process =
             RealTimeProcess { handle, stdin_queue, stdin_budget: ByteBudget::default(), stderr_thread: None };
         spawn_io_thread(move || write_stdin(stdin, receiver))?;
@@ -158,12 +158,12 @@ impl RealTimeProcess {
     /// Queues a line for the process's stdin, without blocking.
     pub(super) fn write_line(&self, line: Vec<u8>) -> Result<(), StdinError> {
         let Some(permit) = self.stdin_budget.try_reserve(line.len()) else {
-            return Err(StdinError::DoesNotRead);
+            return Err(StdinError::QueueFull);
         };
         match self.stdin_queue.try_send((line, permit)) {
             Ok(()) => Ok(()),
             Err(TrySendError::Disconnected(_)) => Err(StdinError::Closed),
-            Err(TrySendError::Full(_)) => Err(StdinError::DoesNotRead),
+            Err(TrySendError::Full(_)) => Err(StdinError::QueueFull),
         }
     }
 
@@ -197,7 +197,7 @@ impl RealTimeProcess {
         self.handle.kill();
         // A child process may keep stderr open, so the wait is limited.
         let start = super::read_clock();
-        while self.stderr_thread.as_ref().is_some_and(|log| !log.is_finished())
+        while self.stderr_thread.as_ref().is_some_and(|thread| !thread.is_finished())
             && start.elapsed() < EXIT_TIMEOUT
         {
             std::thread::sleep(Duration::from_millis(1));
@@ -206,8 +206,8 @@ impl RealTimeProcess {
 
     /// Returns the last lines that the process wrote to stderr. The list is empty unless stderr has been read to the end.
     pub(super) fn stderr_tail(&mut self) -> Vec<String> {
-        let log = self.stderr_thread.take_if(|log| log.is_finished());
-        log.and_then(|log| log.join().ok()).unwrap_or_default()
+        let thread = self.stderr_thread.take_if(|thread| thread.is_finished());
+        thread.and_then(|thread| thread.join().ok()).unwrap_or_default()
     }
 }
 
@@ -234,8 +234,10 @@ fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>,
 
 /// Splits stdout into lines and passes them to the closure `emit`, until the closure returns false.
 fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
-    let (mut buffer, mut chunk) = (Vec::new(), [0; 1 << 16]);
-    let (mut in_oversized_line, mut limiter) = (false, OutputRateLimiter::new(super::read_clock()));
+    let mut chunk = [0; 1 << 16];
+    let mut partial_line = Vec::new();
+    let mut in_oversized_line = false;
+    let mut limiter = OutputRateLimiter::new(super::read_clock());
     loop {
         let count = match stdout.read(&mut chunk) {
             Ok(0) | Err(_) => break,
@@ -243,9 +245,9 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
         };
         let mut rest = &chunk[..count];
         while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
-            buffer.extend_from_slice(&rest[..end]);
+            partial_line.extend_from_slice(&rest[..end]);
             rest = &rest[end + 1..];
-            let line = std::mem::take(&mut buffer);
+            let line = std::mem::take(&mut partial_line);
             if std::mem::take(&mut in_oversized_line) {
                 continue;
             }
@@ -260,20 +262,22 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
                 return;
             }
         }
-        buffer.extend_from_slice(rest);
-        if buffer.len() > LONGEST_LINE {
-            buffer.clear();
-            if !std::mem::replace(&mut in_oversized_line, true) && !emit(StdoutEvent::TooLong) {
+        partial_line.extend_from_slice(rest);
+        if partial_line.len() > LONGEST_LINE {
+            partial_line.clear();
+            let is_reported = std::mem::replace(&mut in_oversized_line, true);
+            if !is_reported && !emit(StdoutEvent::TooLong) {
                 return;
             }
         }
         // Do not report a partial line that is oversized or part of a flood.
-        let has_partial_line = !buffer.is_empty() && !in_oversized_line && !limiter.is_exceeded();
-        if has_partial_line && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
+        let has_partial_line = !partial_line.is_empty() && !in_oversized_line && !limiter.is_exceeded();
+        if has_partial_line && !emit(StdoutEvent::PartialLine(line_prefix(&partial_line))) {
             return;
         }
     }
-    if !buffer.is_empty() && !in_oversized_line && !emit(StdoutEvent::NoNewline(line_prefix(&buffer))) {
+    let has_partial_line = !partial_line.is_empty() && !in_oversized_line;
+    if has_partial_line && !emit(StdoutEvent::PartialLine(line_prefix(&partial_line))) {
         return;
     }
     emit(StdoutEvent::Eof);

@@ -1,6 +1,6 @@
 //! Requests of clients, their timeouts, and the responses of nodes.
 
-use super::line::{Address, in_reply_to, parse_response};
+use super::line::{Address, in_reply_to, parse_response, with_msg_id};
 use super::open_requests::{ReplyMatch, RequestKind, SentRequest, describe_late_reply};
 use super::routing::{InFlight, NodeInput};
 use super::{Runner, RunnerEvent};
@@ -51,17 +51,18 @@ impl Runner<'_> {
         self.observer.see(now, &TraceEvent::Request(operation, client, node));
         let msg_id = self.open_requests.add_request(client, RequestKind::Operation(operation), now);
         let request = &self.clients.schedule()[operation].request;
-        let fields = request.text.strip_suffix('}').expect("the body of a request is a JSON object");
-        _ = self.write(Address::Client(client), node, &format!("{fields},\"msg_id\":{msg_id}}}"));
+        _ = self.write(Address::Client(client), node, &with_msg_id(&request.text, msg_id));
     }
 
     /// Counts and records a request that does not reach its node.
     pub(super) fn drop_request(&mut self, operation: usize, cause: Cause) {
         let Entry { client, node, .. } = *self.clients.entry(operation);
-        let event =
-            if cause == Cause::Unread { TraceEvent::RequestUnread } else { TraceEvent::RequestDropped };
         self.counters.requests_dropped += 1;
-        self.record(event(operation, client, node));
+        self.record(if cause == Cause::Unread {
+            TraceEvent::RequestUnread(operation, client, node)
+        } else {
+            TraceEvent::RequestDropped(operation, client, node)
+        });
     }
 
     /// Ends an operation with a timeout, unless its request was answered.
@@ -111,7 +112,7 @@ impl Runner<'_> {
                 return self.dispatch_next_client_op();
             }
         };
-        // Client latency delays responses, but the history has the time at which the node sent them, as in Maelstrom.
+        // As in Maelstrom, the history records the time at which the node sent the response, without the latency to the client.
         let event =
             TraceEvent::Response(operation, client, node, answer.as_ref().map(|body| body as &dyn Payload));
         self.observer.see(now, &event);
@@ -143,9 +144,9 @@ impl Runner<'_> {
         if self.is_late_from_starvation(node, sent_at) {
             return;
         }
-        let durations = [now.since(sent_at), self.timeout];
+        let is_disconnected = self.open_requests.is_disconnected(client);
         let (kind, text) =
-            describe_late_reply(client, durations, self.open_requests.is_disconnected(client), body);
+            describe_late_reply(client, now.since(sent_at), self.timeout, is_disconnected, body);
         self.report_violation(node, kind, text);
     }
 }

@@ -1,7 +1,7 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
 use super::client_sessions::body_sessions;
-use super::violations::{is_nodes_fault, maelstrom_aborts, maelstrom_mutes};
+use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
 use crate::base::id::Members;
@@ -33,11 +33,11 @@ pub trait ErasedWorkload: Sync {
 
     /// Returns whether a client stays connected, under the same id, after a request of the kind `timed_out` has timed out.
     ///
-    /// Maelstrom ignores a late response to a connected client. After a late response to a disconnected client, it ignores all further output
-    /// of the node.
+    /// Maelstrom ignores a late response if the client is still connected. If the client has disconnected, Maelstrom ignores all further
+    /// output of the node.
     fn waits_on(&self, timed_out: ReadOrWrite) -> bool;
 
-    /// Returns the name prefixes of the figures that need events emitted by nodes. External programs emit none, so they lack these figures.
+    /// Returns the name prefixes of the figures that are computed from events that nodes emit. External programs cannot emit events.
     fn announced(&self) -> &'static [&'static str] {
         &[]
     }
@@ -55,8 +55,8 @@ pub trait ErasedWorkload: Sync {
 
     /// Judges a run of a scenario. The summary has no events and no digest.
     ///
-    /// `violations` are the problems found during the run. The summary lists them first, and any of them prevents a pass. If a node loses its
-    /// disk, it may lose the values that it acknowledged within the last `grace`.
+    /// `violations` are the problems found during the run. The summary lists them first, and any of them prevents a pass. A node that loses
+    /// its disk may lose the values that it acknowledged at most `grace` earlier.
     fn judged(
         &self,
         scenario: &Scenario,
@@ -141,7 +141,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let maelstrom = if mutes { Verdict::Unknown } else { summary.maelstrom };
         let verdict = match violations.as_slice() {
             [] => summary.verdict,
-            violations if violations.iter().any(|problem| is_nodes_fault(&problem.kind)) => Verdict::Fail,
+            violations if violations.iter().any(|problem| is_caused_by_node(&problem.kind)) => Verdict::Fail,
             _ => Verdict::Unknown,
         };
         let problems = violations.into_iter().chain(summary.problems).collect();
@@ -169,7 +169,7 @@ pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Membe
     summary
 }
 
-/// Returns the stderr excerpts for the report: the tails of nodes that exited and, unless the run passed, non-fatal errors.
+/// Returns the stderr excerpts for the report: `stderr_tails` of nodes that exited, plus the non-fatal `errors` if the run did not pass.
 pub(crate) fn stderr_excerpts(
     verdict: Verdict,
     mut stderr_tails: Vec<String>,
@@ -195,8 +195,7 @@ fn parse_entry<W: Workload>(entry: Entry<Body, Body>) -> EntryOf<W> {
 
 /// Converts a JSON body back to the type from which it was serialized.
 pub(super) fn parse_body<T: serde::de::DeserializeOwned>(body: &Body) -> T {
-    decode(&super::line::type_tag(&body.text), &body.text)
-        .expect("the body was serialized from the type as which it is parsed")
+    decode(&super::line::type_tag(&body.text), &body.text).expect("the body was serialized from this type")
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! A node in any language. Its requests, responses and messages are JSON bodies, as on the wire.
 //!
-//! In real time, the runner manages the processes and uses only the types of this module. In virtual time, the process is the node's state:
-//! each input is written to it as a line, and the lines that it prints until it is idle are the node's effects.
+//! In virtual time, the process is the node's state: each input is written to the process as a line, and the lines that it prints in
+//! response are the node's effects. In real time, the runner manages the processes and uses only the types of this module.
 
 use std::collections::BTreeMap;
 
@@ -35,9 +35,9 @@ pub struct ExternalNode {
 pub enum Timer {
     /// A timer set by the program, with the id that the program chose.
     Own(u64),
-    /// A wake-up of a traced program at its next deadline. Often only its language runtime does background work, and nothing is printed.
+    /// A wake-up of a traced program at its next deadline. Often only the language runtime wakes up, and the program prints nothing.
     Tick,
-    /// The arrival of a message that the node sent to itself. The field is the message's number.
+    /// The arrival of a message that the node sent to itself. The field is the key in `self_messages`.
     Note(u64),
 }
 

@@ -22,6 +22,7 @@ enum DiskAfterKill {
 }
 
 impl Runner<'_> {
+    /// Applies the fault transitions that are due: faults begin and end, and `busy` nodes are stopped and resumed.
     pub(super) fn apply_fault_transitions(&mut self, now: Time) -> io::Result<()> {
         while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at <= now) {
             let index = transition.fault;
@@ -44,6 +45,7 @@ impl Runner<'_> {
         nodes.filter(|node| self.members.contains(*node)).collect()
     }
 
+    /// Applies the fault with this index to the network and to the processes of its nodes.
     fn begin_fault(&mut self, index: usize, now: Time) {
         let fault = &self.faults[index];
         self.observer.see(now, &TraceEvent::FaultBegins(index, fault));
@@ -75,12 +77,14 @@ impl Runner<'_> {
         }
     }
 
+    /// Undoes the fault with this index: repairs links, and resumes or restarts processes.
     fn end_fault(&mut self, index: usize, now: Time) -> io::Result<()> {
         self.observer.see(now, &TraceEvent::FaultEnds(index, &self.faults[index]));
         self.network.end(index);
         let is_between_time_slices = end_pulses(&mut self.fault_transitions, index);
         for node in self.targets(index) {
             match self.faults[index].fault {
+                // A busy node is already running during its time slice.
                 FaultKind::Busy(_) if !is_between_time_slices => {}
                 FaultKind::Pause(_) | FaultKind::Busy(_) => self.resume(node, now),
                 FaultKind::Suspend(_) => {

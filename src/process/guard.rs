@@ -38,31 +38,34 @@ pub(super) fn command(program: &Program) -> Option<Command> {
 /// How a traced process is started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Launch {
+    /// With the program's own command line.
     Plain,
     /// With the executable, arguments and environment of the process with this pid. This skips slow launcher scripts.
-    Like(i32),
+    SameAs(i32),
     /// With simulated sockets.
     WithSockets,
 }
 
-/// Returns a command that stops itself before the program starts, so that a tracer can attach before the program reads the clock.
+/// Wraps a program so that its process stops before exec. A tracer can then attach before the program reads the clock.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) fn stopped_at_start(program: &Program, launch: Launch) -> Program {
-    let option = match launch {
+pub(super) fn program_stopped_at_start(program: &Program, launch: Launch) -> Program {
+    let launch_option = match launch {
         Launch::Plain => None,
-        Launch::Like(pid) => Some(format!("--like={pid}")),
+        Launch::SameAs(pid) => Some(format!("--like={pid}")),
         Launch::WithSockets => Some("--sockets".to_owned()),
     };
-    let args = ["guard", "--held"].map(str::to_owned).into_iter().chain(option).chain(file_limit_option());
-    let args = args.chain(["0", "--"].map(str::to_owned));
-    let path = from_os(program.path.as_os_str());
-    let args = args.chain([path]).chain(program.args.iter().cloned()).collect();
+    let mut args = vec!["guard".to_owned(), "--held".to_owned()];
+    args.extend(launch_option);
+    args.extend(file_limit_option());
+    // "0" is a placeholder for the runner's pid, which `--held` does not use.
+    args.extend(["0".to_owned(), "--".to_owned(), from_os(program.path.as_os_str())]);
+    args.extend(program.args.iter().cloned());
     Program { path: CURRENT_EXE.into(), args, ..program.clone() }
 }
 
 /// Returns the command-line option that makes a supervisor restore the original limit on open files for its node.
 fn file_limit_option() -> Option<String> {
-    open_file_limit::for_nodes().map(|files| format!("--files={files}"))
+    open_file_limit::original_limit().map(|files| format!("--files={files}"))
 }
 
 /// Parses the line with which a supervisor reports that it could not start its node.
@@ -74,6 +77,7 @@ pub(super) fn parse_spawn_error(line: &[u8]) -> Option<io::Error> {
 /// Asks a supervisor to forward a signal to its node and the node's children.
 pub(super) fn forward_signal(supervisor: Pid, signal: Signal) -> rustix::io::Result<()> {
     match signal {
+        // SIGSTOP and SIGKILL cannot be caught, so SIGTSTP and SIGTERM stand for them.
         Signal::STOP => kill_process(supervisor, Signal::TSTP),
         Signal::KILL => {
             kill_process(supervisor, Signal::TERM)?;

@@ -20,12 +20,15 @@ use crate::sim::TraceEvent;
 /// How long to wait at the end of a run for a node to finish a partial line, before reporting the node.
 const NEWLINE_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// Delay before a closed stdin is reported. If the node exits in the meantime, only the exit is reported.
+const CLOSED_STDIN_GRACE: Duration = Duration::from_millis(200);
+
 /// Minimum time between two samples of a process's CPU use.
 const CPU_SAMPLE_INTERVAL: Span = Span::from_millis(250);
 
 /// The machine counts as overloaded if a node's wait for a CPU exceeds the duration of the run divided by this number.
 ///
-/// Measured waits: 1/10 of the run with five Python nodes and five other busy programs on two cores; over 1/2 when nodes fell behind.
+/// For comparison, five Python nodes on two busy cores waited for 1/10 of the run. Nodes that fell behind waited for more than 1/2.
 const OVERLOAD_DIVISOR: u128 = 4;
 
 /// Maximum length of a stderr line in a report, in characters.
@@ -95,9 +98,9 @@ impl Runner<'_> {
             Err(StdinError::Closed) if self.host(node).stdout_closed.is_some() => {}
             Err(StdinError::Closed) => self.report_closed_stdin(node),
             // A paused node cannot read, and a node in a flood of messages cannot keep up. Neither case is the node's fault.
-            Err(StdinError::DoesNotRead)
+            Err(StdinError::QueueFull)
                 if self.host(node).pause_faults > 0 || self.violations.contains("floods") => {}
-            Err(StdinError::DoesNotRead) => {
+            Err(StdinError::QueueFull) => {
                 let text = format!(
                     "does not read: {MAX_UNREAD_LINES} lines or {} MiB are queued for its stdin; read stdin all the time, \
                      even while you wait for responses",
@@ -109,10 +112,10 @@ impl Runner<'_> {
         WriteOutcome::Refused
     }
 
-    /// Reports a node whose stdin has been closed for over 200 ms. The delay avoids a second report for a node that is exiting.
+    /// Reports a node whose stdin has been closed for longer than [`CLOSED_STDIN_GRACE`].
     fn report_closed_stdin(&mut self, node: NodeId) {
         let host = &mut self.hosts[node.index()];
-        if host.stdin_closed.get_or_insert_with(read_clock).elapsed() > Duration::from_millis(200) {
+        if host.stdin_closed.get_or_insert_with(read_clock).elapsed() > CLOSED_STDIN_GRACE {
             let text = "closed its stdin and gets no more messages; read stdin until it ends".to_owned();
             self.report_violation(node, "closed stdin", text);
         }
@@ -131,7 +134,7 @@ impl Runner<'_> {
         }
         match event {
             StdoutEvent::NotStarted(error) => return Err(error),
-            StdoutEvent::NoNewline(text) => self.hosts[node.index()].partial_line = Some(text),
+            StdoutEvent::PartialLine(text) => self.hosts[node.index()].partial_line = Some(text),
             StdoutEvent::TooLong => {
                 self.hosts[node.index()].partial_line = None;
                 let text = "printed a line of more than 4 MiB, which was skipped; send smaller messages";
@@ -168,12 +171,13 @@ impl Runner<'_> {
             host.stdout_closed = None;
             let status = process.exit_status();
             let summary = status.map_or("closed its stdout".to_owned(), |status| format!("ended ({status})"));
-            let lines = status.map_or(Vec::new(), |_| process.stderr_tail());
-            let cause = exit_cause(&lines).map_or("the node wrote nothing to stderr".to_owned(), |cause| {
-                let cause = cut_short(cause.trim(), MAX_STDERR_CHARS);
-                format!("the node wrote to stderr (--log-stderr shows all): {cause}")
-            });
-            self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &lines));
+            let stderr_tail = status.map_or(Vec::new(), |_| process.stderr_tail());
+            let cause =
+                exit_cause(&stderr_tail).map_or("the node wrote nothing to stderr".to_owned(), |cause| {
+                    let cause = cut_short(cause.trim(), MAX_STDERR_CHARS);
+                    format!("the node wrote to stderr (--log-stderr shows all): {cause}")
+                });
+            self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &stderr_tail));
             self.report_violation(node, "ended", format!("{summary} during the run; {cause}"));
             self.record(TraceEvent::Crash(node));
         }
@@ -193,15 +197,15 @@ impl Runner<'_> {
             {
                 nodes.retain(|(other, _)| *other != node);
             }
-            let late: Vec<_> =
-                nodes.extract_if(.., |(node, limit)| self.has_timed_out(*node, limit)).collect();
-            late.into_iter().for_each(|(node, _)| self.report_missing_newline(node));
+            let timed_out: Vec<_> =
+                nodes.extract_if(.., |(node, timeout)| self.has_timed_out(*node, timeout)).collect();
+            timed_out.into_iter().for_each(|(node, _)| self.report_missing_newline(node));
         }
     }
 
     /// Returns whether a node's process has used up a time limit, or has ended.
-    pub(super) fn has_timed_out(&self, node: NodeId, limit: &mut ProcessTimeout) -> bool {
-        self.host(node).process.as_ref().is_none_or(|process| limit.is_expired(process.handle()))
+    pub(super) fn has_timed_out(&self, node: NodeId, timeout: &mut ProcessTimeout) -> bool {
+        self.host(node).process.as_ref().is_none_or(|process| timeout.is_expired(process.handle()))
     }
 
     /// Reports a node whose last line has no newline.
@@ -225,20 +229,18 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns the `[current, past]` CPU usage of a node. `past` is the last sample up to the time `earlier`, or else the oldest sample.
-    fn cpu_usage_now_and_at(&self, node: NodeId, earlier: Time) -> Option<[CpuUsage; 2]> {
+    /// Returns the CPU usage of a node since the last sample before `start`, or since the oldest sample if there is none that early.
+    fn cpu_usage_since(&self, node: NodeId, start: Time) -> Option<CpuUsage> {
         let NodeHost { process, cpu_samples, .. } = self.host(node);
-        let before = cpu_samples.iter().rev().find(|(time, _)| *time <= earlier).or(cpu_samples.first())?;
-        Some([CpuUsage::sample(process.as_ref()?.handle()), before.1])
+        let (_, earlier) = cpu_samples.iter().rfind(|(time, _)| *time <= start).or(cpu_samples.first())?;
+        Some(CpuUsage::sample(process.as_ref()?.handle()).since(earlier))
     }
 
     /// Returns a warning if a node or the runner spent a large part of the run waiting for a CPU.
     pub(super) fn overload_warning(&self, now: Time) -> Option<String> {
         let cpu_waits = |node: NodeId| {
-            let [usage, before] = self.cpu_usage_now_and_at(node, Time::ZERO)?;
-            let runner =
-                (usage.runner_cpu_wait.saturating_sub(before.runner_cpu_wait), "rumormill".to_owned());
-            Some([(usage.max_cpu_wait.saturating_sub(before.max_cpu_wait), node.to_string()), runner])
+            let usage = self.cpu_usage_since(node, Time::ZERO)?;
+            Some([(usage.max_cpu_wait, node.to_string()), (usage.runner_cpu_wait, "rumormill".to_owned())])
         };
         let waits = self.members.iter().filter_map(cpu_waits).flatten();
         let (waited, name) = waits.max_by_key(|(waited, _)| *waited)?;
@@ -253,11 +255,9 @@ impl Runner<'_> {
 
     /// Returns whether a response is late only because the node or the runner waited for a CPU. If so, records a "starved" warning.
     pub(super) fn is_late_from_starvation(&mut self, node: NodeId, sent_at: Time) -> bool {
-        let Some([usage, before]) = self.cpu_usage_now_and_at(node, sent_at) else { return false };
+        let Some(usage) = self.cpu_usage_since(node, sent_at) else { return false };
         let latency = self.now().since(sent_at);
-        let cpu_wait = usage.cpu_wait.saturating_sub(before.cpu_wait)
-            + usage.runner_cpu_wait.saturating_sub(before.runner_cpu_wait);
-        let cpu_wait = Span::from_nanos(cpu_wait.as_nanos() as u64);
+        let cpu_wait = Span::from_nanos((usage.cpu_wait + usage.runner_cpu_wait).as_nanos() as u64);
         let was_starved = latency <= self.timeout + cpu_wait;
         if was_starved {
             let text = format!(

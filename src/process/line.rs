@@ -114,9 +114,9 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         warnings.push(("another's name", text));
     }
     let dest = parse_address(&dest, members).ok_or_else(|| {
-        let nodes: Vec<NodeId> = members.iter().collect();
-        let last = nodes.last().copied().unwrap_or(NodeId(0));
-        let (dest, first) = (shorten(&dest), nodes.first().copied().unwrap_or(NodeId(0)));
+        let first = members.iter().next().unwrap_or(NodeId(0));
+        let last = members.iter().last().unwrap_or(NodeId(0));
+        let dest = shorten(&dest);
         ("unknown dest", format!("sends a message to {dest}, but the nodes are {first} to {last}: {excerpt}"))
     })?;
     let body = match fields.get("body").map_or("{}", |body| body.get()) {
@@ -133,10 +133,8 @@ fn parse_address(name: &str, members: &Members) -> Option<Address> {
     if let Ok(node) = name.parse::<NodeId>() {
         return members.contains(node).then_some(Address::Node(node));
     }
-    let client = name.strip_prefix('c').and_then(|number| number.parse().ok());
-    client
-        .map(|number| Address::Client(ClientId(number)))
-        .or_else(|| Service::named(name).map(Address::Service))
+    let client = name.strip_prefix('c').and_then(|id| id.parse().ok());
+    client.map(|id| Address::Client(ClientId(id))).or_else(|| Service::named(name).map(Address::Service))
 }
 
 /// Returns the JSON text if it is an integer of any size. `1.0` is not an integer.
@@ -151,7 +149,7 @@ pub(super) fn in_reply_to(body: &str) -> Option<u64> {
     as_integer(fields.get("in_reply_to")?.get())?.parse().ok()
 }
 
-/// Parses a response body as strictly as Maelstrom's schemas. The inner `Err` is an `error` response; the outer one is an invalid body.
+/// Parses a response body as strictly as Maelstrom does. Returns `Ok(Err(_))` for a valid `error` response, and `Err` for an invalid body.
 pub(super) fn parse_response(
     judge: &dyn ErasedWorkload,
     body: &str,
@@ -177,7 +175,7 @@ pub(super) fn parse_response(
             ("wrong shape", format!("sends a malformed {tag} ({}): {excerpt}", shorten(&reason)))
         }
     })?;
-    check_keys(&tag, body, &keys(&normalized))?;
+    check_keys(&tag, body, &field_names(&normalized))?;
     Ok(Ok(Body::new(normalized)))
 }
 
@@ -205,6 +203,12 @@ fn parse_rejection(body: &str) -> Rejection {
     Rejection::from_code(code.unwrap_or(ErrorCode::Crash.number()), text)
 }
 
+/// Adds `msg_id` to the body of a request.
+pub(super) fn with_msg_id(request: &str, msg_id: u64) -> String {
+    let fields = request.strip_suffix('}').expect("the body of a request is a JSON object");
+    format!("{fields},\"msg_id\":{msg_id}}}")
+}
+
 /// Adds `in_reply_to` to a service's response. The field is null if the request had no `msg_id`, as in Maelstrom.
 pub(super) fn with_in_reply_to(answer: &str, request: &str) -> String {
     let fields: RawJsonFields<'_> = serde_json::from_str(request).unwrap_or_default();
@@ -217,7 +221,8 @@ pub(super) fn with_in_reply_to(answer: &str, request: &str) -> String {
 
 /// Removes the spaces between JSON tokens, because Maelstrom prints none.
 pub(super) fn compact(json: &str) -> String {
-    let (mut compact, mut in_string, mut escaped) = (String::with_capacity(json.len()), false, false);
+    let mut compact = String::with_capacity(json.len());
+    let (mut in_string, mut escaped) = (false, false);
     for c in json.chars() {
         if in_string {
             in_string = escaped || c != '"';
@@ -238,7 +243,7 @@ pub(super) fn type_tag(body: &str) -> String {
     body.get("type").and_then(|tag| tag.as_str()).unwrap_or_default().to_owned()
 }
 
-fn keys(body: &str) -> Vec<String> {
+fn field_names(body: &str) -> Vec<String> {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     body.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default()
 }
@@ -256,7 +261,7 @@ fn describe_json_error(error: &dyn std::error::Error) -> String {
 
 /// Maximum length of an excerpt in an error message, in characters.
 const MAX_EXCERPT_CHARS: usize = 160;
-/// Number of bytes that always hold [`MAX_EXCERPT_CHARS`] UTF-8 characters, plus one character to detect truncation.
+/// Number of bytes that suffices for [`MAX_EXCERPT_CHARS`] UTF-8 characters and one more, which shows that the line is truncated.
 pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);
 
 /// Shortens a line that a node has printed, so that an error message can quote the line.
@@ -286,16 +291,9 @@ mod tests {
         let body = |text: &str| parse(text).map(|message| message.body.text);
         let plain = r#"{"src": "n0", "dest": "n1", "body": {"type": "x"}}"#;
         assert_eq!(body(plain).unwrap(), r#"{"type": "x"}"#);
-        for id_field in [r#""id": 7, "#, r#""id": -7, "#] {
-            assert!(
-                parse(
-                    &plain
-                        .replace('{', &format!("{{{id_field}"))
-                        .replace(&format!("{{{id_field}\"type"), "{\"type")
-                )
-                .is_ok(),
-                "{id_field}"
-            );
+        for id in [7, -7] {
+            let with_id = plain.replacen('{', &format!(r#"{{"id": {id}, "#), 1);
+            assert!(parse(&with_id).is_ok(), "{with_id}");
         }
         for empty in ["null", "[]", "{}"] {
             assert_eq!(body(&plain.replace(r#"{"type": "x"}"#, empty)).unwrap(), "{}");
@@ -331,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_default_for_a_list_that_was_never_written_is_explained() {
+    fn a_placeholder_for_an_unwritten_list_gets_the_advice_to_return_null() {
         let parse_read = |value: &str| {
             let body = format!(r#"{{"type": "txn_ok", "txn": [["r", 1, {value}]]}}"#);
             parse_response(judge_of::<ListAppend>(), &body).map_err(|(_, text)| text)
@@ -345,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_read_strictly() {
+    fn responses_are_parsed_strictly() {
         let parse = |body: &str| parse_response(judge_of::<Echo>(), body).map_err(|(kind, _)| kind);
         let rejection = |code, text: &str| Ok(Err(Rejection { code, text: text.to_owned() }));
         let parsed = parse(r#"{"type": "error", "code": 14, "text": "no"}"#);

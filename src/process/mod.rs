@@ -76,7 +76,7 @@ use violations::ViolationLog;
 
 /// Capacity of the channel from the stdout readers to the runner. When it is full, processes block on writes to stdout.
 ///
-/// The limit exceeds the number of lines that a node may print per second. So a flood is detected even if the runner reads slowly.
+/// The capacity exceeds the rate limit per second, so that a flood is detected even if the runner reads slowly.
 const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
 /// Maximum time for which the runner handles process outputs before it checks for due events.
 const MAX_OUTPUT_HANDLING: Duration = Duration::from_millis(2);
@@ -100,7 +100,7 @@ pub struct Observed {
     pub cut_by: Vec<u64>,
     /// Nodes that lost their disks, each with the time of the loss.
     pub wipes: Vec<(NodeId, Time)>,
-    /// Which values each node had and since when, inferred from its messages and its responses to reads.
+    /// The values that each node knew, with the time at which it learned them. Inferred from messages and from responses to reads.
     pub observations: Observations,
     /// Nodes that were killed but kept their files, each with the time of the kill.
     pub crashes: Vec<(NodeId, Time)>,
@@ -149,7 +149,7 @@ pub(crate) fn run_with_errors<'a>(
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<(Ended, Vec<String>)> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
-    let count = setup.members.id_count();
+    let node_count = setup.members.id_count();
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
     let when_busy = match setup.when_busy {
         WhenBusy::StandIn => WhenBusy::NextFree,
@@ -159,7 +159,7 @@ pub(crate) fn run_with_errors<'a>(
         judge,
         topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
         network: Network::new(&setup),
-        deliverers: Deliverers::for_profile(setup.profile, count),
+        deliverers: Deliverers::for_profile(setup.profile, node_count),
         // With n nodes, the first 2n client ids are reserved for the clients that send `init` and `topology`.
         clients: Clients::new(setup.operations, setup.workers, when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers)
@@ -170,7 +170,7 @@ pub(crate) fn run_with_errors<'a>(
         faults: setup.faults,
         end: setup.end,
         timeout: setup.timeout,
-        hosts: (0..count).map(|_| NodeHost::default()).collect(),
+        hosts: (0..node_count).map(|_| NodeHost::default()).collect(),
         members: setup.members,
         program,
         output_sender,
@@ -194,7 +194,7 @@ pub(crate) fn run_with_errors<'a>(
         backlogs: Backlogs::default(),
         observer,
     };
-    runner.boot(interrupt)?;
+    runner.start_nodes(interrupt)?;
     // If no node has started, the run fails with the problems reported so far. Clients' requests would add no information.
     if runner.hosts.iter().any(|host| host.stage == StartupStage::Ready) {
         runner.run_event_loop(interrupt)?;
@@ -206,7 +206,7 @@ pub(crate) fn run_with_errors<'a>(
 enum RunnerEvent {
     /// The item in this slot of `in_flight` arrives.
     Arrive(u32),
-    /// This node's deliverer (the model of Maelstrom's delivery thread) finishes delivering its current item.
+    /// The node's deliverer, which models Maelstrom's delivery thread, finishes its current delivery.
     FinishDelivery(NodeId),
     /// The operation with this index begins.
     Invoke(usize),
@@ -219,8 +219,9 @@ enum RunnerEvent {
 struct NodeHost {
     process: Option<RealTimeProcess>,
     incarnation: u32,
-    /// Numbers of active faults that keep the node down, and that keep it paused.
+    /// Number of active faults that keep the node down.
     down_faults: u32,
+    /// Number of active faults that keep the node paused.
     pause_faults: u32,
     /// When the runner first found the process's stdin closed.
     stdin_closed: Option<Instant>,
@@ -283,6 +284,7 @@ fn read_clock() -> Instant {
 }
 
 impl Runner<'_> {
+    /// Returns the real time since the run began, or 0 during startup.
     fn now(&self) -> Time {
         let elapsed = self.run_began.map_or(0, |start| (read_clock() - start).as_nanos());
         Time::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
@@ -292,6 +294,7 @@ impl Runner<'_> {
         self.observer.see(self.now(), &event);
     }
 
+    /// Queues an event for a `time` of the run. Times in the queue also include the startup.
     fn schedule(&mut self, time: Time, event: RunnerEvent) {
         self.sequence += 1;
         let time = time + self.startup_duration();
@@ -299,9 +302,9 @@ impl Runner<'_> {
     }
 
     fn handle_due_events(&mut self, now: Time) {
-        let limit = now + self.startup_duration();
+        let queue_now = now + self.startup_duration();
         while let Some(&Reverse((time, _, event))) = self.queue.peek()
-            && time <= limit
+            && time <= queue_now
         {
             self.queue.pop();
             match event {
@@ -313,7 +316,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Runs the event loop until the end of the run: handles due events, then process outputs until the next event.
+    /// Runs until the end of the run. Each iteration handles the due events, and then waits for process outputs until the next event.
     fn run_event_loop(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
         while !interrupt.load(Ordering::Relaxed) {
             let now = self.now();
@@ -327,7 +330,8 @@ impl Runner<'_> {
             let next_event = self.queue.peek().map_or(Time::MAX, |Reverse((time, _, _))| *time);
             let now = self.now();
             let until_event = next_event - (now + self.startup_duration());
-            let timeout = until_event.min(next_fault.min(self.clients.due()) - now).min(MAX_SLEEP);
+            let until_fault_or_request = next_fault.min(self.clients.due()) - now;
+            let timeout = until_event.min(until_fault_or_request).min(MAX_SLEEP);
             self.poll_outputs(Duration::from_nanos(timeout.as_nanos()))?;
         }
         Ok(())

@@ -27,8 +27,8 @@ pub(super) fn raise() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED_FILES)
 }
 
-/// Returns the limit on open files for nodes, or `None` if nodes have the same limit as this program.
-pub(super) fn for_nodes() -> Option<u64> {
+/// Returns the soft limit from before [`raise`], which nodes get back. `None` if the limit was not raised.
+pub(super) fn original_limit() -> Option<u64> {
     *ORIGINAL_LIMIT.get()?
 }
 
@@ -53,7 +53,10 @@ pub fn max_parallel_runs(nodes: usize) -> usize {
 
 /// A semaphore for the file descriptors of parallel runs. A run never blocks if no other run is active.
 #[derive(Debug, Default)]
-pub(super) struct FileSemaphore(Mutex<FileUsage>, Condvar);
+pub(super) struct FileSemaphore {
+    usage: Mutex<FileUsage>,
+    freed: Condvar,
+}
 
 #[derive(Debug, Default)]
 struct FileUsage {
@@ -74,9 +77,9 @@ pub(super) const EXCLUSIVE: u64 = 1 << 40;
 impl FileSemaphore {
     /// Reserves `files` out of `limit` file descriptors. Blocks until that many are free, or until no other run is active.
     pub(super) fn acquire(&self, files: u64, limit: u64) -> FilePermit<'_> {
-        let usage = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
         let is_full = |usage: &mut FileUsage| usage.runs > 0 && usage.files + files > limit;
-        let mut usage = self.1.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
+        let mut usage = self.freed.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
         usage.runs += 1;
         usage.files += files;
         FilePermit { semaphore: self, files }
@@ -85,7 +88,7 @@ impl FileSemaphore {
 
 impl Drop for FilePermit<'_> {
     fn drop(&mut self) {
-        let FileSemaphore(usage, freed) = self.semaphore;
+        let FileSemaphore { usage, freed } = self.semaphore;
         let mut usage = usage.lock().unwrap_or_else(PoisonError::into_inner);
         usage.runs -= 1;
         usage.files -= self.files;
@@ -109,6 +112,6 @@ mod tests {
             let second = second.join().unwrap();
             drop((semaphore.acquire(2, 4), second));
         });
-        assert_eq!(semaphore.0.lock().unwrap().runs, 0);
+        assert_eq!(semaphore.usage.lock().unwrap().runs, 0);
     }
 }

@@ -85,7 +85,8 @@ impl UnmatchedReply {
 /// Describes a response that took longer than the clients' timeout.
 pub(super) fn describe_late_reply(
     client: ClientId,
-    [latency, timeout]: [Span; 2],
+    latency: Span,
+    timeout: Span,
     is_disconnected: bool,
     body: &str,
 ) -> Violation {
@@ -102,10 +103,10 @@ pub(super) fn describe_late_reply(
 
 /// The open requests of all clients.
 #[derive(Debug, Default)]
-pub(super) struct OpenRequests(BTreeMap<ClientId, PerClientRequests>);
+pub(super) struct OpenRequests(BTreeMap<ClientId, ClientRequests>);
 
 #[derive(Debug, Default)]
-struct PerClientRequests {
+struct ClientRequests {
     /// The `msg_id` of the client's last request.
     last_msg_id: u64,
     /// Requests without a response, by `msg_id`. They include those that have timed out.
@@ -122,7 +123,7 @@ impl OpenRequests {
         requests.last_msg_id
     }
 
-    /// Resets the state of a client number, so that another client can use the number.
+    /// Forgets a client, so that a new client can reuse its id.
     pub(super) fn reset_client(&mut self, client: ClientId) {
         self.0.remove(&client);
     }
@@ -137,7 +138,7 @@ impl OpenRequests {
             return ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient);
         };
         match in_reply_to.and_then(|msg_id| requests.open.remove(&msg_id)) {
-            // Even if the client has disconnected, the result names the request that was answered.
+            // An open request matches even if its client has disconnected.
             Some(request) => ReplyMatch::Matched(request),
             None if requests.is_disconnected => ReplyMatch::Unmatched(UnmatchedReply::Disconnected),
             None if in_reply_to.is_some_and(|msg_id| (1..=requests.last_msg_id).contains(&msg_id)) => {
@@ -150,7 +151,7 @@ impl OpenRequests {
     /// Returns the clients that have an open request of this kind.
     pub(super) fn waiting_for(&self, kind: RequestKind) -> impl Iterator<Item = ClientId> {
         let is_waiting =
-            move |requests: &PerClientRequests| requests.open.values().any(|request| request.kind == kind);
+            move |requests: &ClientRequests| requests.open.values().any(|request| request.kind == kind);
         self.0.iter().filter(move |(_, requests)| is_waiting(requests)).map(|(client, _)| *client)
     }
 

@@ -76,9 +76,10 @@ impl ProcessHandle {
     pub(super) fn pid(&self) -> Option<i32> {
         match self {
             ProcessHandle::Child { child, is_guarded: true } => {
-                let guard = child.id();
+                // The program is the supervisor's first child.
+                let supervisor = child.id();
                 let children =
-                    std::fs::read_to_string(format!("/proc/{guard}/task/{guard}/children")).ok()?;
+                    std::fs::read_to_string(format!("/proc/{supervisor}/task/{supervisor}/children")).ok()?;
                 children.split_ascii_whitespace().next()?.parse().ok()
             }
             ProcessHandle::Child { child, .. } => i32::try_from(child.id()).ok(),

@@ -42,6 +42,7 @@ pub(super) struct CpuUsage {
 }
 
 impl CpuUsage {
+    /// Reads the CPU usage of a process and its descendants from /proc.
     pub(super) fn sample(process: &ProcessHandle) -> CpuUsage {
         let mut usage = CpuUsage { runner_cpu_wait: current_thread_cpu_wait(), ..CpuUsage::default() };
         for pid in process.pid().map(with_descendants).unwrap_or_default() {
@@ -49,6 +50,7 @@ impl CpuUsage {
                 let read_proc = |name: &str| {
                     std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
                 };
+                // The first two fields are the nanoseconds spent running, and spent waiting for a CPU.
                 let schedstat = read_proc("schedstat");
                 let mut schedstat =
                     schedstat.split_whitespace().map(|count| count.parse().unwrap_or_default());
@@ -60,6 +62,17 @@ impl CpuUsage {
             }
         }
         usage
+    }
+
+    /// Returns the usage between an `earlier` sample and this one.
+    pub(super) fn since(&self, earlier: &CpuUsage) -> CpuUsage {
+        CpuUsage {
+            cpu_time: self.cpu_time.saturating_sub(earlier.cpu_time),
+            cpu_wait: self.cpu_wait.saturating_sub(earlier.cpu_wait),
+            max_cpu_wait: self.max_cpu_wait.saturating_sub(earlier.max_cpu_wait),
+            runner_cpu_wait: self.runner_cpu_wait.saturating_sub(earlier.runner_cpu_wait),
+            is_busy: self.is_busy,
+        }
     }
 }
 
@@ -89,9 +102,9 @@ pub(super) fn state_of(thread: i32) -> char {
 pub(super) struct ProcessTimeout {
     started_at: Instant,
     limit: Duration,
-    /// CPU use of the process when the time limit began. It is sampled only after [`CHECK_INTERVAL`], because most processes finish earlier.
+    /// First sample of the CPU use. It is taken only after [`CHECK_INTERVAL`], because most processes finish sooner.
     initial_usage: Option<CpuUsage>,
-    /// The process is checked when this much time has passed since the call of `start`.
+    /// Time of the next check, measured from `started_at`.
     next_check: Duration,
 }
 
@@ -103,21 +116,20 @@ impl ProcessTimeout {
         ProcessTimeout { started_at: read_clock(), limit, initial_usage: None, next_check: limit }
     }
 
-    /// Returns whether the limit has passed, not counting waits for a CPU. A busy process must also have used `limit` of CPU time.
+    /// Returns whether the time limit has passed, not counting waits for a CPU. A process that is still computing times out only after it
+    /// has used `limit` of CPU time.
     pub(super) fn is_expired(&mut self, process: &ProcessHandle) -> bool {
         let elapsed = self.started_at.elapsed();
         if elapsed >= CHECK_INTERVAL && self.initial_usage.is_none() {
             self.initial_usage = Some(CpuUsage::sample(process));
         }
         if elapsed >= self.next_check {
-            let (before, now) = (self.initial_usage.unwrap_or_default(), CpuUsage::sample(process));
-            self.next_check = match now.is_busy && now.cpu_time.saturating_sub(before.cpu_time) < self.limit {
-                true => elapsed + CHECK_INTERVAL,
-                // Extend the limit by both CPU waits: an idle node may be waiting for input from a starved runner.
-                false => {
-                    let runner_wait = now.runner_cpu_wait.saturating_sub(before.runner_cpu_wait);
-                    self.limit + now.cpu_wait.saturating_sub(before.cpu_wait) + runner_wait
-                }
+            let usage = CpuUsage::sample(process).since(&self.initial_usage.unwrap_or_default());
+            self.next_check = if usage.is_busy && usage.cpu_time < self.limit {
+                elapsed + CHECK_INTERVAL
+            } else {
+                // The runner's wait extends the limit, too: an idle node may be waiting for input from a starved runner.
+                self.limit + usage.cpu_wait + usage.runner_cpu_wait
             };
         }
         elapsed >= self.next_check

@@ -78,7 +78,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Stores an item in `in_flight`, and returns its key there (its slot).
+    /// Stores an item in `in_flight`, and returns the slot (its key).
     pub(super) fn store(&mut self, item: InFlight) -> u32 {
         self.last_slot = self.last_slot.wrapping_add(1);
         self.in_flight.insert(self.last_slot, item);
@@ -91,7 +91,8 @@ impl Runner<'_> {
         let Some(deliverers) = &mut self.deliverers else {
             return self.schedule(due, RunnerEvent::Arrive(slot));
         };
-        if deliverers.enqueue(dst, due, DeliveryItem::Message(slot)) {
+        let was_idle = deliverers.enqueue(dst, due, DeliveryItem::Message(slot));
+        if was_idle {
             self.start_next_delivery(dst);
         }
     }
@@ -110,6 +111,7 @@ impl Runner<'_> {
         }
     }
 
+    /// Delivers the item that the node's deliverer holds, and starts the next delivery.
     pub(super) fn finish_delivery(&mut self, node: NodeId) {
         let item = self.deliverers().take_held(node);
         self.deliver(slot_of(item));
@@ -144,14 +146,14 @@ impl Runner<'_> {
         }
     }
 
-    /// Delivers an input. A node that is down drops it, except after a `kill`, when a limited queue keeps it for the restart.
+    /// Writes an input to its node, or drops it if the node is down. After a `kill`, the input is queued for the restart instead.
     pub(super) fn deliver_input(&mut self, input: NodeInput) {
         let dst = match &input {
             NodeInput::Message(message) => message.envelope.dst,
             NodeInput::Request(operation) => self.clients.entry(*operation).node,
         };
         let has_process = self.host(dst).process.is_some();
-        // The new process of a killed node gets nothing before it has answered `init`.
+        // A restarted process gets no input before it has answered `init`. Until then, as many inputs may wait as on its stdin.
         let capacity = if has_process { MAX_UNREAD_LINES } else { CAPACITY };
         if let Some(queue) = self.backlogs.queue(dst, capacity) {
             return queue.push(input);

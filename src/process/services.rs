@@ -23,6 +23,7 @@ pub(super) struct ServiceMessage {
 }
 
 impl Runner<'_> {
+    /// Sends a node's request to a service through the network model.
     pub(super) fn ask_service(&mut self, node: NodeId, service: Service, body: Body, permit: BytePermit) {
         self.counters.sent += 1;
         let incarnation = self.host(node).incarnation;
@@ -32,6 +33,7 @@ impl Runner<'_> {
         self.schedule(due, RunnerEvent::Arrive(slot));
     }
 
+    /// Handles a request that has arrived at its service, and sends the response back to the node.
     pub(super) fn answer_service_request(&mut self, request: ServiceMessage) {
         let ServiceMessage { node, service, .. } = request;
         self.counters.delivered += 1;
@@ -48,6 +50,7 @@ impl Runner<'_> {
         Some(Body::new(with_in_reply_to(&answer, &request.text)))
     }
 
+    /// Writes a service's response to its node. Drops the response if the node is down or has restarted since the request.
     pub(super) fn deliver_service_response(&mut self, response: ServiceMessage) {
         let ServiceMessage { node, service, incarnation, body, .. } = response;
         if self.host(node).incarnation == incarnation

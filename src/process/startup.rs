@@ -20,6 +20,13 @@ use crate::base::topology::{Adjacency, Topology};
 /// Maximum total of the random delays that stagger the nodes' `init` messages.
 const MAX_INIT_STAGGER: Span = Span::from_millis(50);
 
+/// The two startup requests. In each round, every node gets its request from a separate client.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum StartupRound {
+    Init = 0,
+    Topology = 1,
+}
+
 /// Startup state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) enum StartupStage {
@@ -36,18 +43,19 @@ pub(super) enum StartupStage {
 
 impl Runner<'_> {
     /// Starts all nodes and waits until they are ready. Then the time of the run begins.
-    pub(super) fn boot(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
+    pub(super) fn start_nodes(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
         let mut order: Vec<NodeId> = self.members.iter().collect();
         for node in &order {
             self.spawn(*node)?;
         }
         let mut rng = Key::new(self.seed, "start").stream();
         rng.shuffle(&mut order);
-        let (first, last) = order.split_at(order.len().saturating_sub(1));
-        for nodes in [first, last] {
+        // The last node gets `init` only after all others have answered.
+        let (others, last) = order.split_at(order.len().saturating_sub(1));
+        for nodes in [others, last] {
             for node in nodes {
-                let gap = rng.below(MAX_INIT_STAGGER.as_nanos() / order.len() as u64);
-                self.poll_for(Duration::from_nanos(gap), interrupt)?;
+                let delay = rng.below(MAX_INIT_STAGGER.as_nanos() / order.len() as u64);
+                self.poll_for(Duration::from_nanos(delay), interrupt)?;
                 self.send_init(*node);
             }
             self.wait_for_stage(nodes, StartupStage::AwaitsTopology, interrupt)?;
@@ -75,15 +83,15 @@ impl Runner<'_> {
         // The time limit for an answer to `init` or `topology` is twice the timeout of a client's request.
         let timeout = self.timeout + self.timeout;
         let limit = Duration::from_nanos(timeout.as_nanos());
-        let mut limits: Vec<_> = nodes.iter().map(|node| (*node, ProcessTimeout::start(limit))).collect();
-        let is_behind = |runner: &Self, node: NodeId| {
+        let mut timeouts: Vec<_> = nodes.iter().map(|node| (*node, ProcessTimeout::start(limit))).collect();
+        let is_starting = |runner: &Self, node: NodeId| {
             let host = runner.host(node);
             host.stage < stage && host.process.is_some() && host.stdout_closed.is_none()
         };
         let is_awaited = |runner: &Self, (node, limit): &mut (NodeId, ProcessTimeout)| {
-            is_behind(runner, *node) && !runner.has_timed_out(*node, limit)
+            is_starting(runner, *node) && !runner.has_timed_out(*node, limit)
         };
-        while limits.iter_mut().any(|entry| is_awaited(self, entry)) {
+        while timeouts.iter_mut().any(|entry| is_awaited(self, entry)) {
             if interrupt.load(Ordering::Relaxed) {
                 return Ok(());
             }
@@ -96,7 +104,7 @@ impl Runner<'_> {
             }
         };
         for node in nodes.iter().copied() {
-            if is_behind(self, node) {
+            if is_starting(self, node) {
                 let text = format!(
                     "did not answer {request} within {timeout}; answer it with {request}_ok, and flush stdout after each line"
                 );
@@ -127,18 +135,20 @@ impl Runner<'_> {
     /// Sends `init` to a node. For each node, a separate client sends `init` and disconnects after the answer.
     pub(super) fn send_init(&mut self, node: NodeId) {
         let fields = init_fields(node, &self.members);
-        self.send_startup_request(self.startup_client(node, 0), node, RequestKind::Init, &fields);
+        let client = self.startup_client(node, StartupRound::Init);
+        self.send_startup_request(client, node, RequestKind::Init, &fields);
     }
 
     pub(super) fn send_topology(&mut self, node: NodeId) {
         let fields = self.topology.clone();
-        self.send_startup_request(self.startup_client(node, 1), node, RequestKind::Topology, &fields);
+        let client = self.startup_client(node, StartupRound::Topology);
+        self.send_startup_request(client, node, RequestKind::Topology, &fields);
     }
 
-    /// Returns the client that sends `init` (round 0) or `topology` (round 1) to a node. Each pair of node and round has its own client.
-    fn startup_client(&self, node: NodeId, round: u32) -> ClientId {
+    /// Returns the client that sends `init` or `topology` to a node.
+    fn startup_client(&self, node: NodeId, round: StartupRound) -> ClientId {
         let index = self.members.iter().position(|other| other == node).unwrap_or_default();
-        ClientId(round * self.members.present() + index as u32)
+        ClientId(round as u32 * self.members.present() + index as u32)
     }
 
     fn send_startup_request(&mut self, client: ClientId, node: NodeId, kind: RequestKind, fields: &str) {
@@ -183,7 +193,7 @@ pub(super) fn stage_after_reply(
     sends_topology: bool,
     body: &str,
 ) -> Result<StartupStage, String> {
-    let (request, next) = match kind {
+    let (request, next_stage) = match kind {
         RequestKind::Init if sends_topology => ("init", StartupStage::AwaitsTopology),
         RequestKind::Init => ("init", StartupStage::Ready),
         RequestKind::Topology | RequestKind::Operation(_) => ("topology", StartupStage::Ready),
@@ -197,8 +207,10 @@ pub(super) fn stage_after_reply(
     }
     // Maelstrom has a schema for `topology_ok`, but none for `init_ok`.
     match kind {
-        RequestKind::Topology => check_keys(&expected, body, &[]).map(|()| next).map_err(|(_, text)| text),
-        RequestKind::Init | RequestKind::Operation(_) => Ok(next),
+        RequestKind::Topology => {
+            check_keys(&expected, body, &[]).map(|()| next_stage).map_err(|(_, text)| text)
+        }
+        RequestKind::Init | RequestKind::Operation(_) => Ok(next_stage),
     }
 }
 

@@ -48,7 +48,7 @@ const TAIL_LINES: usize = 32;
 /// Returns the last non-empty lines. Long lines are truncated at the front.
 pub(super) fn copy_stderr(mut stderr: impl Read, node: NodeId, log: LogSink) -> Vec<String> {
     let (mut stderr_log, mut chunk) = (StderrLog::default(), [0; MAX_CHUNK_BYTES]);
-    stderr_log.log_to(node, log);
+    stderr_log.assign_to(node, log);
     while let Ok(count @ 1..) = stderr.read(&mut chunk) {
         stderr_log.add(&chunk[..count]);
     }
@@ -66,9 +66,9 @@ pub(super) struct StderrLog {
     /// Text of the current line that has not been written yet.
     partial_line: Vec<u8>,
     tail: VecDeque<Vec<u8>>,
-    /// Number of the last lines that [`take_error`](StderrLog::take_error) has not checked yet.
+    /// Number of lines at the end of `tail` that [`take_error`](StderrLog::take_error) has not checked yet.
     unchecked: usize,
-    /// Whether the next text from stderr continues a line whose beginning has already been written to the log.
+    /// Whether the last chunk that was written to the log ended in the middle of a line.
     continues_line: bool,
 }
 
@@ -77,7 +77,7 @@ const MAX_UNASSIGNED_BYTES: usize = 1 << 16;
 
 impl StderrLog {
     /// Assigns the process to a node, and writes the text that the process has already printed to the node's log.
-    pub(super) fn log_to(&mut self, node: NodeId, log: LogSink) {
+    pub(super) fn assign_to(&mut self, node: NodeId, log: LogSink) {
         self.log = Some((node, log));
         let unassigned = std::mem::take(&mut self.unassigned);
         unassigned.split_inclusive(|byte| *byte == b'\n').for_each(|chunk| self.write(chunk));
@@ -99,7 +99,7 @@ impl StderrLog {
         }
     }
 
-    /// Writes the text of the current line to the log, even if the line is incomplete.
+    /// Writes the current line to the log and adds it to `tail`, even if the line is incomplete.
     pub(super) fn flush(&mut self) {
         let chunk = std::mem::take(&mut self.partial_line);
         if chunk.is_empty() {
@@ -111,8 +111,8 @@ impl StderrLog {
                 line.extend_from_slice(&chunk);
                 line.drain(..line.len().saturating_sub(MAX_STDERR_CHARS));
             }
-            Some(_) | None if chunk.trim_ascii().is_empty() => {}
-            Some(_) | None => {
+            _ if chunk.trim_ascii().is_empty() => {}
+            _ => {
                 self.tail.push_back(chunk.clone());
                 self.unchecked += 1;
                 self.tail.drain(..self.tail.len().saturating_sub(TAIL_LINES));
@@ -121,6 +121,7 @@ impl StderrLog {
         self.continues_line = !chunk.ends_with(b"\n");
     }
 
+    /// Writes a chunk to the log, or buffers it while the process is not assigned to a node.
     fn write(&mut self, chunk: &[u8]) {
         // Errors are ignored: a log that cannot be written does not end a run.
         _ = match &mut self.log {
@@ -155,7 +156,7 @@ impl StderrLog {
     }
 }
 
-/// Formats the last lines on stderr for the report. `owner` is the node's name with an apostrophe, such as `n0's`.
+/// Formats the last lines on stderr for the report. `owner` is a possessive, such as "n0's" or "its".
 ///
 /// Returns `None` for a single line, because the report already shows a single line next to the exit status.
 pub(super) fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
@@ -196,7 +197,7 @@ impl NodeErrors {
 /// Maximum number of different errors of nodes that are kept.
 const MAX_ERRORS: usize = 3;
 
-/// Whether a line of stderr looks like the cause of an error. Lines of stack traces are indented.
+/// Returns whether a line of stderr looks like the cause of an error. Indented lines do not count: they belong to stack traces.
 pub(super) fn looks_like_error(line: &str) -> bool {
     let is_indented = line.starts_with([' ', '\t']);
     !is_indented && ["panic", "Error", "Exception", "fatal", "error:"].iter().any(|word| line.contains(word))

@@ -26,15 +26,15 @@ enum MaelstromBehaviour {
     /// Depending on timing, Maelstrom may ignore all further output of the node.
     MayMute,
     /// Maelstrom counts the operation as indeterminate: the operation may have happened or not.
-    Refuses,
+    Indeterminate,
     /// Maelstrom ignores all further output of the node.
     Mutes,
     /// Maelstrom aborts the test without a result.
     Aborts,
     /// Maelstrom does not detect the violation. Here the run fails anyway.
-    Passes,
+    Undetected,
     /// Maelstrom has no such rule: the problem concerns only this machine or runs in virtual time.
-    NoViolation,
+    NotApplicable,
 }
 
 fn maelstrom_behaviour(kind: &str) -> MaelstromBehaviour {
@@ -46,7 +46,7 @@ fn maelstrom_behaviour(kind: &str) -> MaelstromBehaviour {
         | "answers twice"
         | "late, and overlooked" => MaelstromBehaviour::Ignores,
         "talks early" => MaelstromBehaviour::MayMute,
-        "wrong type" | "wrong shape" | "extra key" => MaelstromBehaviour::Refuses,
+        "wrong type" | "wrong shape" | "extra key" => MaelstromBehaviour::Indeterminate,
         "ended" | "hangs at init" | "hangs at topology" | "refuses to start" | REFUSED_AT_START => {
             MaelstromBehaviour::Aborts
         }
@@ -60,8 +60,8 @@ fn maelstrom_behaviour(kind: &str) -> MaelstromBehaviour {
         | "hangs"
         | "takes memory"
         | "prints between steps"
-        | NOT_STARTED => MaelstromBehaviour::Passes,
-        "starved" => MaelstromBehaviour::NoViolation,
+        | NOT_STARTED => MaelstromBehaviour::Undetected,
+        "starved" => MaelstromBehaviour::NotApplicable,
         _ => MaelstromBehaviour::Mutes,
     }
 }
@@ -73,11 +73,11 @@ const REFUSED_AT_START: &str = "refused at start";
 const NOT_STARTED: &str = "not started";
 
 /// Returns whether a violation of this kind is the node's fault, and not the system's.
-pub(super) fn is_nodes_fault(kind: &str) -> bool {
+pub(super) fn is_caused_by_node(kind: &str) -> bool {
     kind != NOT_STARTED
 }
 
-/// Returns the kind under which a violation is reported if the node has not started yet.
+/// Returns the kind to report for a violation during startup. There, a violation that mutes the node makes Maelstrom abort the test.
 pub(super) fn kind_during_startup(kind: &'static str) -> &'static str {
     if maelstrom_mutes(kind) { REFUSED_AT_START } else { kind }
 }
@@ -93,6 +93,7 @@ pub(super) fn maelstrom_aborts(kind: &str) -> bool {
 }
 
 impl MaelstromBehaviour {
+    /// Returns the sentence that is appended to the text of a violation.
     fn describe(self) -> &'static str {
         match self {
             MaelstromBehaviour::Ignores => ". Maelstrom ignores such a message",
@@ -100,10 +101,12 @@ impl MaelstromBehaviour {
                 ". If the peer has not started yet, Maelstrom ignores all further output of the sender. \
                  The peer must also handle messages that arrive before init"
             }
-            MaelstromBehaviour::Refuses => ". Maelstrom then does not know whether the operation happened",
+            MaelstromBehaviour::Indeterminate => {
+                ". Maelstrom then does not know whether the operation happened"
+            }
             MaelstromBehaviour::Mutes => ". After that, Maelstrom ignores all further output of this node",
             MaelstromBehaviour::Aborts => ". Maelstrom aborts such a test without a result",
-            MaelstromBehaviour::Passes | MaelstromBehaviour::NoViolation => "",
+            MaelstromBehaviour::Undetected | MaelstromBehaviour::NotApplicable => "",
         }
     }
 }
@@ -148,19 +151,19 @@ impl ViolationLog {
 
 impl ViolationGroup {
     fn is_warning(&self) -> bool {
-        use MaelstromBehaviour::{Ignores, MayMute, NoViolation};
-        matches!(maelstrom_behaviour(self.kind), Ignores | MayMute | NoViolation)
+        use MaelstromBehaviour::{Ignores, MayMute, NotApplicable};
+        matches!(maelstrom_behaviour(self.kind), Ignores | MayMute | NotApplicable)
     }
 
     fn describe(&self) -> String {
         let ViolationGroup { kind, nodes, text, repeats } = self;
-        let others = match (nodes.len(), repeats) {
+        let repetitions = match (nodes.len(), repeats) {
             (1, 0) => String::new(),
             (1, repeats) => format!(" (and {repeats} more like this)"),
             (_, repeats) => {
                 format!(" (and {repeats} more like this, also by {})", abbreviate_nodes(&nodes[1..]))
             }
         };
-        format!("{text}{others}{}", maelstrom_behaviour(kind).describe())
+        format!("{text}{repetitions}{}", maelstrom_behaviour(kind).describe())
     }
 }

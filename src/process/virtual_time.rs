@@ -1,12 +1,14 @@
 //! Runs external programs as nodes in virtual time. A program receives one input at a time, and the simulation continues only when the
 //! program has handled it. There are two ways to detect that the program has handled an input.
 //!
-//! - Lockstep protocol: the program reports that it has handled the input. `init` has a field `"lockstep": 1`, and the program repeats the
-//!   field in `init_ok`. From then on each line carries the time (`at`, in milliseconds on the node's clock) and a seed for random choices
-//!   (`seed`). After each line the program prints its messages, and then a message of type `done` to `lockstep`, with the timers that it
-//!   sets and cancels. An expired timer arrives as a message from `lockstep`. With `"reset": true` in `init_ok` the program promises to
-//!   drop all state at a later `init`. Its process is then reused, after a crash and in later runs.
-//! - Tracing: any other program gets exactly the lines that Maelstrom writes, and is observed with ptrace (`traced`).
+//! Tracing (`traced`): the program gets exactly the lines that Maelstrom writes, and is observed with ptrace.
+//!
+//! Lockstep protocol (`lockstep`): the program itself reports that it has handled the input.
+//! - `init` has a field `"lockstep": 1`, which the program repeats in `init_ok`.
+//! - Each line carries the time (`at`, in milliseconds on the node's clock) and a seed for random choices (`seed`).
+//! - After each line the program prints its messages, and then sends `done` to `lockstep`, with the timers that it sets and cancels.
+//! - An expired timer arrives as a message from `lockstep`.
+//! - With `"reset": true` in `init_ok`, the program promises to drop all state at a later `init`. Its process is then reused.
 //!
 //! `probe` checks whether a program may speak the lockstep protocol. The program's answer to `init` then shows whether it does.
 
@@ -101,8 +103,7 @@ const TEMPLATES_PER_NODE: u64 = 3;
 /// each line, so a livelock is found within seconds.
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
 
-/// One incarnation of a node in a run: from a start of its process to the next crash. The random numbers that the process sees depend on
-/// these fields.
+/// A node's process from its start to its next crash. These fields determine the random numbers that the process sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Incarnation {
     seed: u64,
@@ -134,7 +135,8 @@ pub struct ProgramPool {
     name: String,
     arguments: String,
     /// Idle processes that speak the lockstep protocol and can serve as any node.
-    idle: Mutex<Vec<Lockstep>>,
+    idle_processes: Mutex<Vec<Lockstep>>,
+    /// Asks the thread of `start_spawner` for a process. Each request is the channel for its reply.
     spawner: Sender<Sender<io::Result<Lockstep>>>,
     /// Number of open files needed for each node.
     files_per_node: u64,
@@ -148,21 +150,22 @@ pub struct ProgramPool {
 /// How the program shows that it has handled an input.
 #[derive(Debug)]
 enum StepMode {
-    /// The program speaks the lockstep protocol. `resets`: a later `init` drops all state, so the process can serve as another node.
-    Lockstep { resets: bool },
+    /// The program speaks the lockstep protocol. If `can_reset`, a later `init` drops all state, so the process can be reused.
+    Lockstep { can_reset: bool },
     /// The program is traced. A single thread of the simulator traces a process from its start to its end, as ptrace requires.
     Traced {
         launch: Launch,
-        /// Keeps alive the process that `Launch::Like` refers to. New processes copy its final command line, and so skip wrapper scripts.
-        _model: Option<Box<TracedProcess>>,
+        /// Keeps the process of `Launch::SameAs` alive, because new processes copy its command line.
+        _launch_source: Option<Box<TracedProcess>>,
         /// The server that forks processes from templates. `None` if the program cannot be forked.
         fork_server: Option<ForkServer>,
     },
 }
 
 impl ProgramPool {
-    /// Creates the pool, and starts one process to probe the program. `arguments` are the options that select it in commands that reports
-    /// print.
+    /// Creates the pool, and starts one process to probe the program.
+    ///
+    /// `arguments` are the command-line options that select this program. Reports repeat them in the commands that they suggest.
     ///
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
@@ -170,7 +173,7 @@ impl ProgramPool {
         ProgramPool::start(program, arguments, Launch::Plain)
     }
 
-    /// As [`gather`](ProgramPool::gather), but the program's UDP and TCP sockets use the simulated network. No process of it runs untraced.
+    /// Like [`gather`](ProgramPool::gather), but the program's UDP and TCP sockets use the simulated network. Every process is traced.
     ///
     /// # Errors
     /// The errors of `gather`, or if the system cannot simulate sockets.
@@ -192,14 +195,14 @@ impl ProgramPool {
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise();
-        let first = match start_probe(&program, launch) {
+        let probe_process = match start_probe(&program, launch) {
             Err(Unfit::NotStarted(error)) => return Err(Unfit::NotStarted(error)),
             Err(Unfit::Unready(reason)) if reason.starts_with("ended") => return Err(Unfit::Unready(reason)),
-            first => first,
+            probe_process => probe_process,
         };
-        let pids = first.as_ref().map(TracedProcess::pids).unwrap_or_default();
+        let pids = probe_process.as_ref().map(TracedProcess::pids).unwrap_or_default();
         let may_speak_lockstep =
-            launch != Launch::WithSockets && (first.is_err() || probe::may_speak_lockstep(&pids));
+            launch != Launch::WithSockets && (probe_process.is_err() || probe::may_speak_lockstep(&pids));
         let spawner = start_spawner(program.clone()).map_err(Unfit::NotStarted)?;
         let pool = ProgramPool {
             program,
@@ -208,7 +211,7 @@ impl ProgramPool {
             has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
             name,
             arguments,
-            idle: Mutex::default(),
+            idle_processes: Mutex::default(),
             spawner,
             files_per_node: open_file_limit::FILES_PER_NODE
                 + if may_speak_lockstep { 0 } else { pids.len() as u64 },
@@ -216,14 +219,14 @@ impl ProgramPool {
             shortage: OnceLock::new(),
             logged_seeds: Mutex::default(),
         };
-        // A program that may speak lockstep gets its first `init` as soon as the cluster is known.
+        // If the program may speak lockstep, `mode` decides later, because it needs the cluster to send `init`.
         if may_speak_lockstep {
-            *pool.probe() = Some(first);
+            *pool.lock_probe() = Some(probe_process);
         } else if launch == Launch::WithSockets {
-            first?;
-            _ = pool.mode.set(StepMode::Traced { launch, _model: None, fork_server: None });
+            probe_process?;
+            _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server: None });
         } else {
-            _ = pool.mode.set(pool.traced_mode(first?));
+            _ = pool.mode.set(pool.traced_mode(probe_process?));
         }
         Ok(pool)
     }
@@ -233,53 +236,56 @@ impl ProgramPool {
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
     fn mode(&self, members: &Members) -> Result<&StepMode, Unfit> {
-        let mut first = self.probe();
+        let mut traced_probe = self.lock_probe();
         if let Some(mode) = self.mode.get() {
             return Ok(mode);
         }
-        let mut probe = self.spawn_lockstep().map_err(Unfit::NotStarted)?;
-        let mode = match probe.speaks_lockstep(members)? {
-            Some(resets) => {
-                *first = None;
-                self.return_to_pool(probe, resets);
-                StepMode::Lockstep { resets }
+        let mut lockstep_probe = self.spawn_lockstep().map_err(Unfit::NotStarted)?;
+        let mode = match lockstep_probe.speaks_lockstep(members)? {
+            Some(can_reset) => {
+                *traced_probe = None;
+                self.return_to_pool(lockstep_probe, can_reset);
+                StepMode::Lockstep { can_reset }
             }
-            None => {
-                self.traced_mode(first.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?)
-            }
+            None => self.traced_mode(
+                traced_probe.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?,
+            ),
         };
         Ok(self.mode.get_or_init(|| mode))
     }
 
     /// Returns the program with its log settings for a run with this seed. Repeated runs of a seed write no logs.
     fn program_for_seed(&self, seed: u64) -> Program {
-        let is_first = self.logged_seeds.lock().unwrap_or_else(PoisonError::into_inner).insert(seed);
+        let is_first_run = self.logged_seeds.lock().unwrap_or_else(PoisonError::into_inner).insert(seed);
         match &self.program.logs {
-            Logs::FolderForEachSeed(folder) if is_first => {
+            Logs::FolderForEachSeed(folder) if is_first_run => {
                 Program { logs: Logs::Folder(folder.join(format!("seed-{seed}"))), ..self.program.clone() }
             }
-            _ if is_first => self.program.clone(),
+            _ if is_first_run => self.program.clone(),
             _ => Program { logs: Logs::Nowhere, wire: Wire::default(), ..self.program.clone() },
         }
     }
 
-    fn probe(&self) -> MutexGuard<'_, Option<Result<TracedProcess, Unfit>>> {
+    fn lock_probe(&self) -> MutexGuard<'_, Option<Result<TracedProcess, Unfit>>> {
         self.probe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Chooses how to launch and fork traced processes. `first` is a probe process that is waiting for its first input line.
-    fn traced_mode(&self, mut first: TracedProcess) -> StepMode {
-        // A wrapper script that runs other programs is slow. It can be skipped if nothing that it has started is still running.
-        let launch = match first.pids()[..] {
+    /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
+    fn traced_mode(&self, mut probe_process: TracedProcess) -> StepMode {
+        // Wrapper scripts are slow. One can be skipped if it has started children, but none of them is still running.
+        let launch = match probe_process.pids()[..] {
             [pid]
-                if first.has_started_children() && start_probe(&self.program, Launch::Like(pid)).is_ok() =>
+                if probe_process.has_started_children()
+                    && start_probe(&self.program, Launch::SameAs(pid)).is_ok() =>
             {
-                Launch::Like(pid)
+                Launch::SameAs(pid)
             }
             _ => Launch::Plain,
         };
-        let fork_server = first.can_fork().then(|| ForkServer::start(&self.program, launch)).flatten();
-        StepMode::Traced { launch, _model: (launch != Launch::Plain).then(|| Box::new(first)), fork_server }
+        let fork_server =
+            probe_process.can_fork().then(|| ForkServer::start(&self.program, launch)).flatten();
+        let source = (launch != Launch::Plain).then(|| Box::new(probe_process));
+        StepMode::Traced { launch, _launch_source: source, fork_server }
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
@@ -313,22 +319,22 @@ impl ProgramPool {
         Box::leak(Box::new(ExternalProtocol { pool: self, protocol, judge }))
     }
 
-    fn idle(&self) -> MutexGuard<'_, Vec<Lockstep>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    fn idle_processes(&self) -> MutexGuard<'_, Vec<Lockstep>> {
+        self.idle_processes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns a process that speaks the lockstep protocol: an idle one if possible, or a new one.
     fn acquire_lockstep(&self) -> Result<Lockstep, Unfit> {
-        let idle = self.idle().pop();
+        let idle = self.idle_processes().pop();
         idle.map_or_else(|| self.spawn_lockstep(), Ok).map_err(Unfit::NotStarted)
     }
 
     /// Ensures that at least `count` processes are idle. They start up in parallel, because some programs start slowly.
     fn prespawn(&self, count: usize) {
-        while self.idle().len() < count
+        while self.idle_processes().len() < count
             && let Ok(process) = self.spawn_lockstep()
         {
-            self.idle().push(process);
+            self.idle_processes().push(process);
         }
     }
 
@@ -340,18 +346,19 @@ impl ProgramPool {
 
     /// Returns the process of a stopped node to the idle pool, if the program can drop its state.
     pub(super) fn release(&self, process: SteppedProcess) {
-        if let (SteppedProcess::Lockstep(process), Some(StepMode::Lockstep { resets })) =
+        if let (SteppedProcess::Lockstep(process), Some(StepMode::Lockstep { can_reset })) =
             (process, self.mode.get())
         {
-            self.return_to_pool(process, *resets);
+            self.return_to_pool(process, *can_reset);
         }
     }
 
-    fn return_to_pool(&self, mut process: Lockstep, resets: bool) {
+    /// Keeps a process for reuse if it can reset its state. Otherwise drops it, which kills it.
+    fn return_to_pool(&self, mut lockstep: Lockstep, can_reset: bool) {
         // Drain the output first: it belongs in the log of the node that last used this process.
-        if resets && process.process.read_output().is_ok() {
-            process.process.stderr_log.reset();
-            self.idle().push(process);
+        if can_reset && lockstep.process.read_output().is_ok() {
+            lockstep.process.stderr_log.reset();
+            self.idle_processes().push(lockstep);
         }
     }
 }
@@ -364,11 +371,15 @@ fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, Unfit
     process.run_until_reading().map(|()| process)
 }
 
-/// Spawns a thread that starts all processes and runs until the simulator exits. A process is killed when the thread that started it ends,
-/// and simulation threads are short-lived.
+/// Spawns a long-lived thread that starts lockstep processes on request. Simulation threads cannot do this: they are short-lived, and a
+/// process is killed when the thread that started it ends.
 fn start_spawner(program: Program) -> io::Result<Sender<Sender<io::Result<Lockstep>>>> {
     let (spawner, requests) = channel::<Sender<_>>();
-    spawn_io_thread(move || requests.iter().for_each(|reply| drop(reply.send(Lockstep::start(&program)))))?;
+    spawn_io_thread(move || {
+        for reply in requests {
+            _ = reply.send(Lockstep::start(&program));
+        }
+    })?;
     Ok(spawner)
 }
 
@@ -377,6 +388,7 @@ fn start_spawner(program: Program) -> io::Result<Sender<Sender<io::Result<Lockst
 enum SpawnMode {
     /// No process is created, because the run would exceed the limit on open files.
     None,
+    /// Every process is started anew.
     New,
     /// Processes are forked from templates, if the program can be forked.
     Fork,

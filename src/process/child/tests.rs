@@ -14,7 +14,7 @@ fn read_events(chunks: &[&[u8]]) -> Vec<String> {
     read_stdout(chunks, |event| {
         events.borrow_mut().push(match event {
             StdoutEvent::Line(line) => format!("line {}", String::from_utf8_lossy(&line)),
-            StdoutEvent::NoNewline(text) => format!("begins {}", String::from_utf8_lossy(&text)),
+            StdoutEvent::PartialLine(text) => format!("begins {}", String::from_utf8_lossy(&text)),
             StdoutEvent::NotStarted(error) => format!("not started: {:?}", error.kind()),
             StdoutEvent::TooLong => "too long".to_owned(),
             StdoutEvent::Flood => "too many".to_owned(),

@@ -32,11 +32,11 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Exit status of a supervisor whose node could not be started, or whose runner has ended.
 const EXIT_NO_NODE: u8 = 1;
 
-/// Target states of the node's processes.
+/// Values of `target_state`: whether the runner wants the node's processes to run or to be stopped.
 const RUNNING: usize = 0;
 const STOPPED: usize = 1;
 
-/// Spawns and supervises a node. Kills it and its descendants when the node or the parent process (pid `runner`) exits.
+/// Spawns and supervises a node. When the node or the runner (the parent process) exits, kills the node and its descendants.
 ///
 /// Returns the node's exit status. If a signal ended the node, the supervisor ends by the same signal.
 ///
@@ -78,7 +78,8 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
             }
         }
         let target_state = target_state.load(Ordering::Relaxed);
-        if target_state != std::mem::replace(&mut state, target_state) {
+        if state != target_state {
+            state = target_state;
             signal_all(node, if target_state == STOPPED { Signal::STOP } else { Signal::CONT });
         }
         // Each signal handler writes to this pipe, so this read returns when a signal arrives.
@@ -104,7 +105,7 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
 
 /// Returns a command that starts the program that another process is running, with the same arguments, environment and working directory.
 ///
-/// The command skips launcher scripts, whose search for an interpreter may take longer than the rest of the start.
+/// This skips launcher scripts, which may take longer to find an interpreter than the program takes to start.
 pub fn command_of_process(pid: u32) -> Option<Command> {
     let proc_path = |name: &str| format!("/proc/{pid}/{name}");
     let read_strings = |name: &str| {
@@ -127,8 +128,10 @@ pub fn command_of_process(pid: u32) -> Option<Command> {
     Some(command)
 }
 
-/// Adds a padding variable, so that the environment and the arguments have a fixed total size. Their size shifts stack addresses, from which
-/// some programs seed random numbers, so without padding a run would differ between two shells.
+/// Pads the environment, so that it has a fixed size together with the arguments.
+///
+/// That size shifts stack addresses, and some programs seed random numbers from addresses. Without padding, a run would differ between two
+/// shells.
 fn pad_environment(node: &mut Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total length is rounded up to a multiple of this.
@@ -170,13 +173,15 @@ fn kill_all(node: Pid) {
     let start = read_clock();
     while start.elapsed() < KILL_TIMEOUT {
         match wait(WaitOptions::NOHANG) {
-            Ok(Some(_)) => {}
+            Ok(Some(_reaped)) => {}
+            // Some children are still alive.
             Ok(None) => {
                 if start.elapsed() > USUAL_EXIT_TIME {
                     descendants().into_iter().for_each(|pid| _ = kill_process(pid, Signal::KILL));
                 }
                 std::thread::sleep(Duration::from_millis(1));
             }
+            // No children are left.
             Err(_) => return,
         }
     }
@@ -190,7 +195,7 @@ fn signal_all(node: Pid, signal: Signal) {
 
 /// Returns all descendants of this process, as listed in /proc.
 fn descendants() -> Vec<Pid> {
-    let processes = std::fs::read_dir("/proc").into_iter().flatten().filter_map(|entry| {
+    let parents_by_pid = std::fs::read_dir("/proc").into_iter().flatten().filter_map(|entry| {
         let pid: i32 = entry.ok()?.file_name().to_str()?.parse().ok()?;
         let stat = std::fs::read(format!("/proc/{pid}/stat")).ok()?;
         // In `/proc/<pid>/stat`, the name may contain any character and ends at the last parenthesis. The state and the parent's id follow.
@@ -198,12 +203,12 @@ fn descendants() -> Vec<Pid> {
         let parent = std::str::from_utf8(rest).ok()?.split_whitespace().nth(1)?.parse().ok()?;
         Some((Pid::from_raw(pid)?, Pid::from_raw(parent)?))
     });
-    let processes: Vec<(Pid, Pid)> = processes.collect();
+    let parents_by_pid: Vec<(Pid, Pid)> = parents_by_pid.collect();
     let mut tree = vec![process::getpid()];
     let mut index = 0;
     while let Some(parent) = tree.get(index).copied() {
         index += 1;
-        tree.extend(processes.iter().filter(|(_, ppid)| *ppid == parent).map(|(child, _)| *child));
+        tree.extend(parents_by_pid.iter().filter(|(_, ppid)| *ppid == parent).map(|(child, _)| *child));
     }
     tree.split_off(1)
 }

@@ -1,7 +1,6 @@
 //! A process that speaks the lockstep protocol: after each input it reports that it is done, and which timers it sets and cancels.
 
 use std::io::{self, ErrorKind, Write as _};
-use std::os::fd::AsFd as _;
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -35,8 +34,8 @@ pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
     ]
 }
 
-/// JVM options that cut startup time, which dominates short runs, by a third: only the C1 JIT compiler, with tenfold compile thresholds.
-/// Background compilation is off, because the compiler thread could not run while another thread computes.
+/// JVM options that cut the startup time by a third: only the C1 compiler is used, with ten times the usual compile thresholds. Background
+/// compilation is off, because only one thread runs at a time.
 static JAVA_OPTIONS: LazyLock<String> = LazyLock::new(|| {
     java::options("-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:-BackgroundCompilation")
 });
@@ -54,14 +53,14 @@ pub(in crate::process) struct Lockstep {
 
 /// Classification of a program's reply to its first `init`.
 enum InitReply {
-    /// The program could not be started. The guard process that starts the program has printed the error.
+    /// The supervisor could not start the program.
     SpawnFailed(io::Error),
-    /// The program speaks the lockstep protocol. `resets`: a later `init` drops all state.
-    Lockstep { resets: bool },
+    /// The program speaks the lockstep protocol. If `can_reset`, a later `init` drops all state.
+    Lockstep { can_reset: bool },
     /// The program has sent `done`, but has not answered `init` yet.
     Done,
     /// The program answers `init` without the field `lockstep`.
-    Plain,
+    NoLockstep,
 }
 
 impl Lockstep {
@@ -70,8 +69,9 @@ impl Lockstep {
             .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
-    /// Probes the program with an `init` that offers the lockstep protocol. Returns `None` if the program does not accept, or else
-    /// `Some(resets)`, where `resets` means that a later `init` clears its state.
+    /// Sends the program an `init` that offers the lockstep protocol.
+    ///
+    /// Returns `None` if the program declines. Otherwise returns whether a later `init` resets its state.
     ///
     /// # Errors
     /// If the program cannot be started.
@@ -86,33 +86,34 @@ impl Lockstep {
         self.timeout = STARTUP_TIMEOUT;
         match result {
             Ok((_, InitReply::SpawnFailed(error))) => Err(Unfit::NotStarted(error)),
-            Ok((_, InitReply::Lockstep { resets })) => {
-                Ok(self.exchange(b"", parse_done).is_ok().then_some(resets))
+            Ok((_, InitReply::Lockstep { can_reset })) => {
+                Ok(self.exchange(b"", parse_done).is_ok().then_some(can_reset))
             }
             Ok((_, InitReply::Done)) => Ok(Some(false)),
-            Ok((_, InitReply::Plain)) | Err(_) => Ok(None),
+            Ok((_, InitReply::NoLockstep)) | Err(_) => Ok(None),
         }
     }
 
     /// Sends a line, and collects the output up to the message `done`.
     pub(super) fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
         self.process.read_output()?;
+        // The program must not print between two inputs.
         let is_stray = !self.process.output.is_empty() && self.process.spawn_error().is_none();
-        let stray = is_stray.then(|| std::mem::take(&mut self.process.output));
-        let (lines, done) = self.exchange(line, parse_done)?;
+        let stray_output = is_stray.then(|| std::mem::take(&mut self.process.output));
+        let (lines, timer_updates) = self.exchange(line, parse_done)?;
         self.timeout = STEP_TIMEOUT;
-        Ok(StepOutput { stray, lines, done, ..StepOutput::default() })
+        Ok(StepOutput { stray_output, lines, timer_updates, ..StepOutput::default() })
     }
 
-    /// Writes `input` to the program, and reads its output up to the first line for which `parse_terminator` returns a value. Returns the lines before
-    /// that line, and the value.
+    /// Writes `input` to the program, and reads lines until `parse_terminator` accepts one. Returns the earlier lines and the parsed
+    /// terminator.
     fn exchange<T>(
         &mut self,
         mut input: &[u8],
         parse_terminator: impl Fn(&[u8]) -> Option<T>,
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
-        let (mut limit, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
-        let (mut scanned, mut line_bytes) = (0, 0);
+        let (mut timeout, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
+        let (mut scanned_bytes, mut line_bytes) = (0, 0);
         // Set if stdin is closed. Output is still read then, because it may show why the program closed stdin.
         let mut is_stdin_closed = false;
         loop {
@@ -124,26 +125,26 @@ impl Lockstep {
                     Err(_) => (is_stdin_closed, input) = (true, &[]),
                 }
             }
-            let (buffer, mut start) = (&mut self.process.output, 0);
-            while let Some(end) = buffer[scanned..].iter().position(|byte| *byte == b'\n') {
-                let line = &buffer[start..scanned + end];
+            let (buffer, mut line_start) = (&mut self.process.output, 0);
+            while let Some(end) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
+                let line = &buffer[line_start..scanned_bytes + end];
                 if let Some(value) = parse_terminator(line) {
-                    buffer.drain(..=scanned + end);
+                    buffer.drain(..=scanned_bytes + end);
                     return Ok((lines, value));
                 }
                 line_bytes += line.len();
                 lines.push(line.to_vec());
-                scanned += end + 1;
-                start = scanned;
+                scanned_bytes += end + 1;
+                line_start = scanned_bytes;
             }
-            buffer.drain(..start);
-            scanned = buffer.len();
+            buffer.drain(..line_start);
+            scanned_bytes = buffer.len();
             let failure = match is_stdin_closed {
-                true => (limit.elapsed() > EXIT_TIMEOUT).then_some(ProcessFailure::Ended),
-                false => limit.is_expired(&self.process.handle).then_some(ProcessFailure::Hangs),
+                true => (timeout.elapsed() > EXIT_TIMEOUT).then_some(ProcessFailure::Ended),
+                false => timeout.is_expired(&self.process.handle).then_some(ProcessFailure::Hangs),
             };
             let result = failure.map_or(Ok(()), Err).and_then(|()| {
-                self.wait(!input.is_empty());
+                self.wait_for_pipes(!input.is_empty());
                 self.process.check_memory()?;
                 self.process.read_output()
             });
@@ -159,13 +160,15 @@ impl Lockstep {
         }
     }
 
-    /// Waits until the process has printed something or, if `has_input`, can take more input. Returns after [`POLL_INTERVAL`] at the latest.
-    fn wait(&self, has_input: bool) {
+    /// Waits at most [`POLL_INTERVAL`] until stdout or stderr is readable. If `has_input`, a writable stdin also ends the wait.
+    fn wait_for_pipes(&self, has_input: bool) {
         let timeout = Timespec { tv_sec: 0, tv_nsec: POLL_INTERVAL.as_nanos() as i64 };
         let Process { stdin, stdout, stderr, .. } = &self.process;
-        let readable = [stdout.as_fd(), stderr.as_fd()].map(|fd| PollFd::from_borrowed_fd(fd, PollFlags::IN));
-        let [stdout, stderr] = readable;
-        let mut fds = [stdout, stderr, PollFd::new(stdin, PollFlags::OUT)];
+        let mut fds = [
+            PollFd::new(stdout, PollFlags::IN),
+            PollFd::new(stderr, PollFlags::IN),
+            PollFd::new(stdin, PollFlags::OUT),
+        ];
         // The result of `poll` does not matter: the caller tries to read and to write in any case.
         _ = poll(&mut fds[..if has_input { 3 } else { 2 }], Some(&timeout));
     }
@@ -174,7 +177,7 @@ impl Lockstep {
 /// Interprets a line as the answer to the first `init`. Returns `None` for any other message.
 fn parse_init_reply(line: &[u8]) -> Option<InitReply> {
     #[derive(Deserialize)]
-    struct DoneLine {
+    struct InitLine {
         body: InitBody,
     }
     #[derive(Deserialize)]
@@ -191,10 +194,10 @@ fn parse_init_reply(line: &[u8]) -> Option<InitReply> {
     if parse_done(line).is_some() {
         return Some(InitReply::Done);
     }
-    let DoneLine { body } = serde_json::from_slice(line).ok()?;
+    let InitLine { body } = serde_json::from_slice(line).ok()?;
     (body.r#type == "init_ok").then_some(match body.lockstep {
-        1 => InitReply::Lockstep { resets: body.reset },
-        _ => InitReply::Plain,
+        1 => InitReply::Lockstep { can_reset: body.reset },
+        _ => InitReply::NoLockstep,
     })
 }
 

@@ -9,11 +9,11 @@ use std::os::unix::fs::FileExt as _;
 
 use memchr::memmem;
 
-const WORD: &[u8; 8] = b"lockstep";
+const LOCKSTEP_WORD: &[u8; 8] = b"lockstep";
 
-/// Maximum size of one memory mapping that is searched, and of all searched mappings together, in bytes. Some runtimes reserve far more
-/// than they use.
+/// Maximum size of a memory mapping that is searched, in bytes. Some runtimes reserve far more than they use.
 const MAX_MAPPING_BYTES: u64 = 1 << 29;
+/// Maximum total size of the searched mappings, in bytes.
 const MAX_SCANNED_BYTES: u64 = 1 << 30;
 
 /// Size of the pieces in which memory is read, in bytes.
@@ -21,10 +21,11 @@ const CHUNK_BYTES: usize = 1 << 20;
 
 /// Returns whether the memory of one of these processes contains the word `lockstep`, or cannot be read.
 pub(super) fn may_speak_lockstep(pids: &[i32]) -> bool {
-    pids.iter().any(|pid| memory_contains(*pid, WORD).unwrap_or(true))
+    pids.iter().any(|pid| memory_contains(*pid, LOCKSTEP_WORD).unwrap_or(true))
 }
 
-/// Returns whether an executable contains RDRAND or RDSEED. Large ones are not searched: runtimes carry these instructions without using them.
+/// Returns whether the executable of a process contains RDRAND or RDSEED. Large executables are skipped, because language runtimes contain
+/// these instructions without using them.
 pub(super) fn has_rdrand(pid: i32) -> bool {
     const MAX_EXECUTABLE_BYTES: u64 = 8 << 20;
     let path = format!("/proc/{pid}/exe");
@@ -44,6 +45,7 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     let memory = File::open(format!("/proc/{pid}/mem")).ok()?;
     let pagemap = File::open(format!("/proc/{pid}/pagemap")).ok();
     let mut budget = MAX_SCANNED_BYTES;
+    // Chunks overlap, so that a word on a boundary is found.
     let mut chunk = vec![0; CHUNK_BYTES + 2 * word.len()];
     for map in maps.lines() {
         let fields: Vec<&str> = map.split_whitespace().collect();
@@ -79,21 +81,17 @@ fn is_unused(pagemap: &File, begin: u64, length: usize) -> bool {
     /// The "present" and "swapped" bits of a pagemap entry.
     const ALLOCATED: u64 = 3 << 62;
     const ENTRY_BYTES: usize = size_of::<u64>();
-    let page_size = 4_096;
-    let mut entries = vec![0; length.div_ceil(page_size) * ENTRY_BYTES];
-    pagemap.read_exact_at(&mut entries, begin / page_size as u64 * ENTRY_BYTES as u64).is_ok()
-        && entries
-            .as_chunks::<ENTRY_BYTES>()
-            .0
-            .iter()
-            .all(|entry| u64::from_le_bytes(*entry) & ALLOCATED == 0)
+    const PAGE_BYTES: usize = 4_096;
+    let mut entries = vec![0; length.div_ceil(PAGE_BYTES) * ENTRY_BYTES];
+    let offset = begin / PAGE_BYTES as u64 * ENTRY_BYTES as u64;
+    let is_unallocated = |entry: &[u8; ENTRY_BYTES]| u64::from_le_bytes(*entry) & ALLOCATED == 0;
+    pagemap.read_exact_at(&mut entries, offset).is_ok() && entries.as_chunks().0.iter().all(is_unallocated)
 }
 
 /// Returns whether a text contains a word in UTF-8 or UTF-16.
 fn contains(text: &[u8], word: &[u8; 8]) -> bool {
-    [word, word.map(|letter| [letter, 0]).as_flattened()]
-        .iter()
-        .any(|needle| memmem::find(text, needle).is_some())
+    let utf16 = word.map(|letter| [letter, 0]);
+    memmem::find(text, word).is_some() || memmem::find(text, utf16.as_flattened()).is_some()
 }
 
 #[cfg(test)]
@@ -104,10 +102,10 @@ mod tests {
     fn a_word_is_found_at_any_offset() {
         for before in 0..17 {
             let text = |word: &[u8]| [&vec![b'o'; before], word, b"step"].concat();
-            assert!(contains(&text(WORD), WORD), "{before}");
-            assert!(!contains(&text(b"locksmith"), WORD), "{before}");
-            let utf16 = WORD.map(|letter| [letter, 0]);
-            assert!(contains(&text(utf16.as_flattened()), WORD), "{before}");
+            assert!(contains(&text(LOCKSTEP_WORD), LOCKSTEP_WORD), "{before}");
+            assert!(!contains(&text(b"locksmith"), LOCKSTEP_WORD), "{before}");
+            let utf16 = LOCKSTEP_WORD.map(|letter| [letter, 0]);
+            assert!(contains(&text(utf16.as_flattened()), LOCKSTEP_WORD), "{before}");
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Pins a run and its external programs to one processor.
 //!
-//! The simulator waits while a program works, and programs wait for the simulator. On one processor each change between simulator and
-//! program costs a context switch. On two processors each change costs a wake-up, which takes longer than most programs need for a line.
-//! Besides, two processors are often hardware threads of one core, so polling on one of them slows the other.
+//! The simulator and its programs take turns. On one processor, each turn costs a context switch. On two processors, it costs a wake-up,
+//! which takes longer than most programs need for a line. Polling instead would slow the other processor if both are hardware threads of
+//! one core.
 
 use std::time::{Duration, Instant};
 
@@ -33,7 +33,7 @@ impl PinnedCpu {
         Some(PinnedCpu { cpu: pin_to_current_cpu(), allowed, pinned_at: read_clock() })
     }
 
-    /// Returns the CPU that this thread is pinned to. Once per [`REPIN_INTERVAL`], first lets the kernel migrate the thread.
+    /// Returns the CPU that this thread is pinned to. Every [`REPIN_INTERVAL`], the kernel first gets a chance to move the thread.
     pub(super) fn cpu(&mut self) -> usize {
         if self.pinned_at.elapsed() > REPIN_INTERVAL {
             _ = sched_setaffinity(None, &self.allowed);

@@ -19,9 +19,9 @@ use crate::process::Logs;
 use crate::process::Program;
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode};
-use crate::process::line::compact;
+use crate::process::line::{compact, with_msg_id};
 use crate::process::open_requests::{OpenRequests, RequestKind};
-use crate::process::startup::{self, StartupStage};
+use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::stderr::{NodeErrors, open_log};
 use crate::process::violations::ViolationLog;
 use crate::sim::Setup;
@@ -66,7 +66,7 @@ struct ProgramRunState {
     /// Unanswered client calls with their requests, by operation number.
     calls: BTreeMap<usize, (Call, Body)>,
     violations: ViolationLog,
-    /// Time after which a client gives up, to report late answers. `None` if the scenario pauses nodes, because a pause delays answers.
+    /// The clients' timeout, for reporting late responses. `None` if the scenario pauses nodes, because then a node is not to blame.
     client_timeout: Option<Span>,
     stderr_tails: Vec<String>,
     errors: NodeErrors,
@@ -80,8 +80,8 @@ struct ProgramRunState {
     processor: Option<PinnedCpu>,
 }
 
-/// What the programs of a run did wrong.
-pub(super) struct ProgramFindings {
+/// Problems, warnings and stderr excerpts from the programs of a run.
+pub(super) struct ProgramDiagnostics {
     /// Problems that fail the run.
     pub(super) problems: Vec<Problem>,
     pub(super) warnings: Vec<String>,
@@ -167,11 +167,11 @@ impl SharedRunState {
     }
 
     /// Unpins the CPU, and returns the problems, warnings and stderr excerpts collected during the run.
-    pub(super) fn finish(&self) -> ProgramFindings {
+    pub(super) fn finish(&self) -> ProgramDiagnostics {
         let shared = &mut *self.lock();
         shared.processor = None;
         shared.report_unanswered_startup();
-        ProgramFindings {
+        ProgramDiagnostics {
             problems: shared.violations.problems(),
             warnings: shared.violations.warnings(),
             caveats: shared.caveats.clone(),
@@ -182,18 +182,13 @@ impl SharedRunState {
     }
 }
 
-/// Returns the client that sends a node `init` (round 0) or `topology` (round 1).
-fn startup_client(node: NodeId, round: u32) -> ClientId {
-    ClientId(FIRST_STARTUP_CLIENT + 2 * node.0 + round)
-}
-
-fn with_msg_id(request: &str, msg_id: u64) -> String {
-    let fields = request.strip_suffix('}').expect("a request is a JSON object, so it ends with `}`");
-    format!("{fields},\"msg_id\":{msg_id}}}")
+/// Returns the client that sends `init` or `topology` to a node.
+fn startup_client(node: NodeId, round: StartupRound) -> ClientId {
+    ClientId(FIRST_STARTUP_CLIENT + 2 * node.0 + round as u32)
 }
 
 impl ProgramRunState {
-    /// Returns a process for a node that starts.
+    /// Returns a process for the next incarnation of a node: an idle lockstep process, a fork of a template, or a new process.
     fn next_process(&mut self, node: NodeId) -> Result<SteppedProcess, Unfit> {
         if let Some(shortage) = &self.shortage {
             let errno = shortage.raw_os_error().unwrap_or_default();
@@ -205,13 +200,13 @@ impl ProgramRunState {
         let log = open_log(&self.program.logs, node, incarnation.number).map_err(Unfit::NotStarted)?;
         if let StepMode::Lockstep { .. } = self.pool.mode(&self.members)? {
             let mut lockstep = self.pool.acquire_lockstep()?;
-            lockstep.process.stderr_log.log_to(node, log);
+            lockstep.process.stderr_log.assign_to(node, log);
             return Ok(SteppedProcess::Lockstep(lockstep));
         }
         let fork =
             self.pool.fork_server().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
         let mut traced = fork.map_or_else(|| self.pool.spawn_traced(incarnation), Ok)?;
-        traced.process.stderr_log.log_to(node, log);
+        traced.process.stderr_log.assign_to(node, log);
         traced.run_until_reading()?;
         if self.pool.has_rdrand && self.caveats.is_empty() {
             self.caveats.push((node, Caveat::ProcessorRandom));
@@ -221,10 +216,10 @@ impl ProgramRunState {
 
     /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start. Maelstrom does not send
     /// `topology` again after a `kill`.
-    fn was_killed(&mut self, node: NodeId, now: Time) -> bool {
-        let Some(last) = self.last_starts.insert(node, now) else { return false };
+    fn record_start_and_check_kill(&mut self, node: NodeId, now: Time) -> bool {
+        let Some(previous_start) = self.last_starts.insert(node, now) else { return false };
         let hits = |fault: &Fault| fault.hosts().is_some_and(|nodes| nodes.contains(node));
-        self.kills.iter().any(|fault| (last..now).contains(&fault.at) && hits(fault))
+        self.kills.iter().any(|fault| (previous_start..now).contains(&fault.at) && hits(fault))
     }
 
     /// Formats an input line for a node. In the lockstep protocol it also carries the time and a seed for random choices.
@@ -237,11 +232,11 @@ impl ProgramRunState {
     ) -> String {
         let (id, body) = (self.next_line_id, compact(body));
         self.next_line_id += 1;
-        let extra = time_and_seed.map_or(String::new(), |(time, seed)| {
+        let lockstep_fields = time_and_seed.map_or(String::new(), |(time, seed)| {
             let (millis, nanos) = (time.as_nanos() / 1_000_000, time.as_nanos() % 1_000_000);
             format!("\"at\":{millis}.{nanos:06},\"seed\":{seed},")
         });
-        format!("{{\"id\":{id},\"src\":\"{src}\",\"dest\":\"{dest}\",{extra}\"body\":{body}}}\n")
+        format!("{{\"id\":{id},\"src\":\"{src}\",\"dest\":\"{dest}\",{lockstep_fields}\"body\":{body}}}\n")
     }
 
     /// Registers a client's request. Returns the client's name, and the body with its `msg_id`.
@@ -265,6 +260,7 @@ impl ProgramRunState {
         self.shortage.get_or_insert(error);
     }
 
+    /// Registers an `init` or `topology` request with these JSON fields. Returns its body with the `msg_id`.
     fn register_startup_request(&mut self, client: ClientId, kind: RequestKind, fields: &str) -> String {
         let msg_id = self.open_requests.add_request(client, kind, Time::ZERO);
         with_msg_id(&format!("{{{fields}}}"), msg_id)

@@ -3,8 +3,8 @@
 use std::io;
 use std::ops::Range;
 
-use super::run_state::{ProgramFindings, SharedRunState};
-use super::storm::StormLimit;
+use super::run_state::{ProgramDiagnostics, SharedRunState};
+use super::storm::MessageStormLimit;
 use super::{GRACE, LIVELOCK_CHECK_EVENTS, MAX_EVENTS_AFTER_RUN, ProgramPool, SpawnMode, TEMPLATES_PER_NODE};
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
@@ -91,8 +91,8 @@ fn check_bounds(
 }
 
 impl ExternalProtocol {
-    /// Runs the scenario, and returns its summary and the injection points in `injection_window`. First waits until the limit on open files leaves
-    /// room for the processes of this run.
+    /// Waits until enough file descriptors are free, and then runs the scenario. Returns the summary, and the injection points that lie in
+    /// `injection_window`.
     fn run_within_file_limit(
         &self,
         scenario: &Scenario,
@@ -104,9 +104,9 @@ impl ExternalProtocol {
         let nodes = u64::from(scenario.members().present());
         let files = pool.files_per_node * nodes;
         let (limit, template_files) = (open_file_limit::raise(), TEMPLATES_PER_NODE * files);
-        // Do not fork for runs with an observer: they are compared event by event, and forks would hide nondeterminism, because they inherit
-        // values such as the initial pid from their template.
-        let (spawn_mode, available) = match observer {
+        // Runs with an observer do not fork, because they are compared event by event. Forks would hide nondeterminism: they inherit values
+        // such as the initial pid from their template.
+        let (spawn_mode, available_files) = match observer {
             _ if files > limit => (SpawnMode::None, limit),
             None if template_files + files <= limit => (SpawnMode::Fork, limit - template_files),
             _ => (
@@ -114,14 +114,14 @@ impl ExternalProtocol {
                 limit.saturating_sub(if pool.fork_server().is_some() { template_files } else { 0 }),
             ),
         };
-        let permit = pool.file_semaphore.acquire(files, available);
-        let can_repeat = observer.is_none();
+        let permit = pool.file_semaphore.acquire(files, available_files);
+        let can_retry = observer.is_none();
         let (mut result, shortage) = self.run_once(scenario, reseed, observer, injection_window, spawn_mode);
         drop(permit);
         let Some(mut shortage) = shortage else { return result };
-        if can_repeat && spawn_mode != SpawnMode::None {
+        if can_retry && spawn_mode != SpawnMode::None {
             // Repeat the run while no other run is active: processes, files and memory may suffice for a single run.
-            let _permit = pool.file_semaphore.acquire(open_file_limit::EXCLUSIVE, available);
+            let _permit = pool.file_semaphore.acquire(open_file_limit::EXCLUSIVE, available_files);
             match self.run_once(scenario, reseed, None, injection_window, spawn_mode) {
                 (result, None) => return result,
                 (retry, Some(error)) => (result, shortage) = (retry, error),
@@ -156,11 +156,14 @@ impl ExternalProtocol {
         if let Some(observer) = observer {
             observers.0.push(observer);
         }
-        let (mut storm_limit, cancellation) = (StormLimit::new(members.present()), Cancellation::watch());
-        let mut check = |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
+        let (mut storm_limit, cancellation) =
+            (MessageStormLimit::new(members.present()), Cancellation::watch());
+        let mut check_abort =
+            |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
         let FinishedRun { mut sim, problem: abort, .. } =
-            run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check));
-        let (decisions, missed) = (sim.decisions().to_vec(), sim.missed());
+            run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
+        let (injection_points, missed) = (sim.decisions().to_vec(), sim.missed());
+        // A crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk.
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
         let mut wipes: Vec<(NodeId, _)> = sim.wipes().iter().chain(crashes).copied().collect();
         wipes.sort_unstable_by_key(|(node, time)| (*time, *node));
@@ -176,7 +179,7 @@ impl ExternalProtocol {
             crashes: sim.kills().to_vec(),
         };
         let digest = sim.sealed();
-        let ProgramFindings { problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
+        let ProgramDiagnostics { problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
             state.finish();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = abort.is_none()
@@ -187,17 +190,17 @@ impl ExternalProtocol {
         observed.observations = Observations::of(&recording);
         // If the run was aborted, report the reason, but not the unfinished operations, which are only a consequence.
         let abort_problems = abort.is_some().then(|| abort.iter().chain(&problems).cloned().collect());
-        let mut judged =
+        let mut summary =
             self.judge.judged(scenario, observed, abort.into_iter().chain(problems).collect(), GRACE);
-        judged.problems = abort_problems.unwrap_or(judged.problems);
-        caveats.retain(|(_, caveat)| !caveat.is_minor() || judged.verdict != Verdict::Pass);
+        summary.problems = abort_problems.unwrap_or(summary.problems);
+        caveats.retain(|(_, caveat)| !caveat.is_minor() || summary.verdict != Verdict::Pass);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
-        let stories = stderr_excerpts(judged.verdict, stderr_tails, errors);
-        let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..judged };
+        let stories = stderr_excerpts(summary.verdict, stderr_tails, errors);
+        let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(caveats.len() as u64, scenario);
-        ((summary, decisions), shortage)
+        ((summary, injection_points), shortage)
     }
 }
 

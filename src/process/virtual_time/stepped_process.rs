@@ -37,10 +37,10 @@ pub(super) const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) const MAX_STEP_BYTES: usize = 16 * LONGEST_LINE;
 pub(super) const MAX_STEP_LINES: usize = 100_000;
 
-/// Maximum resident memory of a node, in KiB. A program that exhausts the memory of the machine would cause other programs to be killed.
+/// Maximum resident memory of a node, in KiB. The limit protects other programs on the machine from the OOM killer.
 const MAX_RESIDENT_KIB: u64 = 2 << 20;
 
-/// `check_memory` reads the memory usage only once per this many calls, because reading it is slow.
+/// Number of calls of `check_memory` per actual check, because reading the memory usage is slow.
 const MEMORY_CHECK_PERIOD: u32 = 64;
 
 /// The process of a node.
@@ -53,9 +53,10 @@ pub(in crate::process) enum SteppedProcess {
     Traced(Box<TracedProcess>),
 }
 
-/// The input of one step. Every step advances the clock; `Time` does nothing else.
+/// The input of one step. Every step also advances the program's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StepInput<'a> {
+    /// No input: only the clock advances.
     Time,
     Line(&'a [u8]),
     /// A serialized packet for one of the program's simulated sockets.
@@ -66,12 +67,12 @@ pub(super) enum StepInput<'a> {
 #[derive(Debug, Default)]
 pub(super) struct StepOutput {
     /// Output that the program printed before the input was sent.
-    pub(super) stray: Option<Vec<u8>>,
+    pub(super) stray_output: Option<Vec<u8>>,
     /// The printed lines, one message each.
     pub(super) lines: Vec<Vec<u8>>,
     /// What the program has sent through simulated sockets, with the receivers.
     pub(super) packets: Vec<(NodeId, Body)>,
-    pub(super) done: TimerUpdates,
+    pub(super) timer_updates: TimerUpdates,
     /// Caveats that first arose in this step.
     pub(super) caveats: Vec<Caveat>,
 }
@@ -143,7 +144,7 @@ impl SteppedProcess {
         }
     }
 
-    /// Returns why the program could not be started, if its guard process reported an error.
+    /// Returns why the program could not be started, if its supervisor reported an error.
     pub(super) fn spawn_error(&mut self) -> Option<io::Error> {
         self.process().spawn_error()
     }
@@ -231,7 +232,7 @@ impl Process {
         }
     }
 
-    /// Returns why the program could not be started, if its guard process reported an error.
+    /// Returns why the program could not be started, if its supervisor reported an error.
     pub(super) fn spawn_error(&self) -> Option<io::Error> {
         self.output.split(|byte| *byte == b'\n').find_map(guard::parse_spawn_error)
     }
@@ -313,7 +314,7 @@ impl Process {
     }
 }
 
-/// Reads from a non-blocking pipe. Returns the number of bytes, `None` if no data is available, and 0 at the end of the data.
+/// Reads from a non-blocking pipe. Returns the number of bytes (0 at EOF), or `None` if the read would block.
 fn try_read(pipe: &mut impl Read, chunk: &mut [u8]) -> Option<usize> {
     loop {
         match pipe.read(chunk) {

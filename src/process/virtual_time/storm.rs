@@ -12,16 +12,16 @@ const EXTRA_IN_FLIGHT: u64 = 10_000;
 const DELIVERIES_PER_NODE: u64 = 10_000;
 
 /// The limits on the messages of one run.
-pub(super) struct StormLimit {
+pub(super) struct MessageStormLimit {
     nodes: u64,
     /// The start of the current virtual second, and the number of deliveries before it.
     window_start: Time,
     delivered_before_window: u64,
 }
 
-impl StormLimit {
-    pub(super) fn new(nodes: u32) -> StormLimit {
-        StormLimit { nodes: nodes.into(), window_start: Time::ZERO, delivered_before_window: 0 }
+impl MessageStormLimit {
+    pub(super) fn new(nodes: u32) -> MessageStormLimit {
+        MessageStormLimit { nodes: nodes.into(), window_start: Time::ZERO, delivered_before_window: 0 }
     }
 
     /// Returns the problem if the run has exceeded a limit.
@@ -33,7 +33,7 @@ impl StormLimit {
         let in_flight = sent.saturating_sub(services + delivered + lost + cut + down + held);
         let max_in_flight = EXTRA_IN_FLIGHT + MESSAGES_PER_LINK * self.nodes.pow(2) * (invocations + 1);
         let max_deliveries = max_in_flight + DELIVERIES_PER_NODE * self.nodes;
-        let excess = if in_flight > max_in_flight {
+        let exceeded_limit = if in_flight > max_in_flight {
             format!("more than {max_in_flight} messages are in flight")
         } else if delivered - self.delivered_before_window > max_deliveries {
             format!("more than {max_deliveries} messages were delivered within a second")
@@ -41,7 +41,7 @@ impl StormLimit {
             return None;
         };
         let text = format!(
-            "message storm: at {now}, {excess}, which is the limit for this number of nodes and requests. Look for a message that nodes \
+            "message storm: at {now}, {exceeded_limit}, which is the limit for this number of nodes and requests. Look for a message that nodes \
              forward or answer although they have seen it before"
         );
         Some(Problem::new("message storm", text))

@@ -41,9 +41,10 @@ pub(super) use fork_server::ForkServer;
 use fork_server::KeepAlive;
 use tracer::{Progress, Ptracer};
 
-/// Offset of the program's clock from the node's clock, in nanoseconds. The offset grows by `CLOCK_OFFSET_STEP` with each input line, and
-/// starts again after `CLOCK_OFFSET_COUNT` lines, so lines that arrive at the same instant see different times. The offset is never 0,
-/// because some event loops do not end a wait whose deadline is exactly the current time.
+/// The program's clock is ahead of the node's clock by 1 to `CLOCK_OFFSET_COUNT` steps of `CLOCK_OFFSET_STEP` nanoseconds.
+///
+/// Each input adds a step, so that inputs of the same instant see different times. The offset is never 0, because some event loops keep
+/// waiting if their deadline is exactly the current time.
 const CLOCK_OFFSET_STEP: u64 = 50;
 const CLOCK_OFFSET_COUNT: u64 = 1_000;
 
@@ -65,7 +66,7 @@ pub(in crate::process) struct TracedProcess {
     wakeups_in_window: u32,
     /// Number of input lines so far.
     input_count: u64,
-    /// Keeps the template alive that this process was forked from.
+    /// If this process is a fork, keeps its template alive.
     keep_alive: Option<KeepAlive>,
 }
 
@@ -103,12 +104,12 @@ impl TracedProcess {
         )
     }
 
-    /// Advances the clock to `now`, passes the input on, and runs the program until it has handled both.
+    /// Advances the clock to `now`, delivers the input, and runs the program until it is idle. Its next deadline becomes timer 0.
     pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         self.input_count += u64::from(input != StepInput::Time);
-        let time = now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP;
+        let program_time = now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP;
         let timeout = &mut ProcessTimeout::start(STEP_TIMEOUT);
-        self.tracer.advance_to(time);
+        self.tracer.advance_to(program_time);
         self.expire_deadlines(timeout)?;
         match input {
             StepInput::Time => {}
@@ -117,21 +118,25 @@ impl TracedProcess {
                 self.tracer.sockets.iter_mut().for_each(|sockets| sockets.receive(body))
             }
         }
-        if input != StepInput::Time && (self.flush_input()? | self.exchange_packets()) {
+        let has_new_input = input != StepInput::Time && (self.flush_input()? | self.exchange_packets());
+        if has_new_input {
             self.wakeups_in_window = 0;
             self.tracer.scheduler.on_input();
             self.run_until_idle(timeout)?;
             // `on_input` has restored the original deadlines of polling threads, so some may be due now.
             self.expire_deadlines(timeout)?;
         }
-        let mut done = TimerUpdates::default();
+        let mut timer_updates = TimerUpdates::default();
         match self.tracer.first_deadline() {
-            Some(deadline) => done.timers.push((0, deadline.saturating_sub(time).max(1) as f64 / 1e6)),
-            None => done.cancel.push(0),
+            Some(deadline) => {
+                timer_updates.timers.push((0, deadline.saturating_sub(program_time).max(1) as f64 / 1e6))
+            }
+            None => timer_updates.cancel.push(0),
         }
         let packets = self.tracer.sockets.iter_mut().flat_map(|sockets| sockets.outgoing.drain(..)).collect();
         let lines = self.take_lines()?;
-        Ok(StepOutput { stray: None, packets, lines, done, caveats: self.tracer.take_caveats() })
+        let caveats = self.tracer.take_caveats();
+        Ok(StepOutput { stray_output: None, packets, lines, timer_updates, caveats })
     }
 
     /// Ends the waits and fires the timers that are due, one at a time.
@@ -186,7 +191,7 @@ impl TracedProcess {
 
     /// Writes as much of the unread input as fits into the pipe. Returns whether anything was written.
     fn flush_input(&mut self) -> Result<bool, ProcessFailure> {
-        let before = self.pending_input.len();
+        let initial_length = self.pending_input.len();
         while !self.pending_input.is_empty() {
             match self.process.stdin.write(&self.pending_input) {
                 Ok(count) => _ = self.pending_input.drain(..count),
@@ -195,7 +200,7 @@ impl TracedProcess {
                 Err(_) => return Err(ProcessFailure::Ended),
             }
         }
-        Ok(self.pending_input.len() < before)
+        Ok(self.pending_input.len() < initial_length)
     }
 
     fn line_count(&self) -> usize {

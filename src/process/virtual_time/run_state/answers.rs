@@ -29,6 +29,7 @@ impl ProgramRunState {
             (RequestKind::Topology, "topology", "hangs at topology"),
         ] {
             for ClientId(client) in self.open_requests.waiting_for(request_kind) {
+                // This inverts `startup_client`.
                 let node = NodeId((client - FIRST_STARTUP_CLIENT) / 2);
                 let detail =
                     self.partial_lines.get(&node).filter(|partial| !partial.is_empty()).map(|partial| {
@@ -53,7 +54,7 @@ impl ProgramRunState {
                     let is_disconnected =
                         request.is_some_and(|request| !self.judge.waits_on(self.judge.effect(request)));
                     let (kind, text) =
-                        describe_late_reply(client, [now.since(sent_at), timeout], is_disconnected, body);
+                        describe_late_reply(client, now.since(sent_at), timeout, is_disconnected, body);
                     self.report_violation(me, now, kind, text);
                 }
                 operation
@@ -79,7 +80,8 @@ impl ProgramRunState {
 
     /// Handles a node's answer to `init` or `topology`.
     fn handle_startup_reply(&mut self, kind: RequestKind, body: &str, ctx: &Context<'_, ExternalNode>) {
-        let was_killed = kind == RequestKind::Init && self.was_killed(ctx.me(), ctx.host_time());
+        let was_killed =
+            kind == RequestKind::Init && self.record_start_and_check_kill(ctx.me(), ctx.host_time());
         let sends_topology = self.judge.tells_topology() && !was_killed;
         let stage = startup::stage_after_reply(kind, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(ctx.me(), ctx.host_time(), "refuses to start", text);

@@ -9,7 +9,7 @@ use crate::process::external_node::{Body, ExternalNode, PACKET_SENDER, SELF_SEND
 use crate::process::host::log_message;
 use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
 use crate::process::open_requests::RequestKind;
-use crate::process::startup::{self, StartupStage};
+use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::Unfit;
 use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput, StepOutput, TimerUpdates};
@@ -24,6 +24,7 @@ impl ExternalNode {
         ctx: &mut Context<'_, ExternalNode>,
     ) {
         let me = ctx.me();
+        let init_client = startup_client(me, StartupRound::Init);
         let init = {
             let shared = &mut *state.lock();
             match shared.next_process(me) {
@@ -35,18 +36,18 @@ impl ExternalNode {
                     return shared.report_violation(me, ctx.host_time(), "ended", error.to_string());
                 }
             }
-            [0, 1].into_iter().for_each(|round| shared.open_requests.reset_client(startup_client(me, round)));
+            shared.open_requests.reset_client(init_client);
+            shared.open_requests.reset_client(startup_client(me, StartupRound::Topology));
             shared.stages.insert(me, StartupStage::AwaitsInit);
             let is_lockstep = self.process.as_ref().is_some_and(|(process, _)| process.is_lockstep());
-            let extra = if is_lockstep { ",\"lockstep\":1" } else { "" };
-            let fields = format!("{}{extra}", startup::init_fields(me, &shared.members));
-            shared.register_startup_request(startup_client(me, 0), RequestKind::Init, &fields)
+            let lockstep_field = if is_lockstep { ",\"lockstep\":1" } else { "" };
+            let fields = format!("{}{lockstep_field}", startup::init_fields(me, &shared.members));
+            shared.register_startup_request(init_client, RequestKind::Init, &fields)
         };
-        self.step(&startup_client(me, 0).to_string(), &init, ctx);
+        self.step(&init_client.to_string(), &init, ctx);
     }
 
-    /// Sends the program a client's request. As in Maelstrom, requests wait until the node has answered `init` and, if the workload has
-    /// one, `topology`. After a restart of the node, requests do not wait.
+    /// Sends the program a client's request. As in Maelstrom, requests are queued during the node's first startup, but not after a restart.
     pub(in crate::process) fn send_request(
         &mut self,
         client: ClientId,
@@ -69,12 +70,13 @@ impl ExternalNode {
         match (self.startup, stage) {
             (StartupStage::AwaitsInit, StartupStage::AwaitsTopology) => {
                 self.startup = StartupStage::AwaitsTopology;
+                let client = startup_client(me, StartupRound::Topology);
                 let topology = {
                     let shared = &mut *ctx.config().lock();
                     let fields = shared.topology.clone();
-                    shared.register_startup_request(startup_client(me, 1), RequestKind::Topology, &fields)
+                    shared.register_startup_request(client, RequestKind::Topology, &fields)
                 };
-                self.step(&startup_client(me, 1).to_string(), &topology, ctx);
+                self.step(&client.to_string(), &topology, ctx);
             }
             (_, StartupStage::Ready | StartupStage::Failed) => {
                 self.startup = StartupStage::Ready;
@@ -86,7 +88,7 @@ impl ExternalNode {
         }
     }
 
-    /// Sends the program an input, waits until the program has handled it, and carries out the program's output.
+    /// Sends the program an input, waits until the program has handled it, and turns its output into effects.
     pub(in crate::process) fn step(&mut self, src: &str, body: &str, ctx: &mut Context<'_, ExternalNode>) {
         let Some((process, _)) = &mut self.process else { return };
         // The seed is below 2^53, so that no JSON parser rounds it.
@@ -107,28 +109,26 @@ impl ExternalNode {
         if let Some(processor) = &mut shared.processor {
             process.pin_to(processor.cpu());
         }
-        let result = process.step(
-            now,
-            match &line {
-                Some(line) => StepInput::Line(line.as_bytes()),
-                None if src == PACKET_SENDER => StepInput::Packet(body),
-                None => StepInput::Time,
-            },
-        );
+        let input = match &line {
+            Some(line) => StepInput::Line(line.as_bytes()),
+            None if src == PACKET_SENDER => StepInput::Packet(body),
+            None => StepInput::Time,
+        };
+        let result = process.step(now, input);
         if self.startup != StartupStage::Ready {
             shared.partial_lines.insert(me, process.pending_output().to_vec());
         }
         match result {
-            Ok(StepOutput { stray, lines, packets, done, caveats }) => {
+            Ok(StepOutput { stray_output, lines, packets, timer_updates, caveats }) => {
                 if let Some(error) = process.stderr_log().take_error() {
                     shared
                         .errors
                         .add(&format!("{me} wrote to stderr at {}", seconds(ctx.host_time())), error);
                 }
-                if let Some(stray) = stray {
+                if let Some(stray_output) = stray_output {
                     let text = format!(
                         "printed output while it had no input to handle: {}; use the library's timers instead of your own threads",
-                        shorten_line(&stray)
+                        shorten_line(&stray_output)
                     );
                     shared.report_violation(me, ctx.host_time(), "prints between steps", text);
                 }
@@ -147,10 +147,10 @@ impl ExternalNode {
                         shared.caveats.push((me, caveat));
                     }
                 }
-                if let Some(error) = &done.error {
+                if let Some(error) = &timer_updates.error {
                     shared.report_violation(me, ctx.host_time(), "wrong timers", error.clone());
                 }
-                ExternalNode::set_timers(is_lockstep, &done, ctx);
+                ExternalNode::set_timers(is_lockstep, &timer_updates, ctx);
                 drop(shared);
                 if self.startup != StartupStage::Ready {
                     self.continue_startup(ctx);
@@ -178,11 +178,11 @@ impl ExternalNode {
     }
 
     /// Applies the timer changes of a step. A traced program has a single timer, `Timer::Tick`, for its earliest deadline.
-    fn set_timers(is_lockstep: bool, done: &TimerUpdates, ctx: &mut Context<'_, ExternalNode>) {
+    fn set_timers(is_lockstep: bool, timer_updates: &TimerUpdates, ctx: &mut Context<'_, ExternalNode>) {
         let timer = |id: u64| if is_lockstep { Timer::Own(id) } else { Timer::Tick };
         // Cancel first, because a timer may be cancelled and set again in one step.
-        done.cancel.iter().for_each(|id| ctx.cancel_timer(timer(*id)));
-        for (id, millis) in &done.timers {
+        timer_updates.cancel.iter().for_each(|id| ctx.cancel_timer(timer(*id)));
+        for (id, millis) in &timer_updates.timers {
             ctx.set_timer(timer(*id), Span::from_nanos((millis * 1e6).round().max(0.0) as u64));
         }
     }

@@ -5,13 +5,15 @@
 
 use std::collections::BTreeMap;
 
+use nix::libc;
+
 use super::memory::Memory;
 use super::signals::Recipient;
 use super::time::{ClockKind, VdsoClock};
 
 /// All timers of a process.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Alarms {
+pub(super) struct KernelTimers {
     armed: BTreeMap<KernelTimer, ArmedTimer>,
     /// POSIX timers (timer_create(2)) by id, whether armed or not.
     posix_timers: BTreeMap<i32, PosixTimer>,
@@ -49,11 +51,11 @@ struct PosixTimer {
 
 /// A decoded timer system call. The fields `new`, `old`, `address`, `event` and `id` are pointers into the traced process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AlarmCall {
+pub(super) enum TimerCall {
     /// alarm(2): arms ITIMER_REAL to expire in this many seconds.
-    SetSeconds(u64),
-    /// setitimer(2), timer_settime(2) or timerfd_settime(2): reads the setting from `new`, and writes the previous one to `old`. Either may be
-    /// null. `unit` is nanoseconds per sub-second unit: 1 for a `timespec`, 1,000 for a `timeval`.
+    Alarm(u64),
+    /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new` points to the new setting, and `old` receives the previous one; either
+    /// may be null. `unit` is 1 for a `timespec` and 1,000 for a `timeval`.
     Set {
         timer: KernelTimer,
         is_absolute: bool,
@@ -80,7 +82,7 @@ pub(super) enum AlarmCall {
 
 /// Result of an emulated timer system call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AlarmResult {
+pub(super) enum TimerCallResult {
     Returns(i64),
     /// The tracer must disarm the real timerfd, so that it is not readable until the timer expires in virtual time.
     DisarmTimerfd,
@@ -106,35 +108,35 @@ const SECOND: u64 = 1_000_000_000;
 const EFAULT: i64 = -14;
 const EINVAL: i64 = -22;
 
-impl Alarms {
+impl KernelTimers {
     /// Emulates a timer system call. `timerfd_clock` returns the clock of a timerfd, given its file descriptor.
     pub(super) fn emulate(
         &mut self,
-        call: &AlarmCall,
+        call: &TimerCall,
         memory: &Memory,
         clock: &VdsoClock,
         timerfd_clock: impl FnOnce(i32) -> ClockKind,
-    ) -> AlarmResult {
-        self.try_emulate(call, memory, clock, timerfd_clock).unwrap_or_else(AlarmResult::Returns)
+    ) -> TimerCallResult {
+        self.try_emulate(call, memory, clock, timerfd_clock).unwrap_or_else(TimerCallResult::Returns)
     }
 
     /// Emulates a timer system call. An `Err` holds the negated errno for the program.
     fn try_emulate(
         &mut self,
-        call: &AlarmCall,
+        call: &TimerCall,
         memory: &Memory,
         clock: &VdsoClock,
         timerfd_clock: impl FnOnce(i32) -> ClockKind,
-    ) -> Result<AlarmResult, i64> {
+    ) -> Result<TimerCallResult, i64> {
         let now = clock.now();
         let result = match *call {
-            AlarmCall::SetSeconds(seconds) => {
+            TimerCall::Alarm(seconds) => {
                 let previous = self.remaining(ITIMER_REAL, now).value;
                 self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * SECOND, interval: 0 });
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
                 ((previous + SECOND / 2) / SECOND).max(u64::from(previous > 0)).cast_signed()
             }
-            AlarmCall::Set { timer, is_absolute, new, old, unit } => {
+            TimerCall::Set { timer, is_absolute, new, old, unit } => {
                 let mut spec = TimerSpec::read(memory, new, unit)?;
                 let clock_kind = match timer {
                     KernelTimer::Itimer(_) => ClockKind::Monotonic,
@@ -149,38 +151,38 @@ impl Alarms {
                 self.arm(timer, now, spec);
                 previous.write(memory, old, unit)?;
                 if let KernelTimer::File(_) = timer {
-                    return Ok(AlarmResult::DisarmTimerfd);
+                    return Ok(TimerCallResult::DisarmTimerfd);
                 }
                 0
             }
-            AlarmCall::Get { timer, address, unit } => {
+            TimerCall::Get { timer, address, unit } => {
                 self.remaining(timer, now).write(memory, address, unit)?;
                 0
             }
-            AlarmCall::Create { clock, event, id } => {
+            TimerCall::Create { clock, event, id } => {
                 let timer = PosixTimer::read(memory, event, clock, self.next_id)?;
                 memory.write(id, &self.next_id.to_le_bytes()).map_err(|_| EFAULT)?;
                 self.posix_timers.insert(self.next_id, timer);
                 self.next_id += 1;
                 0
             }
-            AlarmCall::Delete(id) => {
+            TimerCall::Delete(id) => {
                 self.armed.remove(&KernelTimer::Posix(id));
                 self.posix_timers.remove(&id).map(|_| 0).ok_or(EINVAL)?
             }
-            AlarmCall::GetOverrun(id) => self.posix_timers.get(&id).map(|_| 0).ok_or(EINVAL)?,
+            TimerCall::GetOverrun(id) => self.posix_timers.get(&id).map(|_| 0).ok_or(EINVAL)?,
         };
-        Ok(AlarmResult::Returns(result))
+        Ok(TimerCallResult::Returns(result))
     }
 
     /// Returns the timers of a fork of the process. The fork has a single thread, whose id is `pid`.
-    pub(super) fn for_fork(&self, pid: i32) -> Alarms {
-        let mut alarms = self.clone();
-        let recipients = alarms.posix_timers.values_mut().filter_map(|timer| timer.recipient.as_mut());
+    pub(super) fn for_fork(&self, pid: i32) -> KernelTimers {
+        let mut timers = self.clone();
+        let recipients = timers.posix_timers.values_mut().filter_map(|timer| timer.recipient.as_mut());
         for recipient in recipients.filter(|recipient| matches!(recipient, Recipient::Thread(_))) {
             *recipient = Recipient::Thread(pid);
         }
-        alarms
+        timers
     }
 
     /// Returns the timer that expires first, and its deadline in virtual time.
@@ -197,17 +199,15 @@ impl Alarms {
         }
         match timer {
             KernelTimer::Itimer(which) => {
-                // SIGALRM, SIGVTALRM, SIGPROF
-                const SIGNALS: [i32; 3] = [14, 26, 27];
-                const SI_KERNEL: i32 = 128;
+                const SIGNALS: [i32; 3] = [libc::SIGALRM, libc::SIGVTALRM, libc::SIGPROF];
+
                 let signal = SIGNALS[which as usize];
-                let info = siginfo(signal, SI_KERNEL, 0, 0);
+                let info = siginfo(signal, libc::SI_KERNEL, 0, 0);
                 Expiry::Signal { signal, recipient: Recipient::Process, info }
             }
             KernelTimer::Posix(id) => match self.posix_timers.get(&id) {
                 Some(PosixTimer { signal, value, recipient: Some(recipient), .. }) => {
-                    const SI_TIMER: i32 = -2;
-                    let info = siginfo(*signal, SI_TIMER, id, *value);
+                    let info = siginfo(*signal, libc::SI_TIMER, id, *value);
                     Expiry::Signal { signal: *signal, recipient: *recipient, info }
                 }
                 _ => Expiry::Nothing,
@@ -221,7 +221,7 @@ impl Alarms {
         self.armed.retain(|timer, _| if let KernelTimer::File(fd) = timer { is_open(*fd) } else { true });
     }
 
-    /// Updates the timers after exec: timers of timer_create(2) are deleted, and those of timerfd_create(2) and setitimer(2) stay.
+    /// Deletes the POSIX timers, as exec does. Timerfds and interval timers survive an exec.
     pub(super) fn on_exec(&mut self) {
         self.armed.retain(|timer, _| !matches!(timer, KernelTimer::Posix(_)));
         self.posix_timers.clear();
@@ -283,21 +283,15 @@ impl PosixTimer {
     /// Reads a `struct sigevent`. If the address is 0, the process receives SIGALRM with the timer's id as its value.
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
-            let value = u64::from(id.cast_unsigned());
-            return Ok(PosixTimer {
-                clock,
-                signal: nix::libc::SIGALRM,
-                value,
-                recipient: Some(Recipient::Process),
-            });
+            let (value, recipient) = (u64::from(id.cast_unsigned()), Some(Recipient::Process));
+            return Ok(PosixTimer { clock, signal: libc::SIGALRM, value, recipient });
         }
         // Byte offsets: `sigev_value` at 0, `sigev_signo` at 8, `sigev_notify` at 12, the thread id at 16.
         let word = |offset| memory.read_u32(address + offset).ok_or(EFAULT);
-        // SIGEV_SIGNAL is 0, SIGEV_NONE is 1, and SIGEV_THREAD_ID is 4.
-        let recipient = match word(12)? {
-            0 => Some(Recipient::Process),
-            1 => None,
-            4 => Some(Recipient::Thread(word(16)?.cast_signed())),
+        let recipient = match word(12)?.cast_signed() {
+            libc::SIGEV_SIGNAL => Some(Recipient::Process),
+            libc::SIGEV_NONE => None,
+            libc::SIGEV_THREAD_ID => Some(Recipient::Thread(word(16)?.cast_signed())),
             _ => return Err(EINVAL),
         };
         let value = u64::from(word(0)?) | u64::from(word(4)?) << 32;

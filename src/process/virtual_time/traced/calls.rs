@@ -1,5 +1,5 @@
-//! System calls of traced threads: which ones are trapped, what a thread waits for and until when, and whether it asks for the time, random
-//! numbers or its process id. Arguments are those of Linux on x86-64.
+//! Classifies and decodes the system calls of traced threads: which calls are trapped, what they wait for, and their timeouts. Arguments
+//! are those of Linux on x86-64.
 
 use nix::libc::{self, user_regs_struct};
 
@@ -29,7 +29,7 @@ pub(super) enum SyscallTimeout {
 /// A system call that the virtual environment emulates. `address` points to the result buffer, and may be null in time queries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EnvironmentRequest {
-    /// Random bytes. `is_for_malloc`: the C library uses them for its allocator, and the program never sees them.
+    /// Random bytes. If `is_for_malloc`, only the allocator of the C library uses them.
     Random {
         address: u64,
         length: u64,
@@ -51,7 +51,7 @@ pub(super) enum EnvironmentRequest {
     CpuTime {
         address: u64,
     },
-    /// The resource usage, in the format of getrusage(2). `is_own`: of the process itself, not of its children.
+    /// The resource usage, in the format of getrusage(2). Unless `is_own`, the call asks for the usage of child processes.
     Rusage {
         address: u64,
         is_own: bool,
@@ -130,7 +130,7 @@ pub(super) const ATOMIC_WRITE_BYTES: u64 = 4_096;
 /// The `prot` flags with which the code of shared libraries is mapped. mmap(2) is trapped only with these flags.
 pub(super) const CODE_PROTECTION: u64 = (libc::PROT_READ | libc::PROT_EXEC) as u64;
 
-/// Arguments of getrandom(2) in the first call of glibc: 8 bytes, without blocking (GRND_NONBLOCK). glibc uses them for its allocator only.
+/// Length and flags (8 bytes, GRND_NONBLOCK) of the getrandom(2) call with which glibc seeds its allocator.
 const MALLOC_RANDOM_ARGS: [u64; 2] = [8, 1];
 
 impl Syscall {
@@ -152,28 +152,28 @@ impl Syscall {
     }
 
     /// Returns the call with another value for one argument.
-    pub(super) fn with_argument(&self, argument: usize, value: u64) -> Syscall {
+    pub(super) fn with_argument(&self, index: usize, value: u64) -> Syscall {
         let mut call = *self;
-        call.arguments[argument] = value;
+        call.arguments[index] = value;
         call
     }
 
-    /// Whether the call makes the process unusable as a fork template: it creates a thread, a child, or a resource that forks would share.
+    /// Returns whether the call makes the process unusable as a fork template: it creates a thread, a child, or a resource that forks would share.
     pub(super) fn prevents_fork(&self) -> bool {
         self.opens_shared_fd() || PREVENT_FORK.contains(&self.number)
     }
 
-    /// Whether the call creates a file descriptor that forks would share. This prevents forking only until the descriptor is closed.
+    /// Returns whether the call creates a file descriptor that forks would share. This prevents forking only until the descriptor is closed.
     pub(super) fn opens_shared_fd(&self) -> bool {
         OPEN_SHARED.contains(&self.number)
     }
 
-    /// Whether the call returns random numbers that depend on the seed of the run.
+    /// Returns whether the call returns random numbers that depend on the seed of the run.
     pub(super) fn returns_random(&self) -> bool {
         self.number == libc::SYS_getrandom && !self.is_for_malloc()
     }
 
-    /// Whether the call returns the random bytes with which Python seeds a generator.
+    /// Returns whether the call returns the random bytes with which Python seeds a generator.
     pub(super) fn seeds_python(&self) -> bool {
         self.number == libc::SYS_getrandom && self.arguments[1] == SEED_LENGTH
     }
@@ -234,27 +234,27 @@ impl Syscall {
         }
     }
 
-    /// For a call that sends a signal to the process `pid`, returns the signal, and a call that sends it only to the main thread.
-    pub(super) fn for_main_thread(&self, pid: i32) -> Option<(i32, Syscall)> {
+    /// Turns a call that signals the process `pid` into a call that signals only its main thread. Returns the signal and the new call.
+    pub(super) fn redirect_to_main_thread(&self, pid: i32) -> Option<(i32, Syscall)> {
+        const MAX_SIGNAL: u64 = 64;
         let [target, signal, info, ..] = self.arguments;
         let number = match self.number {
             libc::SYS_kill => libc::SYS_tgkill,
             libc::SYS_rt_sigqueueinfo => libc::SYS_rt_tgsigqueueinfo,
             _ => return None,
         };
-        let is_valid = target as i32 == pid && (1..=64).contains(&signal);
+        let is_valid = target as i32 == pid && (1..=MAX_SIGNAL).contains(&signal);
         is_valid.then(|| (signal as i32, Syscall::new(number, &[target, target, signal, info])))
     }
 
     /// Returns whether the [filter](super::filter) stops a thread at this call.
     pub(super) fn is_trapped(&self) -> bool {
-        let [first, _, third, ..] = self.arguments;
-        match self.number {
-            libc::SYS_write => third > ATOMIC_WRITE_BYTES,
-            libc::SYS_mmap => third == CODE_PROTECTION,
-            number => {
+        match (self.number, self.arguments) {
+            (libc::SYS_write, [_, _, length, ..]) => length > ATOMIC_WRITE_BYTES,
+            (libc::SYS_mmap, [_, _, protection, ..]) => protection == CODE_PROTECTION,
+            (number, [pid, ..]) => {
                 ALWAYS_TRAPPED.iter().any(|calls| calls.contains(&number))
-                    || (PID_CALLS.contains(&number) && u64::from(first as u32) >= FIRST_VIRTUAL_PID)
+                    || (PID_CALLS.contains(&number) && u64::from(pid as u32) >= FIRST_VIRTUAL_PID)
             }
         }
     }
@@ -274,20 +274,20 @@ impl Syscall {
 
     /// Returns whether the call is a sleep, or waits for an empty set of files.
     pub(super) fn only_sleeps(&self) -> bool {
-        match self.number {
-            libc::SYS_select | libc::SYS_pselect6 => self.arguments[0] == 0,
-            libc::SYS_poll | libc::SYS_ppoll => self.arguments[1] == 0,
+        match (self.number, self.arguments) {
+            (libc::SYS_select | libc::SYS_pselect6, [fd_count, ..]) => fd_count == 0,
+            (libc::SYS_poll | libc::SYS_ppoll, [_, fd_count, ..]) => fd_count == 0,
             _ => self.is_sleep(),
         }
     }
 
-    /// Returns whether the call may be the wait for the next input line.
-    pub(super) fn reads_input(&self) -> bool {
+    /// Returns whether the call reads stdin, or polls files that may include stdin.
+    pub(super) fn may_wait_for_input(&self) -> bool {
         (self.is_read() && self.arguments[0] == 0) || (POLLS.contains(&self.number) && !self.only_sleeps())
     }
 
     /// After a short write or a short MSG_WAITALL read of `count` bytes, returns the call that transfers the rest of the buffer.
-    pub(super) fn rest_after(&self, count: i64) -> Option<Syscall> {
+    pub(super) fn remaining_transfer(&self, count: i64) -> Option<Syscall> {
         let [_, buffer, length, flags, ..] = self.arguments;
         let transfers_all = matches!(self.number, libc::SYS_write | libc::SYS_sendto)
             || (self.number == libc::SYS_recvfrom && flags == libc::MSG_WAITALL as u64);
@@ -357,13 +357,16 @@ impl Syscall {
         }
     }
 
-    /// Returns the pointer to which the call writes its remaining time, and the unit as in `timeout_address`.
+    /// Returns the address to which the call writes its remaining time, and the nanoseconds per sub-second unit.
     pub(super) fn remainder_address(&self) -> Option<(u64, u64)> {
-        let [_, second, _, fourth, ..] = self.arguments;
-        let address = match self.number {
-            libc::SYS_nanosleep => second,
-            libc::SYS_clock_nanosleep if second as i32 & libc::TIMER_ABSTIME == 0 => fourth,
-            libc::SYS_select | libc::SYS_pselect6 | libc::SYS_ppoll => return self.timeout_address(),
+        let address = match (self.number, self.arguments) {
+            (libc::SYS_nanosleep, [_, remainder, ..]) => remainder,
+            (libc::SYS_clock_nanosleep, [_, flags, _, remainder, ..])
+                if flags as i32 & libc::TIMER_ABSTIME == 0 =>
+            {
+                remainder
+            }
+            (libc::SYS_select | libc::SYS_pselect6 | libc::SYS_ppoll, _) => return self.timeout_address(),
             _ => 0,
         };
         (address != 0).then_some((address, 1))

@@ -30,10 +30,12 @@ impl ElfImage {
         let headers = (0..count).map(|index| headers + index * PROGRAM_HEADER_SIZE);
         let find_header = |kind: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(kind));
         // Addresses in the library are relative to its preferred load address.
+        // In a program header, `p_offset` is at byte 8 and `p_vaddr` at byte 16.
         let load_header = find_header(PT_LOAD)?;
         let base = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
         let dynamic = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
         let find_table = |tag: u64| {
+            // Each entry of the dynamic section is a tag and a value of 8 bytes each. Tag 0 ends the section.
             let entries = (0..).map(|index| dynamic + 16 * index);
             let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
             let entry = entries.find(|offset| self.read_u64(*offset) == Some(tag))?;
@@ -45,6 +47,7 @@ impl ElfImage {
             (0..strings.checked_sub(symbols)? / SYMBOL_SIZE).map(|index| symbols + index * SYMBOL_SIZE);
         let name_offset =
             memchr::memmem::find(self.0.get(strings as usize..)?, format!("\0{name}\0").as_bytes())? + 1;
+        // In a symbol, `st_name` is at byte 0 and `st_value` at byte 8.
         let symbol = symbols.find(|symbol| self.read_uint(*symbol, 4) == Some(name_offset as u64))?;
         self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(base))
     }

@@ -7,7 +7,7 @@ use std::os::unix::fs::FileExt as _;
 
 use nix::libc;
 
-use super::alarms::{AlarmResult, Alarms};
+use super::alarms::{KernelTimers, TimerCallResult};
 use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
 use super::elf::ElfImage;
 use super::memory::Memory;
@@ -23,25 +23,25 @@ pub(super) struct VirtualEnvironment {
     pub(super) pid: i32,
     /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
     pub(super) number: u64,
-    /// Numbers of exec calls and of emulated RDTSC instructions so far.
+    /// Number of exec calls so far.
     exec_count: u64,
+    /// Number of emulated RDTSC instructions so far.
     rdtsc_count: u64,
     pub(super) incarnation: Incarnation,
     pub(super) memory: Memory,
     pub(super) clock: VdsoClock,
-    pub(super) alarms: Alarms,
+    pub(super) timers: KernelTimers,
     rng: Stream,
     /// Random numbers that only the C library and the kernel use.
     libc_rng: Stream,
     /// Python's random number generators, if the process is a template for several seeds.
     pub(super) generators: Option<Generators>,
     is_go: bool,
-    /// Whether the program is the Ruby interpreter and has yet to make its first request for random bytes, which is for its hash salt.
+    /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     awaits_ruby_salt: bool,
     /// Number of bytes of `rng` consumed by requests for a hash salt. A fork for another seed skips as many bytes of its own stream.
     salt_bytes: u64,
-    /// Whether the process may be seeding a random number generator. Set by a request for random bytes, and kept across queries of the pid and
-    /// of resource usage.
+    /// Whether the process may be computing a random seed: it has requested random bytes, and since then only its pid or resource usage.
     may_compute_seed: bool,
     /// Whether getpid(2) always returns the virtual pid. Needed for servers that seed their random numbers with the pid.
     pub(super) hides_pid: bool,
@@ -63,6 +63,11 @@ const MAX_RANDOM_BYTES: u64 = 1 << 25;
 /// (prctl(2)). With this slack, even a sleep of length 0 advances virtual time.
 const TIMER_SLACK: u64 = 50_000;
 
+/// Subkeys that derive further random streams from the key of an incarnation.
+const LIBC_STREAM: u64 = 1;
+const RUBY_SALT_STREAM: u64 = 2;
+const CHILD_STREAM: u64 = 3;
+
 /// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program (AT_RANDOM).
 const AT_RANDOM: u64 = 25;
 
@@ -73,7 +78,7 @@ impl VirtualEnvironment {
             + u64::from(incarnation.node.0) * CLOCK_OFFSET_RANGE;
         let memory = Memory::open(pid)?;
         let clock = VdsoClock::install(pid, &memory, offset)?;
-        let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(1).stream());
+        let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
         let mut environment = VirtualEnvironment {
             pid,
             number: 0,
@@ -82,7 +87,7 @@ impl VirtualEnvironment {
             incarnation,
             memory,
             clock,
-            alarms: Alarms::default(),
+            timers: KernelTimers::default(),
             rng,
             libc_rng,
             generators: None,
@@ -99,7 +104,8 @@ impl VirtualEnvironment {
     /// Creates the environment of a process that was forked from this one.
     pub(super) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
         let memory = Memory::open(pid)?;
-        // For another seed, replay the template's draws on the new stream. They can only be hash salts and seeds of Python's generators.
+        // A fork for another seed repeats the template's draws on its own stream: first the hash salts, then the seeds of Python's
+        // generators.
         let rng = if incarnation == self.incarnation {
             self.rng.clone()
         } else {
@@ -113,7 +119,7 @@ impl VirtualEnvironment {
             incarnation,
             memory,
             clock: self.clock.clone(),
-            alarms: self.alarms.for_fork(pid),
+            timers: self.timers.for_fork(pid),
             rng,
             libc_rng: self.libc_rng.clone(),
             generators: None,
@@ -123,18 +129,19 @@ impl VirtualEnvironment {
 
     /// Creates the environment of a child process that the program has started.
     pub(super) fn for_child(&self, pid: i32, number: u64) -> io::Result<VirtualEnvironment> {
-        let rng = self.incarnation.key().with(3).with(number).stream();
+        let rng = self.incarnation.key().with(CHILD_STREAM).with(number).stream();
         let forked = self.for_fork(pid, self.incarnation)?;
-        Ok(VirtualEnvironment { number, rng, alarms: Alarms::default(), ..forked })
+        Ok(VirtualEnvironment { number, rng, timers: KernelTimers::default(), ..forked })
     }
 
     /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
     pub(super) fn on_exec(&mut self) -> io::Result<()> {
         self.memory = Memory::open(self.pid)?;
         self.clock = self.clock.reinstall(self.pid, &self.memory)?;
-        self.alarms.on_exec();
+        self.timers.on_exec();
         self.exec_count += 1;
-        self.libc_rng = self.incarnation.key().with(1).with(self.number).with(self.exec_count).stream();
+        self.libc_rng =
+            self.incarnation.key().with(LIBC_STREAM).with(self.number).with(self.exec_count).stream();
         self.generators.iter_mut().for_each(Generators::on_exec);
         self.init_program()
     }
@@ -164,13 +171,15 @@ impl VirtualEnvironment {
         self.awaits_ruby_salt && call.has_ruby_salt_size()
     }
 
-    /// Whether a fork template stays valid for all seeds after this random draw: Ruby's salt is fixed, and forks reseed Python's generators.
-    pub(super) fn is_same_for_all_seeds(&self, call: &Syscall) -> bool {
+    /// Returns whether a template that makes this random draw can still serve all seeds. This holds for Ruby's hash salt, which is fixed,
+    /// and for Python's seeds, which each fork replaces.
+    pub(super) fn is_safe_for_all_seeds(&self, call: &Syscall) -> bool {
         self.is_hash_salt_request(call) || (call.seeds_python() && self.generators.is_some())
     }
 
-    /// Returns the deterministic pid that getpid(2) reports while `may_compute_seed` or `hides_pid` is set. Otherwise the process sees its
-    /// real pid, because programs such as Java name files after it.
+    /// Returns a pid that is the same in every run.
+    ///
+    /// getpid(2) reports it only while `may_compute_seed` or `hides_pid` is set, because programs such as Java name files after their pid.
     fn virtual_pid(&self) -> u64 {
         FIRST_VIRTUAL_PID * (1 + self.number % 128)
             + u64::from(self.incarnation.node.0) * PIDS_PER_NODE
@@ -183,29 +192,29 @@ impl VirtualEnvironment {
     }
 
     /// Emulates a timer system call. Returns `None` for any other call.
-    pub(super) fn emulate_alarm(&mut self, call: &Syscall) -> Option<AlarmResult> {
+    pub(super) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<TimerCallResult> {
         if call.creates_timerfd() {
             let is_timer = |fd| {
                 let path = std::fs::read_link(format!("/proc/{}/fd/{fd}", self.pid));
                 path.is_ok_and(|path| path.as_os_str() == "anon_inode:[timerfd]")
             };
-            self.alarms.remove_closed_timerfds(is_timer);
+            self.timers.remove_closed_timerfds(is_timer);
         }
         let clock_of = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
-        let call = call.as_alarm_call()?;
-        self.clock.charge_for_reads(&self.memory, 0);
-        Some(self.alarms.emulate(&call, &self.memory, &self.clock, clock_of))
+        let call = call.to_timer_call()?;
+        self.clock.charge_for_vdso_reads(&self.memory);
+        Some(self.timers.emulate(&call, &self.memory, &self.clock, clock_of))
     }
 
     /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
     pub(super) fn rebase(&mut self, elapsed: u64) {
         self.clock.rebase(elapsed);
-        self.alarms.rebase(elapsed);
+        self.timers.rebase(elapsed);
     }
 
-    /// Advances the clock to `now` (nanoseconds), unless the time charged for clock reads has already moved it past `now`.
+    /// Advances the clock to `now` (nanoseconds). The clock may already be further ahead, because reading it takes virtual time.
     pub(super) fn advance_to(&mut self, now: u64) {
-        self.clock.charge_for_reads(&self.memory, 0);
+        self.clock.charge_for_vdso_reads(&self.memory);
         // This fails only if the process has ended.
         _ = self.clock.set(&self.memory, now.max(self.clock.now()));
     }
@@ -215,7 +224,7 @@ impl VirtualEnvironment {
         let deadline = match call.timeout(&self.memory) {
             SyscallTimeout::None => return None,
             SyscallTimeout::After(nanos) => {
-                self.clock.charge_for_reads(&self.memory, 0);
+                self.clock.charge_for_vdso_reads(&self.memory);
                 self.clock.now().saturating_add(nanos)
             }
             SyscallTimeout::At(clock, nanos) => {
@@ -283,12 +292,14 @@ impl VirtualEnvironment {
     pub(super) fn emulate_rdtsc(&mut self, tracee: Tracee) -> bool {
         let Some(mut registers) = tracee.registers() else { return false };
         match self.memory.read(registers.rip, 3).as_deref() {
+            // RDTSC
             Ok([0x0f, 0x31, _]) => registers.rip += 2,
+            // RDTSCP, which also returns a processor id in rcx.
             Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
             _ => return false,
         }
         self.rdtsc_count += 1;
-        self.clock.charge_for_reads(&self.memory, 1);
+        self.clock.charge_for_emulated_read(&self.memory);
         let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
         (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
         tracee.set_registers(registers);
@@ -310,7 +321,7 @@ impl VirtualEnvironment {
         };
         let reads_clock = !matches!(request?, EnvironmentRequest::Pid | EnvironmentRequest::Random { .. });
         if reads_clock {
-            self.clock.charge_for_reads(&self.memory, 1);
+            self.clock.charge_for_emulated_read(&self.memory);
         }
         let result = match request? {
             EnvironmentRequest::Pid if !self.may_compute_seed && !self.hides_pid => return None,
@@ -327,7 +338,7 @@ impl VirtualEnvironment {
                     self.awaits_ruby_salt = false;
                     self.salt_bytes += length;
                     let seedless = Incarnation { seed: 0, ..self.incarnation };
-                    random_bytes(length, &mut seedless.key().with(2).stream())
+                    random_bytes(length, &mut seedless.key().with(RUBY_SALT_STREAM).stream())
                 } else {
                     self.awaits_ruby_salt &= is_for_malloc;
                     bytes
@@ -359,8 +370,7 @@ impl VirtualEnvironment {
                 self.memory.write_words(address, &rusage).map(|()| 0)
             }
         };
-        const EFAULT: i64 = -14;
-        Some(result.unwrap_or(EFAULT))
+        Some(result.unwrap_or((-libc::EFAULT).into()))
     }
 }
 
@@ -371,11 +381,11 @@ pub(super) fn read_fdinfo(pid: i32, fd: i32, key: &str, radix: u32) -> u64 {
     value.and_then(|value| u64::from_str_radix(value.trim(), radix).ok()).unwrap_or(0)
 }
 
-/// Whether the first 64 KiB of the executable contain Go's build id: an ELF note with `namesz` 4, any `descsz`, type 4 and name "Go".
+/// Returns whether the executable of a process was built by Go: its first 64 KiB contain the ELF note with Go's build id.
 fn is_go_binary(pid: i32) -> io::Result<bool> {
     let mut header = vec![0; 1 << 16];
     let length = File::open(format!("/proc/{pid}/exe"))?.read_at(&mut header, 0)?;
-    Ok(header[..length]
-        .windows(16)
-        .any(|note| note[..4] == [4, 0, 0, 0] && note[8..] == *b"\x04\0\0\0Go\0\0"))
+    // A note begins with `namesz` (4), `descsz` (any), the type (4) and the name.
+    let is_go_note = |note: &[u8]| note[..4] == [4, 0, 0, 0] && note[8..] == *b"\x04\0\0\0Go\0\0";
+    Ok(header[..length].windows(16).any(is_go_note))
 }

@@ -26,13 +26,13 @@ use crate::process::virtual_time::caveat::Caveat;
 pub(in crate::process) fn trap_environment_calls() -> io::Result<()> {
     _ = personality::get().and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE));
     _ = set_time_stamp_counter_readability(TimeStampCounterReadability::RaiseSIGSEGV);
-    install_filter().map_err(io::Error::other)
+    install_environment_filter().map_err(io::Error::other)
 }
 
 /// Installs the filter for the calls of [`Syscall::is_trapped`](super::calls::Syscall::is_trapped).
-fn install_filter() -> Result<(), seccompiler::Error> {
-    let only_if = |argument, length, comparison, value| {
-        SeccompRule::new(vec![SeccompCondition::new(argument, length, comparison, value)?])
+fn install_environment_filter() -> Result<(), seccompiler::Error> {
+    let only_if = |argument, width, comparison, value| {
+        SeccompRule::new(vec![SeccompCondition::new(argument, width, comparison, value)?])
             .map(|rule| vec![rule])
     };
     let mut rules = BTreeMap::new();
@@ -43,7 +43,7 @@ fn install_filter() -> Result<(), seccompiler::Error> {
     rules.insert(SYS_write, only_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
     rules.insert(SYS_mmap, only_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
     rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
-    trap(rules)
+    install_trap_filter(rules)
 }
 
 /// Makes this process stop for its tracer at socket calls. In a process without a tracer these calls fail.
@@ -53,11 +53,11 @@ fn install_filter() -> Result<(), seccompiler::Error> {
 pub(crate) fn trap_socket_calls() -> io::Result<()> {
     let mut rules = BTreeMap::new();
     rules.extend(SOCKET_CALLS.iter().map(|number| (*number, Vec::new())));
-    trap(rules).map_err(io::Error::other)
+    install_trap_filter(rules).map_err(io::Error::other)
 }
 
 /// Installs a filter for these calls. A call with rules is trapped only if its arguments match one of them.
-fn trap(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), seccompiler::Error> {
+fn install_trap_filter(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), seccompiler::Error> {
     let filter =
         SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64)?;
     apply_filter(&BpfProgram::try_from(filter)?)

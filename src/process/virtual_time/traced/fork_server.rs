@@ -1,10 +1,10 @@
 //! A fork server: starts a program once, and forks the processes of many nodes from it.
 //!
-//! Most programs take long until they read their first line: Python loads its modules for 50 ms. A hundred runs with five nodes each would
-//! spend this time five hundred times. So a template process is started once, and stopped at the last point at which it [can be
-//! forked](super::calls::Syscall::prevents_fork): before its first thread, its first pipe or socket, its first random number, or its first
-//! line. Each node gets a fork of the template, which takes less than a millisecond (fork(2)). Random numbers that only seed [Python's
-//! generators](super::python_random) do not stop the template.
+//! Most programs start slowly: Python loads its modules for 50 ms, whereas fork(2) takes less than a millisecond. So the program is started
+//! once, as a template, and each node gets a fork of the template.
+//!
+//! The template is stopped at the last point at which it [can be forked](super::calls::Syscall::prevents_fork): before its first thread,
+//! pipe, socket, random number or input line. Random numbers that only seed [Python's generators](super::python_random) do not count.
 //!
 //! Until the template is stopped, nothing in it depends on the run, so a fork behaves like a process that was started separately.
 
@@ -47,8 +47,8 @@ const EVICTION_AGE: u64 = 1_000;
 /// Maximum number of requested incarnations that are remembered, to detect repeated requests.
 const MAX_REMEMBERED_REQUESTS: usize = 10_000;
 
-/// Maximum number of times that a template is advanced past a call that opens a file descriptor. See `ForkTemplate::successor`.
-const MAX_SUCCESSORS: usize = 8;
+/// Maximum number of times that a template is advanced past a call that opens a file descriptor. See `ForkTemplate::advance_past_open`.
+const MAX_TEMPLATE_ADVANCES: usize = 8;
 
 /// A handle to the fork server. A single thread traces all templates, as ptrace requires.
 #[derive(Debug)]
@@ -108,6 +108,7 @@ struct ForkServerState {
     request_count: u64,
 }
 
+/// Runs the fork server: answers requests until the channel closes.
 fn serve(program: Program, launch: Launch, requests: &Receiver<ForkRequest>) {
     let (templates, requested) = (BTreeMap::new(), BTreeSet::new());
     let mut server =
@@ -126,25 +127,25 @@ impl ForkServerState {
     fn fork(&mut self, incarnation: Incarnation) -> Option<ForkedProcess> {
         let Incarnation { node, number, seed } = incarnation;
         let (shared_key, seed_key) = ((node, number, None), (node, number, Some(seed)));
-        if !self.templates.contains_key(&shared_key) && self.make_room() {
+        if !self.templates.contains_key(&shared_key) && self.try_make_room() {
             let start = |generators| {
                 let mut process = TracedProcess::spawn(&self.program, self.launch, incarnation).ok()?;
-                process.tracer.root().generators = generators;
+                process.tracer.root_environment().generators = generators;
                 ForkTemplate::start(process, ForkPoint::FOR_ALL_SEEDS)
             };
-            // If the program uses a generator of Python during its start, the template must stop before the generator is seeded.
+            // The first attempt fails if the program uses a Python generator during startup. The second one stops before the seeding.
             let template = start(Some(Generators::default())).or_else(|| start(None));
             self.add_template(shared_key, template);
         }
-        // The template stopped at its first random number, so each fork has to do the rest of the startup, which is the same for the same
-        // seed. From the second request for a seed on, a separate template for this seed saves time.
+        // If the shared template stopped at its first random number, each fork must do the rest of the startup itself. When a seed is
+        // requested a second time, a template for that seed saves this work.
         if self.find_template(shared_key)?.stopped.call.returns_random()
             && !self.templates.contains_key(&seed_key)
             && self.was_requested_before(incarnation)
-            && self.make_room()
+            && self.try_make_room()
         {
             let process = self.find_template(shared_key)?.fork_and_trace(incarnation)?;
-            let point = ForkPoint { seeds_differ: false, ..ForkPoint::FOR_ALL_SEEDS };
+            let point = ForkPoint { is_for_all_seeds: false, ..ForkPoint::FOR_ALL_SEEDS };
             self.add_template(seed_key, ForkTemplate::start(process, point));
         }
         let key = if self.find_template(seed_key).is_some() { seed_key } else { shared_key };
@@ -159,9 +160,9 @@ impl ForkServerState {
 
     /// Advances a template as far through the program's startup as possible, and caches it under `key`.
     fn add_template(&mut self, key: TemplateKey, mut template: Option<ForkTemplate>) {
-        for _ in 0..MAX_SUCCESSORS {
-            let Some(successor) = template.as_mut().and_then(ForkTemplate::successor) else { break };
-            self.retired.extend(template.replace(successor));
+        for _ in 0..MAX_TEMPLATE_ADVANCES {
+            let Some(advanced) = template.as_mut().and_then(ForkTemplate::advance_past_open) else { break };
+            self.retired.extend(template.replace(advanced));
         }
         self.templates.insert(key, TemplateEntry { template, last_used: self.request_count });
     }
@@ -175,7 +176,7 @@ impl ForkServerState {
     }
 
     /// Returns whether there is room for another template. If necessary, removes a template that has not been used for long.
-    fn make_room(&mut self) -> bool {
+    fn try_make_room(&mut self) -> bool {
         if self.templates.len() < MAX_TEMPLATES {
             return true;
         }
@@ -192,12 +193,13 @@ impl ForkServerState {
 impl TracedProcess {
     /// Returns whether the program can be forked. Go programs cannot, because they seed their runtime from AT_RANDOM at exec.
     pub(in crate::process::virtual_time) fn can_fork(&mut self) -> bool {
-        !self.tracer.root().is_go()
+        !self.tracer.root_environment().is_go()
     }
 }
 
 impl ForkPoint {
-    const FOR_ALL_SEEDS: ForkPoint = ForkPoint { seeds_differ: true, skips_first: false, is_reached: false };
+    const FOR_ALL_SEEDS: ForkPoint =
+        ForkPoint { is_for_all_seeds: true, skips_first_stop: false, is_reached: false };
 }
 
 /// A template: a stopped process from which others are forked.
@@ -214,7 +216,7 @@ impl ForkTemplate {
         process.tracer.fork_point = Some(point);
         process.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT)).ok()?;
         process.tracer.fork_point.filter(|point| point.is_reached)?;
-        let VirtualEnvironment { generators, memory, pid, .. } = process.tracer.root();
+        let VirtualEnvironment { generators, memory, pid, .. } = process.tracer.root_environment();
         if generators.as_mut().is_some_and(|generators| !generators.are_unused(*pid, memory)) {
             return None;
         }
@@ -227,10 +229,10 @@ impl ForkTemplate {
         }
         let fds = std::fs::read_dir(proc_path("fd")).ok()?;
         let fds = fds.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        // Ignore file descriptors inherited from the simulator.
-        let file = |process: &str, fd| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
+        // Ignore stdin, stdout, stderr, and the file descriptors inherited from the simulator.
+        let fd_target = |process: &str, fd| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
         let pid = stopped.tracee.0.to_string();
-        let is_own = |fd: &u64| *fd > 2 && file(&pid, *fd) != file("self", *fd);
+        let is_own = |fd: &u64| *fd > 2 && fd_target(&pid, *fd) != fd_target("self", *fd);
         let files = fds.filter(is_own).map(|fd| OpenFile::from_proc(stopped.tracee.0, fd));
         let files = files.collect::<Option<_>>()?;
         Some(ForkTemplate { traced: process, stopped, files, keep_alive: KeepAlive::default() })
@@ -240,14 +242,16 @@ impl ForkTemplate {
         KeepAlive::strong_count(&self.keep_alive) > 1
     }
 
-    /// If this template is stopped at a call that opens a file descriptor, runs a fork of it on to the next fork point. This succeeds if the
-    /// descriptor is closed again by then, as happens while Python imports asyncio.
-    fn successor(&mut self) -> Option<ForkTemplate> {
+    /// Returns a template that has progressed past the call at which this one is stopped, if that call opens a file descriptor.
+    ///
+    /// Succeeds only if the descriptor is closed again before the next fork point, as happens when Python imports asyncio.
+    fn advance_past_open(&mut self) -> Option<ForkTemplate> {
         let point = self.traced.tracer.fork_point.filter(|_| self.stopped.call.opens_shared_fd())?;
-        let incarnation = self.traced.tracer.root().incarnation;
+        let incarnation = self.traced.tracer.root_environment().incarnation;
         let mut process = self.fork_and_trace(incarnation)?;
-        process.tracer.root().generators.clone_from(&self.traced.tracer.root().generators);
-        ForkTemplate::start(process, ForkPoint { skips_first: true, is_reached: false, ..point })
+        let generators = self.traced.tracer.root_environment().generators.clone();
+        process.tracer.root_environment().generators = generators;
+        ForkTemplate::start(process, ForkPoint { skips_first_stop: true, is_reached: false, ..point })
     }
 
     fn fork_and_trace(&mut self, incarnation: Incarnation) -> Option<TracedProcess> {
@@ -256,8 +260,8 @@ impl ForkTemplate {
 
     /// Forks a process for an incarnation.
     ///
-    /// The C library caches thread ids and stores them in locks. A fork has the cached ids of its template. These ids stay unique because
-    /// the template is alive, so the system does not assign its id to another process.
+    /// A fork inherits the thread id that the C library has cached and stores in locks. No other process can get this id, because the
+    /// template stays alive.
     fn fork(&mut self, incarnation: Incarnation) -> io::Result<ForkedProcess> {
         // Output of the template so far also counts as output of its forks.
         _ = self.traced.process.read_output();
@@ -265,12 +269,12 @@ impl ForkTemplate {
         let child = self.stopped.fork()?;
         let pid = Pid::from_raw(child.tracee.0).ok_or(io::ErrorKind::NotFound)?;
         let handle = ProcessHandle::Fork { pid, exit_status: None };
-        let environment = self.traced.tracer.root().for_fork(child.tracee.0, incarnation)?;
+        let environment = self.traced.tracer.root_environment().for_fork(child.tracee.0, incarnation)?;
         let (stdin, stdin_writer) = std::io::pipe()?;
         let (stdout_reader, stdout) = std::io::pipe()?;
         let (stderr_reader, stderr) = std::io::pipe()?;
-        let input = OpenFile { fd: 0, kind: FileKind::Regular(0), flags: 0 };
-        let output = |fd| OpenFile { fd, kind: FileKind::Regular(0), flags: 1 };
+        let input = OpenFile { fd: 0, kind: FileKind::Regular(0), flags: libc::O_RDONLY as u64 };
+        let output = |fd| OpenFile { fd, kind: FileKind::Regular(0), flags: libc::O_WRONLY as u64 };
         let pipes = [(input, OwnedFd::from(stdin)), (output(1), stdout.into()), (output(2), stderr.into())];
         for (file, pipe) in &pipes {
             let path = format!("/proc/{}/fd/{}", std::process::id(), pipe.as_raw_fd());
@@ -280,7 +284,7 @@ impl ForkTemplate {
             match file.kind {
                 FileKind::Regular(offset) => {
                     file.open(&format!("/proc/self/fd/{}", file.fd), &child, &environment.memory)?;
-                    child.make_call(&Syscall::new(libc::SYS_lseek, &[file.fd, offset]))?;
+                    child.inject_call(&Syscall::new(libc::SYS_lseek, &[file.fd, offset]))?;
                 }
                 FileKind::EventFd(value) => {
                     file.replace(&Syscall::new(libc::SYS_eventfd2, &[value, file.flags]), &child)?
@@ -288,7 +292,7 @@ impl ForkTemplate {
             }
         }
         // Without its own process group, a signal to the group would reach the template and all other forks.
-        child.make_call(&Syscall::new(libc::SYS_setpgid, &[]))?;
+        child.inject_call(&Syscall::new(libc::SYS_setpgid, &[]))?;
         child.detach()?;
         let pipes = (
             ChildStdin::from(OwnedFd::from(stdin_writer)),

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use nix::libc;
+
 use super::calls::Syscall;
 
 /// A word in memory at which threads wait. As in the kernel, a private and a shared futex at the same address are different.
@@ -22,18 +24,16 @@ pub(super) enum FutexOp {
     Wait { value: u32, mask: u32 },
     /// Wakes up to `count` threads whose mask has a bit in common with `mask`.
     Wake { count: u32, mask: u32 },
-    /// Wakes some threads, and moves others to a second futex. `expected`: does nothing unless the word at the first futex has this value.
+    /// Wakes up to `wake` threads, and moves up to `requeue` others to the futex `to`. Fails if the futex word differs from `expected`.
     Requeue { wake: u32, requeue: u32, to: Futex, expected: Option<u32> },
-    /// FUTEX_WAKE_OP: wakes threads at the first futex, modifies the word of `other` and, depending on its old value, wakes threads there.
+    /// FUTEX_WAKE_OP: wakes threads at the first futex, and changes the word at `other`. Depending on the old word, also wakes threads at
+    /// `other`.
     WakeAndChange { wake: u32, wake_other: u32, other: Futex, change: WakeOp },
 }
 
 /// How FUTEX_WAKE_OP changes the word at the second futex, and which old values of the word make it wake threads there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WakeOp(u32);
-
-const PRIVATE_FLAG: u64 = 128;
-const CLOCK_REALTIME: u64 = 256;
 
 /// FUTEX_BITSET_MATCH_ANY.
 pub(super) const MATCH_ANY: u32 = u32::MAX;
@@ -42,29 +42,28 @@ impl FutexOp {
     /// Decodes a futex call. Returns `None` for calls that are left to the kernel: those with priority inheritance, and those with invalid
     /// arguments.
     pub(super) fn decode(pid: i32, call: &Syscall) -> Option<(Futex, FutexOp)> {
-        if call.number != nix::libc::SYS_futex {
+        if call.number != libc::SYS_futex {
             return None;
         }
         let [address, operation, value, val2, address2, val3] = call.arguments;
-        let is_shared = operation & PRIVATE_FLAG == 0;
+        let is_shared = operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
         let (value, val2, val3) = (value as u32, val2 as u32, val3 as u32);
         let other = Futex { pid, address: address2, is_shared };
         // The kernel wakes one thread even if the count is 0.
         let count = value.cast_signed().max(1).cast_unsigned();
         let is_valid = value.cast_signed() >= 0 && val2.cast_signed() >= 0;
         let requeue = |expected| FutexOp::Requeue { wake: value, requeue: val2, to: other, expected };
-        // FUTEX_WAIT is 0, WAKE 1, REQUEUE 3, CMP_REQUEUE 4, WAKE_OP 5, WAIT_BITSET 9, WAKE_BITSET 10.
-        let operation = match u64::from(operation as u32) & !(PRIVATE_FLAG | CLOCK_REALTIME) {
-            0 => FutexOp::Wait { value, mask: MATCH_ANY },
-            1 => FutexOp::Wake { count, mask: MATCH_ANY },
-            3 if is_valid => requeue(None),
-            4 if is_valid => requeue(Some(val3)),
-            5 => {
+        let operation = match operation as i32 & libc::FUTEX_CMD_MASK {
+            libc::FUTEX_WAIT => FutexOp::Wait { value, mask: MATCH_ANY },
+            libc::FUTEX_WAKE => FutexOp::Wake { count, mask: MATCH_ANY },
+            libc::FUTEX_REQUEUE if is_valid => requeue(None),
+            libc::FUTEX_CMP_REQUEUE if is_valid => requeue(Some(val3)),
+            libc::FUTEX_WAKE_OP => {
                 let wake_other = val2.cast_signed().max(1).cast_unsigned();
                 FutexOp::WakeAndChange { wake: count, wake_other, other, change: WakeOp(val3) }
             }
-            9 if val3 != 0 => FutexOp::Wait { value, mask: val3 },
-            10 if val3 != 0 => FutexOp::Wake { count, mask: val3 },
+            libc::FUTEX_WAIT_BITSET if val3 != 0 => FutexOp::Wait { value, mask: val3 },
+            libc::FUTEX_WAKE_BITSET if val3 != 0 => FutexOp::Wake { count, mask: val3 },
             _ => return None,
         };
         Some((Futex { pid, address, is_shared }, operation))
@@ -79,20 +78,20 @@ impl WakeOp {
         let (operation, comparison) = (self.0 >> 28, self.0 >> 24 & 15);
         // The highest bit means that the operand is a shift count.
         let operand = if operation & 8 == 0 { operand.cast_unsigned() } else { 1 << (operand & 31) };
-        let changed = match operation & 7 {
-            0 => operand,
-            1 => word.wrapping_add(operand),
-            2 => word | operand,
-            3 => word & !operand,
+        let changed = match (operation & 7).cast_signed() {
+            libc::FUTEX_OP_SET => operand,
+            libc::FUTEX_OP_ADD => word.wrapping_add(operand),
+            libc::FUTEX_OP_OR => word | operand,
+            libc::FUTEX_OP_ANDN => word & !operand,
             _ => word ^ operand,
         };
         let word = word.cast_signed();
-        let wakes = match comparison {
-            0 => word == compared,
-            1 => word != compared,
-            2 => word < compared,
-            3 => word <= compared,
-            4 => word > compared,
+        let wakes = match comparison.cast_signed() {
+            libc::FUTEX_OP_CMP_EQ => word == compared,
+            libc::FUTEX_OP_CMP_NE => word != compared,
+            libc::FUTEX_OP_CMP_LT => word < compared,
+            libc::FUTEX_OP_CMP_LE => word <= compared,
+            libc::FUTEX_OP_CMP_GT => word > compared,
             _ => word >= compared,
         };
         (changed, wakes)
@@ -155,8 +154,9 @@ impl Futexes {
         count
     }
 
-    /// Removes and returns the threads at shared futexes whose word has changed. When a thread ends, the kernel itself changes such words
-    /// and wakes the threads that join it, and those that wait for a robust mutex that it held.
+    /// Removes and returns the threads that wait at a shared futex whose word has changed.
+    ///
+    /// When a thread ends, the kernel changes such words without a system call: for threads that join it, and for its robust mutexes.
     pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<i32> {
         let shared = self.queues.iter().filter(|(futex, _)| futex.is_shared);
         let waiters = shared.flat_map(|(futex, queue)| queue.iter().map(move |waiter| (futex, waiter)));
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_moved_thread_is_woken_at_its_new_futex_alone() {
+    fn a_requeued_thread_is_woken_only_at_its_new_futex() {
         let mut futexes = futexes(&[1, 2, 3]);
         futexes.add(4, SECOND, 0, MATCH_ANY);
         assert_eq!((futexes.wake(FIRST, 1, MATCH_ANY), futexes.requeue(FIRST, 1, SECOND)), (vec![1], 1));

@@ -51,11 +51,9 @@ impl Memory {
 
     /// Reads a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000), and returns it in nanoseconds.
     pub(super) fn read_nanos(&self, address: u64, unit: u64) -> Option<u64> {
-        let bytes = self.read(address, 16).ok()?;
-        let word = |offset: usize| {
-            let word: [u8; 8] = bytes[offset..offset + 8].try_into().expect("the range has eight bytes");
-            u64::try_from(i64::from_le_bytes(word)).unwrap_or(0)
-        };
-        Some(word(0).saturating_mul(1_000_000_000).saturating_add(word(8).saturating_mul(unit)))
+        let [seconds, fraction] = self.read_words(address, 2).ok()?[..] else { return None };
+        // The fields are signed. Negative values count as 0.
+        let [seconds, fraction] = [seconds, fraction].map(|word| word.cast_signed().max(0).cast_unsigned());
+        Some(seconds.saturating_mul(1_000_000_000).saturating_add(fraction.saturating_mul(unit)))
     }
 }

@@ -23,7 +23,7 @@ const MAX_OVERSLEEP: u64 = 20_000_000;
 /// The recent system calls of a thread.
 #[derive(Debug, Default)]
 pub(super) struct PollHistory {
-    /// Number of calls since the last wait that looked for work without waiting for it: yields, timeouts of zero, and reads without data.
+    /// Number of polls since the last wait. A poll is a yield, a call with a zero timeout, or a read that finds no data.
     polls: u32,
     /// Number of iterations of a polling loop so far.
     iterations: u32,
@@ -53,7 +53,7 @@ impl PollHistory {
         self.iterations >= EXACT_ITERATIONS
     }
 
-    /// Returns by how much the next wait may exceed its timeout, if the node's last input was `idle_time` ago. Both in nanoseconds.
+    /// Returns the nanoseconds by which to extend the next wait. `idle_time` is the time since the node's last input.
     pub(super) fn oversleep(&self, idle_time: u64) -> u64 {
         if self.is_polling() { (idle_time / 2).min(MAX_OVERSLEEP) } else { 0 }
     }

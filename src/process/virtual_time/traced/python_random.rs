@@ -1,11 +1,11 @@
-//! Python's random number generators in templates, and their state in the processes that are [forked](super::fork_server) from these.
+//! Reseeds Python's random number generators in processes that are [forked](super::fork_server) from a template.
 //!
-//! Python's module `random` seeds a generator while it is loaded. Most programs load it early, so a template that stopped there would leave
-//! most of the startup to every fork. The template goes on instead, and a fork for another seed of the run gets the state that its own
-//! random bytes would have led to. Nothing else in the process depends on these bytes while the generator is unused.
+//! Python's module `random` seeds a generator on import, which happens early in most programs. A template that stopped there would save
+//! little time, so it runs on. Each fork then overwrites the generator with the state for its own seed. This is correct as long as the
+//! template has not used the generator.
 //!
-//! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with as many random words as its state
-//! has, and keeps the state behind the index of the next word (Modules/_randommodule.c).
+//! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with 624 random words, and stores the
+//! index of the next word directly before the state (Modules/_randommodule.c).
 
 use std::io;
 
@@ -18,7 +18,7 @@ const WORDS: usize = 624;
 /// Number of random bytes with which Python seeds a generator.
 pub(super) const SEED_LENGTH: u64 = 4 * WORDS as u64;
 
-/// Maximum size of the memory in which a state is searched for, in bytes. A larger program stops before its first random number.
+/// Maximum number of bytes searched for a generator. The template of a larger program stops before its first random number.
 const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
 /// A freshly seeded MT19937 in CPython's memory layout: the index of the next word, followed by the state.
@@ -34,7 +34,7 @@ impl Generator {
         for index in 1..WORDS {
             state[index] = mix(state[index - 1], 1_812_433_253).wrapping_add(index as u32);
         }
-        // The seed is mixed in during the first 624 steps. The first word only carries the last one over to the next round.
+        // Two passes, with the constants of the reference implementation. Only the first pass mixes in the seed.
         let mut index = 1;
         for step in 0..2 * WORDS - 1 {
             let (factor, added) = match seed.get(step) {
@@ -63,13 +63,14 @@ impl Generator {
     }
 }
 
-/// The generators that a template has seeded, in this order.
+/// The generators that a template has seeded, in the order of seeding.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Generators {
     /// Each generator with its address.
     located: Vec<(u64, Generator)>,
     /// The generator that was seeded last. Its address is not known yet.
     last: Option<Generator>,
+    /// Whether a generator could not be found in memory, so that forks cannot be reseeded.
     has_lost_track: bool,
 }
 
@@ -89,7 +90,7 @@ impl Generators {
     /// Searches the process's memory for the most recently seeded generator, and records its address.
     fn locate_last(&mut self, pid: i32, memory: &Memory) {
         if let Some(generator) = self.last.take() {
-            match find(&generator, pid, memory) {
+            match find_in_memory(&generator, pid, memory) {
                 Ok(Some(address)) => self.located.push((address, generator)),
                 Ok(None) | Err(_) => self.has_lost_track = true,
             }
@@ -125,28 +126,28 @@ pub(super) fn random_bytes(length: u64, rng: &mut Stream) -> Vec<u8> {
 }
 
 /// Returns the address of a generator, if it is in the memory of the process exactly once.
-fn find(generator: &Generator, pid: i32, memory: &Memory) -> io::Result<Option<u64>> {
+fn find_in_memory(generator: &Generator, pid: i32, memory: &Memory) -> io::Result<Option<u64>> {
     let maps = std::fs::read_to_string(format!("/proc/{pid}/maps"))?;
     let writable = maps.lines().filter_map(|line| {
         let (range, rest) = line.split_once(' ')?;
-        let (from, to) = range.split_once('-')?;
+        let (start, end) = range.split_once('-')?;
         let address = |text| u64::from_str_radix(text, 16).ok();
-        rest.starts_with("rw-p").then_some((address(from)?, address(to)?))
+        rest.starts_with("rw-p").then_some((address(start)?, address(end)?))
     });
     let (needle, mut address, mut searched) = (generator.to_bytes(), None, 0);
-    // The index and the first word of the state are the same for all seeds.
-    let second: [u8; 4] = needle[8..12].try_into().expect("the range has four bytes");
-    for (from, to) in writable {
-        searched += to - from;
+    // Search for the third word, because the first two are the same for all seeds.
+    let distinctive_word: [u8; 4] = needle[8..12].try_into().expect("the range has four bytes");
+    for (start, end) in writable {
+        searched += end - start;
         if searched > MAX_SEARCHED_BYTES {
             return Ok(None);
         }
         // Pages that cannot be read hold no objects.
-        let Ok(bytes) = memory.read(from, (to - from) as usize) else { continue };
+        let Ok(bytes) = memory.read(start, (end - start) as usize) else { continue };
         let words = bytes.as_chunks::<4>().0.iter().enumerate().skip(2);
-        for (index, _) in words.filter(|(_, word)| **word == second) {
+        for (index, _) in words.filter(|(_, word)| **word == distinctive_word) {
             let offset = 4 * (index - 2);
-            if bytes[offset..].starts_with(&needle) && address.replace(from + offset as u64).is_some() {
+            if bytes[offset..].starts_with(&needle) && address.replace(start + offset as u64).is_some() {
                 return Ok(None);
             }
         }

@@ -1,7 +1,7 @@
 //! Decides which thread of a node runs next. This module keeps the queues; it makes no system call.
 //!
-//! Ready threads run in the order in which they became ready. When none is left, threads that were blocked in the kernel try their calls
-//! again, the oldest first, if anything has happened since their last attempt.
+//! Ready threads run in FIFO order. When none is left, blocked threads retry their calls, oldest first, unless nothing has happened since
+//! their last attempt.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -28,7 +28,7 @@ pub(super) struct Scheduler {
     /// Incremented by every event that may unblock a thread. A blocked thread retries its call at most once per epoch.
     epoch: u64,
     /// The original deadline of each polling thread whose sleep was extended.
-    oversleeping: BTreeMap<ThreadId, u64>,
+    original_deadlines: BTreeMap<ThreadId, u64>,
     last_input_at: u64,
     /// Whether any thread has overslept.
     pub(super) has_overslept: bool,
@@ -41,7 +41,7 @@ pub(super) struct Thread {
     /// The system call that the thread has begun and that may block.
     pub(super) pending: Option<PendingCall>,
     /// Whether the thread stops at its next system call even if the filter does not trap it.
-    pub(super) stops_at_call: bool,
+    pub(super) stops_at_next_call: bool,
     pub(super) polls: PollHistory,
     /// The kind of the current wait, and its deadline in nanoseconds of virtual time.
     pub(super) wait: Option<(WaitKind, Option<u64>)>,
@@ -66,7 +66,8 @@ pub(super) enum WaitKind {
     Blocked,
     /// A forced sleep of a thread that busy-polls or spins on the clock.
     Throttled,
-    /// Waits on the process with this pid: a vfork(2) parent for its exec or exit, or an exiting main thread for its other threads.
+    /// A wait for the process with this pid. Either a vfork(2) parent waits for the child's exec or exit, or an exiting main thread waits
+    /// for the other threads.
     Process(i32),
 }
 
@@ -91,7 +92,7 @@ impl Scheduler {
     /// Registers a new thread, and appends it to the ready queue.
     pub(super) fn add(&mut self, tracee: Tracee, pid: i32) {
         let polls = PollHistory::default();
-        let thread = Thread { tracee, pid, pending: None, stops_at_call: false, polls, wait: None };
+        let thread = Thread { tracee, pid, pending: None, stops_at_next_call: false, polls, wait: None };
         self.threads.insert(self.next_id, thread);
         self.ready.push_back((self.next_id, Action::Continue));
         self.next_id += 1;
@@ -109,7 +110,7 @@ impl Scheduler {
     }
 
     /// Returns the threads that match, the oldest first.
-    pub(super) fn select(&self, matches: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
+    pub(super) fn threads_where(&self, matches: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
         self.threads.iter().filter(|(_, thread)| matches(thread)).map(|(id, _)| *id).collect()
     }
 
@@ -125,7 +126,7 @@ impl Scheduler {
         self.ready.pop_front()
     }
 
-    /// Wakes the oldest blocked thread whose call `matches` and has not been tried in this epoch. Returns whether there was one.
+    /// Wakes the oldest blocked thread whose call `matches` and is due for a retry. Returns whether a thread was woken.
     pub(super) fn queue_retry(&mut self, matches: fn(&Syscall) -> bool) -> bool {
         let call_matches = |id| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
         let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && call_matches(*id))
@@ -136,7 +137,7 @@ impl Scheduler {
         true
     }
 
-    /// Queues this thread behind all ready threads and all blocked threads that are due for a retry. It then resumes with `action`.
+    /// Makes a thread yield to all ready threads and to all blocked threads that are due for a retry. It later resumes with `action`.
     pub(super) fn yield_to_others(&mut self, id: ThreadId, action: Action) -> Action {
         while self.queue_retry(|_| true) {}
         self.ready.push_back((id, action));
@@ -148,13 +149,14 @@ impl Scheduler {
         self.ready.push_back((id, action));
     }
 
-    /// Suspends a thread in its pending system call. Only the call's first wait, not its retries, counts for detecting polling loops.
+    /// Suspends a thread in its pending system call. Polling detection counts the call only once, however often it is retried.
     pub(super) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
         let now = self.now;
         let thread = self.thread(id);
         let pending = thread.pending.as_mut().expect("the thread has begun a call");
         let deadline = pending.deadline;
-        if !std::mem::replace(&mut pending.has_waited, true) {
+        if !pending.has_waited {
+            pending.has_waited = true;
             thread.polls.count_wait(&pending.call, deadline.map(|deadline| deadline.saturating_sub(now)));
         }
         self.wait(id, kind, deadline)
@@ -166,7 +168,7 @@ impl Scheduler {
             let idle_time = self.now - self.last_input_at;
             let oversleep = self.thread(id).polls.oversleep(idle_time);
             if oversleep > 0 {
-                self.oversleeping.insert(id, *deadline);
+                self.original_deadlines.insert(id, *deadline);
                 self.has_overslept = true;
                 *deadline = deadline.saturating_add(oversleep);
             }
@@ -184,7 +186,7 @@ impl Scheduler {
         let Some((kind, deadline)) = self.thread(id).wait.take() else { return };
         if let Some(deadline) = deadline {
             self.deadlines.remove(&(deadline, id));
-            self.oversleeping.remove(&id);
+            self.original_deadlines.remove(&id);
         }
         match kind {
             WaitKind::Parked => self.futexes.remove(id),
@@ -202,18 +204,19 @@ impl Scheduler {
     pub(super) fn on_input(&mut self) {
         self.retry_blocked();
         self.last_input_at = self.now;
-        while let Some((id, requested)) = self.oversleeping.pop_first() {
+        while let Some((id, original)) = self.original_deadlines.pop_first() {
             if let Some((_, Some(deadline))) = &mut self.thread(id).wait {
-                let extended = std::mem::replace(deadline, requested);
+                let extended = std::mem::replace(deadline, original);
                 self.deadlines.remove(&(extended, id));
-                self.deadlines.insert((requested, id));
+                self.deadlines.insert((original, id));
             }
         }
     }
 
     /// Returns whether a thread may be waiting for a line on stdin, or polling for one.
     pub(super) fn awaits_input(&self) -> bool {
-        let is_reading = |thread: &Thread| thread.pending.is_some_and(|pending| pending.call.reads_input());
+        let is_reading =
+            |thread: &Thread| thread.pending.is_some_and(|pending| pending.call.may_wait_for_input());
         self.threads.values().any(|thread| is_reading(thread) || thread.polls.is_polling())
     }
 
@@ -223,7 +226,7 @@ impl Scheduler {
     }
 
     /// Resets the time to 0, and moves all deadlines with it.
-    pub(super) fn restart_time(&mut self) {
+    pub(super) fn reset_time(&mut self) {
         self.on_input();
         let elapsed = std::mem::take(&mut self.now);
         self.last_input_at = 0;

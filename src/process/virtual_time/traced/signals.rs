@@ -1,5 +1,7 @@
 //! Signals of a traced process: which thread receives one, and whether one is pending for a stopped thread.
 
+use nix::libc::{SIGCHLD, SIGCONT, SIGSTOP, SIGURG, SIGWINCH};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Recipient {
     /// Any thread that does not block the signal, preferably the main thread.
@@ -7,9 +9,10 @@ pub(super) enum Recipient {
     Thread(i32),
 }
 
-/// Signals without effect unless the program handles them. In this order: SIGCHLD, SIGCONT, SIGURG, SIGWINCH.
-const IGNORED_BY_DEFAULT: u64 = bit(17) | bit(18) | bit(23) | bit(28);
+/// Signals that have no effect unless the program handles them.
+const IGNORED_BY_DEFAULT: u64 = bit(SIGCHLD) | bit(SIGCONT) | bit(SIGURG) | bit(SIGWINCH);
 
+/// Returns the bit of a signal in a signal set.
 const fn bit(signal: i32) -> u64 {
     1 << (signal - 1)
 }
@@ -30,17 +33,18 @@ impl Signals {
 
     /// Parses the content of /proc/PID/task/TID/status (proc_pid_status(5)).
     fn parse(status: &str) -> Signals {
-        let set = |name: &str| {
+        let mask = |name: &str| {
             let start = memchr::memmem::find(status.as_bytes(), name.as_bytes());
-            let set = start.and_then(|start| status[start + name.len()..].lines().next());
-            set.and_then(|set| u64::from_str_radix(set.trim(), 16).ok()).unwrap_or_default()
+            let mask = start.and_then(|start| status[start + name.len()..].lines().next());
+            mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or_default()
         };
-        let pending = set("SigPnd:") | set("ShdPnd:");
-        Signals { pending, blocked: set("SigBlk:"), ignored: set("SigIgn:"), caught: set("SigCgt:") }
+        let pending = mask("SigPnd:") | mask("ShdPnd:");
+        Signals { pending, blocked: mask("SigBlk:"), ignored: mask("SigIgn:"), caught: mask("SigCgt:") }
     }
 
+    /// Returns whether a signal other than the watchdog's SIGSTOP is pending.
     pub(super) fn has_pending(self) -> bool {
-        self.pending & !bit(nix::libc::SIGSTOP) != 0
+        self.pending & !bit(SIGSTOP) != 0
     }
 
     pub(super) fn is_blocked(self, signal: i32) -> bool {
@@ -54,7 +58,7 @@ impl Signals {
     /// Returns whether a pending signal would interrupt a system call.
     pub(super) fn would_interrupt(self) -> bool {
         // SIGSTOP comes from the watchdog.
-        let ignored = bit(nix::libc::SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
+        let ignored = bit(SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
         self.pending & !self.blocked & !ignored != 0
     }
 }
@@ -70,7 +74,7 @@ mod tests {
             let lines = names.iter().zip(sets).map(|(name, set)| format!("{name}:\t{set:016x}\n"));
             Signals::parse(&lines.collect::<String>()).would_interrupt()
         };
-        let (alarm, child) = (bit(14), bit(17));
+        let (alarm, child) = (bit(nix::libc::SIGALRM), bit(SIGCHLD));
         assert!(interrupts([alarm, 0, 0, 0, alarm]) && interrupts([0, alarm, 0, 0, 0]));
         assert!(!interrupts([0, alarm, alarm, 0, alarm]) && !interrupts([alarm, 0, 0, alarm, 0]));
         assert!(!interrupts([child, 0, 0, 0, 0]) && interrupts([child, 0, 0, 0, child]));

@@ -1,8 +1,8 @@
 //! The UDP and TCP sockets of one node. Their packets are messages of the simulated network.
 //!
-//! For the kernel, each socket of the program is one end of a pair of Unix sockets, and the simulator holds the other end. So `epoll`,
-//! `close`, `dup`, `fork` and the reads and writes of a stream need no work. The simulator answers the calls that contain an address
-//! (`calls`). Datagrams and new connections wait in queues here; the kernel gets one byte for each, which makes the socket readable.
+//! Each socket of the program is really one end of a Unix socket pair, and the simulator holds the other end. So `epoll`, `close`, `dup`,
+//! `fork` and stream I/O need no emulation; only calls that contain an address do (`calls`). Datagrams and new connections wait in queues
+//! here. For each of them, one marker byte is written to the pair, which makes the socket readable.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{Read as _, Write as _};
@@ -59,31 +59,31 @@ pub(super) struct SocketTable {
     /// Sockets by the name of their file, such as `socket:[7]`.
     by_name: BTreeMap<String, SocketId>,
     /// The simulator's end of each open socket pair. For a TCP connection, the `Connection` owns it instead.
-    ends: BTreeMap<SocketId, UnixStream>,
+    simulator_ends: BTreeMap<SocketId, UnixStream>,
     connections: BTreeMap<Endpoints, Connection>,
     /// Counter from which ephemeral ports are taken.
     next_port: u32,
-    /// Packets that have been sent or have arrived, and have not been routed.
-    unrouted: VecDeque<Packet>,
+    /// Packets that `route` has yet to handle, both outgoing and incoming.
+    routing_queue: VecDeque<Packet>,
     /// Messages to other nodes.
     pub(super) outgoing: Vec<(NodeId, Body)>,
 }
 
 #[derive(Debug)]
 struct Socket {
-    role: SocketRole,
+    state: SocketState,
     local: SocketAddrV4,
     remote: Option<SocketAddrV4>,
-    /// Datagrams that have arrived, or for a listener the packets that completed new connections.
+    /// For a UDP socket, the received datagrams. For a listener, one packet for each connection that awaits accept(2).
     queue: VecDeque<Packet>,
     /// The pending errno (SO_ERROR), which the next call reports.
     error: Option<i32>,
-    /// What the program has set with setsockopt(2): the level, the name and the value.
-    options: Vec<(i32, i32, Vec<u8>)>,
+    /// Values set with setsockopt(2), by `(level, name)`.
+    options: BTreeMap<(i32, i32), Vec<u8>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum SocketRole {
+enum SocketState {
     Udp,
     /// A TCP socket that neither listens nor has a connection.
     Unconnected,
@@ -100,35 +100,35 @@ impl SocketTable {
             node: incarnation.node,
             sockets: Vec::new(),
             by_name: BTreeMap::new(),
-            ends: BTreeMap::new(),
+            simulator_ends: BTreeMap::new(),
             connections: BTreeMap::new(),
             next_port: incarnation.number.wrapping_mul(PORTS_PER_INCARNATION),
-            unrouted: VecDeque::new(),
+            routing_queue: VecDeque::new(),
             outgoing: Vec::new(),
         }
     }
 
     /// Takes a message from the network. The program sees it after the next [`exchange`](SocketTable::exchange).
     pub(super) fn receive(&mut self, body: &str) {
-        self.unrouted.extend(Packet::parse(body));
+        self.routing_queue.extend(Packet::parse(body));
     }
 
     /// Moves data between the program's sockets and the network, and retransmits what is due. Returns whether the program may see a change.
     pub(super) fn exchange(&mut self, now: u64) -> bool {
         let mut has_changed = self.drain_simulator_ends();
         loop {
-            while let Some(packet) = self.unrouted.pop_front() {
+            while let Some(packet) = self.routing_queue.pop_front() {
                 has_changed |= self.route(packet, now);
             }
             self.connections.retain(|_, connection| {
-                has_changed |= connection.exchange(now, &mut self.unrouted);
+                has_changed |= connection.exchange(now, &mut self.routing_queue);
                 if let Some(socket) = connection.socket.map(|id| &mut self.sockets[id]) {
                     socket.update(connection);
                 }
                 has_changed |= connection.has_ended;
                 !connection.has_ended
             });
-            if self.unrouted.is_empty() {
+            if self.routing_queue.is_empty() {
                 return has_changed;
             }
         }
@@ -140,15 +140,14 @@ impl SocketTable {
     }
 
     /// Adapts the timers after virtual time has been reset to 0.
-    pub(super) fn restart_time(&mut self) {
+    pub(super) fn reset_time(&mut self) {
         self.connections.values_mut().for_each(|connection| connection.restart_timer(0));
     }
 
-    /// Sends the datagrams that the program has written with write(2), and releases the sockets that it has closed. Returns whether there
-    /// were datagrams.
+    /// Sends the datagrams that the program has written with write(2), and releases closed sockets. Returns whether any packet was sent.
     fn drain_simulator_ends(&mut self) -> bool {
-        let count_before = self.unrouted.len();
-        self.ends.retain(|id, end| {
+        let count_before = self.routing_queue.len();
+        self.simulator_ends.retain(|id, end| {
             let (socket, events) = (&mut self.sockets[*id], poll_now(end));
             if let Some(remote) = socket.remote.filter(|_| events.contains(PollFlags::IN)) {
                 let mut buffer = vec![0; MAX_PAYLOAD];
@@ -156,28 +155,29 @@ impl SocketTable {
                 _ = end.take_error();
                 while let Ok(length @ 1..) = end.read(&mut buffer) {
                     let packet = Packet::datagram(socket.local, remote, buffer[..length].to_vec());
-                    self.unrouted.push_back(packet);
+                    self.routing_queue.push_back(packet);
                 }
             }
             let is_closed = events.contains(PollFlags::HUP);
+            // Reset the connections that a closed listener has not accepted.
             if is_closed {
                 for packet in
                     std::mem::take(&mut socket.queue).iter().filter(|packet| packet.kind != PacketType::Udp)
                 {
                     self.connections.remove(&(packet.to, packet.from));
-                    self.unrouted.push_back(packet.reply(PacketType::Reset));
+                    self.routing_queue.push_back(packet.reply(PacketType::Reset));
                 }
             }
             !is_closed
         });
-        self.unrouted.len() > count_before
+        self.routing_queue.len() > count_before
     }
 
     /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether it was for this node.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
         if packet.kind == PacketType::Udp && packet.to.port() == names::DNS_PORT {
             let answer = names::answer(&packet.data);
-            self.unrouted.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
+            self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
         }
         if !self.is_local(*packet.to.ip()) {
@@ -185,11 +185,11 @@ impl SocketTable {
             return false;
         }
         let endpoints = (packet.to, packet.from);
-        let role = if packet.kind == PacketType::Udp { SocketRole::Udp } else { SocketRole::Listening };
-        let receiver = self.ends.keys().copied().find(|id| {
+        let state = if packet.kind == PacketType::Udp { SocketState::Udp } else { SocketState::Listening };
+        let receiver = self.simulator_ends.keys().copied().find(|id| {
             let socket = &self.sockets[*id];
-            socket.role == role
-                && overlap(socket.local, packet.to)
+            socket.state == state
+                && addresses_overlap(socket.local, packet.to)
                 && socket.remote.is_none_or(|remote| remote == packet.from)
                 && socket.queue.len() < MAX_QUEUED
         });
@@ -199,21 +199,22 @@ impl SocketTable {
             (_, Some(connection), _) => {
                 let (was_established, header) =
                     (connection.is_established, Packet { data: Vec::new(), ..packet });
-                connection.receive(packet, now, &mut self.unrouted);
+                connection.receive(packet, now, &mut self.routing_queue);
                 if connection.socket.is_none() && connection.is_established && !was_established {
                     match receiver {
                         Some(id) => self.enqueue(id, header),
-                        None => connection.reset(&mut self.unrouted),
+                        None => connection.reset(&mut self.routing_queue),
                     }
                 }
             }
             (PacketType::Open, None, Some(_)) => {
-                self.connections.insert(endpoints, Connection::answer(endpoints, now, &mut self.unrouted));
+                self.connections
+                    .insert(endpoints, Connection::accept(endpoints, now, &mut self.routing_queue));
             }
             // This side has closed first, and has nothing left to send.
-            (PacketType::Close, None, _) => self.unrouted.push_back(packet.reply(PacketType::Ack)),
+            (PacketType::Close, None, _) => self.routing_queue.push_back(packet.reply(PacketType::Ack)),
             (PacketType::Open | PacketType::Accept | PacketType::Data, None, _) => {
-                self.unrouted.push_back(packet.reply(PacketType::Reset))
+                self.routing_queue.push_back(packet.reply(PacketType::Reset))
             }
         }
         true
@@ -223,7 +224,7 @@ impl SocketTable {
     fn enqueue(&mut self, id: SocketId, packet: Packet) {
         self.sockets[id].queue.push_back(packet);
         // If the buffer is full, the socket is readable already.
-        _ = (&self.ends[&id]).write(&[0]);
+        _ = (&self.simulator_ends[&id]).write(&[0]);
     }
 
     fn is_local(&self, ip: Ipv4Addr) -> bool {
@@ -232,23 +233,23 @@ impl SocketTable {
 }
 
 impl Socket {
-    /// Updates the socket's error and role from the state of its TCP connection.
+    /// Updates the socket's error and state from the state of its TCP connection.
     fn update(&mut self, connection: &Connection) {
         self.error = connection.error;
-        if self.role == SocketRole::Connecting && connection.is_established {
-            self.role = SocketRole::JustConnected;
-        } else if self.role == SocketRole::Connecting && connection.has_ended {
-            (self.role, self.remote) = (SocketRole::Unconnected, None);
+        if self.state == SocketState::Connecting && connection.is_established {
+            self.state = SocketState::JustConnected;
+        } else if self.state == SocketState::Connecting && connection.has_ended {
+            (self.state, self.remote) = (SocketState::Unconnected, None);
         }
     }
 
     fn option(&self, level: i32, name: i32) -> Option<&[u8]> {
-        self.options.iter().find(|option| (option.0, option.1) == (level, name)).map(|(.., value)| &value[..])
+        self.options.get(&(level, name)).map(Vec::as_slice)
     }
 }
 
 /// Returns whether two addresses have the same port and IP address, treating 0.0.0.0 as a wildcard.
-fn overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
+fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
     a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
 }
 

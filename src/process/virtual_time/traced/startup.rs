@@ -10,7 +10,7 @@ use super::fork_server::ForkedProcess;
 use super::sockets::{SocketTable, address_of, duplicate_file};
 use super::tracer::Ptracer;
 use crate::process::Program;
-use crate::process::guard::{Launch, stopped_at_start};
+use crate::process::guard::{Launch, program_stopped_at_start};
 use crate::process::process_tree::{ProcessTimeout, state_of};
 use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::lockstep::deterministic_env;
@@ -44,7 +44,7 @@ const SOCKETS_DENIED: &str = "cannot have simulated sockets: they need Linux 5.6
                               in Docker use --security-opt seccomp=unconfined";
 
 impl TracedProcess {
-    /// Starts the program.  The process sees virtual time from its first instruction on. All later calls must come from the same
+    /// Starts the program. The process sees virtual time from its first instruction on. All later calls must come from the same
     /// thread, as ptrace requires.
     ///
     /// # Errors
@@ -59,14 +59,14 @@ impl TracedProcess {
         if launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
-        let process =
-            Process::start(&stopped_at_start(program, launch), &variables).map_err(Unfit::NotStarted)?;
+        let process = Process::start(&program_stopped_at_start(program, launch), &variables)
+            .map_err(Unfit::NotStarted)?;
         let mut traced = TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
         if launch == Launch::WithSockets {
-            if let Err(error) = duplicate_file(traced.tracer.root().pid, 0) {
+            if let Err(error) = duplicate_file(traced.tracer.root_environment().pid, 0) {
                 return Err(Unfit::Unready(format!("{SOCKETS_DENIED} ({error})")));
             }
-            traced.tracer.root().hides_pid = true;
+            traced.tracer.root_environment().hides_pid = true;
             traced.tracer.sockets = Some(SocketTable::new(incarnation));
         }
         Ok(traced)
@@ -120,7 +120,7 @@ impl TracedProcess {
         })
     }
 
-    /// Runs the program until it waits for input or sends a packet. Sleeps before that are skipped, and do not count as run time.
+    /// Runs the program until it waits for input or sends a packet. Its sleeps until then are skipped, and the run still starts at time 0.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
@@ -135,10 +135,11 @@ impl TracedProcess {
             self.tracer.expire_next();
             self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
         }
-        self.tracer.restart_time();
+        self.tracer.reset_time();
         Ok(())
     }
 
+    /// Explains why the program failed before it read its first line.
     fn startup_error(&mut self, failure: ProcessFailure) -> Unfit {
         if let Some(error) = self.process.spawn_error() {
             return Unfit::NotStarted(error);

@@ -16,7 +16,7 @@ const MONOTONIC_START: u64 = 100_000_000 * 1_000_000_000;
 /// CLOCK_REALTIME at virtual time 0, in nanoseconds: 2037-01-01, which is in the future but still fits a 32-bit `time_t`.
 const WALL_START: u64 = 2_114_380_800 * 1_000_000_000;
 
-/// Virtual nanoseconds charged for each clock read. Above 1 us, because .NET doubles a calibration loop until it measures that much.
+/// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
 const READ_TIME: u32 = 2_000;
 
 /// Maximum number of clock reads by which a process may run ahead of its node. The reading thread then sleeps until the node catches up.
@@ -106,7 +106,7 @@ impl VdsoClock {
         let reads_address = stack_end - 8;
         for (name, function) in VdsoFunction::SYMBOLS {
             let Some(offset) = vdso.find_function(name) else { continue };
-            let code = function.code(reads_address, clock_gettime.wrapping_sub(offset));
+            let code = function.machine_code(reads_address, clock_gettime.wrapping_sub(offset));
             memory.write(start + offset, &code)?;
         }
         let now_address = start + clock_gettime + NOW_OFFSET;
@@ -132,15 +132,26 @@ impl VdsoClock {
         (self.charged_reads >= MAX_READS_AHEAD.into()).then_some(self.now)
     }
 
-    /// Advances the clock by [`READ_TIME`] for each new vDSO read, and for each of the `emulated_reads` (system calls or RDTSC).
-    pub(super) fn charge_for_reads(&mut self, memory: &Memory, emulated_reads: u64) {
-        let reads = u64::from(memory.read_u32(self.reads_address).unwrap_or(0)) + emulated_reads;
+    /// Advances the clock by [`READ_TIME`] for each read through the vDSO that has not been charged yet.
+    pub(super) fn charge_for_vdso_reads(&mut self, memory: &Memory) {
+        self.charge_up_to(self.read_count(memory));
+    }
+
+    /// Counts a clock read that the tracer emulates (a system call or RDTSC), and charges it together with the vDSO reads.
+    pub(super) fn charge_for_emulated_read(&mut self, memory: &Memory) {
+        let reads = self.read_count(memory) + 1;
+        self.charge_up_to(reads);
+        // This fails only if the process has ended.
+        _ = memory.write(self.reads_address, &reads.to_le_bytes());
+    }
+
+    fn read_count(&self, memory: &Memory) -> u64 {
+        memory.read_u32(self.reads_address).unwrap_or(0).into()
+    }
+
+    fn charge_up_to(&mut self, reads: u64) {
         self.now += reads.saturating_sub(self.charged_reads) * u64::from(READ_TIME);
         self.charged_reads = reads;
-        if emulated_reads > 0 {
-            // This fails only if the process has ended.
-            _ = memory.write(self.reads_address, &reads.to_le_bytes());
-        }
     }
 
     /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
@@ -176,14 +187,15 @@ impl VdsoFunction {
         ("__vdso_getrandom", VdsoFunction::Getrandom),
     ];
 
-    /// Assembles the replacement for this function (System V x86-64 ABI: arguments in rdi and rsi, result in rax). `reads_address` points to
-    /// the counter of clock reads. `clock_gettime` is the offset of that function from this one.
-    fn code(self, reads_address: u64, clock_gettime: u64) -> Vec<u8> {
+    /// Assembles the machine code that replaces this function (System V x86-64 ABI: arguments in rdi and rsi, result in rax).
+    ///
+    /// `reads_address` points to the counter of clock reads. `clock_gettime_offset` is the distance from this function to `clock_gettime`.
+    fn machine_code(self, reads_address: u64, clock_gettime_offset: u64) -> Vec<u8> {
         let mut code = Vec::with_capacity(128);
         let mut emit = |bytes: &[u8]| code.extend_from_slice(bytes);
         // Encodes `call clock_gettime` at byte `offset`. The displacement is relative to the end of the 5-byte instruction.
         let call = |offset: u32| {
-            let distance = (clock_gettime as u32).wrapping_sub(offset + 5);
+            let distance = (clock_gettime_offset as u32).wrapping_sub(offset + 5);
             [&[0xe8][..], &distance.to_le_bytes()].concat()
         };
         match self {

@@ -29,9 +29,9 @@ pub(super) enum TraceStop {
     Syscall,
     /// After [`Tracee::interrupt`], or for job control.
     Interrupted,
-    /// Before it receives this signal.
+    /// Before the delivery of this signal.
     Signal(i32),
-    /// It has started a thread or a process.
+    /// After the thread has started another thread or a process.
     Spawned {
         child: Tracee,
         is_vfork: bool,
@@ -49,8 +49,7 @@ const OPTIONS: Options = Options::PTRACE_O_TRACEEXEC
     .union(Options::PTRACE_O_TRACESYSGOOD)
     .union(Options::PTRACE_O_EXITKILL);
 
-/// The kernel's internal results of interrupted calls, which say when a call is restarted: ERESTARTSYS, ERESTARTNOINTR, ERESTARTNOHAND and
-/// ERESTART_RESTARTBLOCK.
+/// Kernel-internal results of interrupted calls. In order: ERESTARTSYS, ERESTARTNOINTR, ERESTARTNOHAND, ERESTART_RESTARTBLOCK.
 pub(super) const RESTART_AFTER_HANDLER: i64 = -512;
 pub(super) const RESTART_ALWAYS: i64 = -513;
 const RESTART_WITHOUT_HANDLER: i64 = -514;
@@ -100,6 +99,7 @@ impl Tracee {
         let Some(signal) = status.stopping_signal() else {
             return TraceStop::Exited(ExitStatus::from_raw(status.as_raw()));
         };
+        // The upper bits of the status hold the ptrace event. PTRACE_O_TRACESYSGOOD marks syscall stops with 0x80.
         match status.as_raw() >> 16 {
             0 if signal == libc::SIGTRAP | 0x80 => TraceStop::Syscall,
             0 => TraceStop::Signal(signal),
@@ -167,7 +167,7 @@ impl Tracee {
         }
     }
 
-    /// Leaves the thread as if its system call had blocked and been interrupted. The kernel does not begin the call.
+    /// Skips the thread's system call for now, and marks it as interrupted, so that the kernel restarts it when the thread resumes.
     pub(super) fn postpone_call(self) {
         let Some(registers) = self.registers().filter(is_at_entry) else { return };
         self.set_result(0);
@@ -183,7 +183,7 @@ impl Tracee {
     }
 
     /// Returns the 16-byte aligned address of `length` scratch bytes below the stack's red zone. Valid while the thread is stopped.
-    pub(super) fn scratch(self, length: usize) -> u64 {
+    pub(super) fn scratch_address(self, length: usize) -> u64 {
         self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE - length as u64) & !15)
     }
 
@@ -198,7 +198,7 @@ impl Tracee {
             saved.rax =
                 if has_timeout { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }.cast_unsigned();
         }
-        self.execute(call, rewound(saved), saved)
+        self.execute(call, rewind_to_syscall(saved), saved)
     }
 
     /// Makes the thread execute `call`. `before.rip` must point to a `syscall` instruction. Leaves the thread with the registers `after`.
@@ -228,12 +228,12 @@ impl Tracee {
 }
 
 /// Returns the registers with which a thread executes its `syscall` instruction again.
-fn rewound(registers: user_regs_struct) -> user_regs_struct {
+fn rewind_to_syscall(registers: user_regs_struct) -> user_regs_struct {
     let user_regs_struct { orig_rax, rip, .. } = registers;
     user_regs_struct { rax: orig_rax, orig_rax: u64::MAX, rip: rip - SYSCALL_LENGTH, ..registers }
 }
 
-/// The only thread of a process, which stays stopped before a system call for as long as it is traced.
+/// A single-threaded process that is held just before a system call. Other calls can be injected in the meantime.
 #[derive(Debug)]
 pub(super) struct StoppedBeforeCall {
     pub(super) tracee: Tracee,
@@ -246,18 +246,18 @@ impl StoppedBeforeCall {
     pub(super) fn new(tracee: Tracee) -> Option<StoppedBeforeCall> {
         let registers = tracee.registers()?;
         let call = Syscall::from_registers(&registers);
-        Some(StoppedBeforeCall { tracee, call, registers: rewound(registers) })
+        Some(StoppedBeforeCall { tracee, call, registers: rewind_to_syscall(registers) })
     }
 
     /// Makes the thread execute another system call.
-    pub(super) fn make_call(&self, call: &Syscall) -> io::Result<i64> {
+    pub(super) fn inject_call(&self, call: &Syscall) -> io::Result<i64> {
         self.tracee.execute(call, self.registers, self.registers)
     }
 
     /// Forks the process. The new process has the same parent, and is stopped before the same system call.
     pub(super) fn fork(&self) -> io::Result<StoppedBeforeCall> {
         let flags = (libc::CLONE_PARENT | libc::SIGCHLD) as u64;
-        let tracee = Tracee(self.make_call(&Syscall::new(libc::SYS_clone, &[flags]))? as i32);
+        let tracee = Tracee(self.inject_call(&Syscall::new(libc::SYS_clone, &[flags]))? as i32);
         tracee.wait();
         tracee.set_registers(self.registers);
         Ok(StoppedBeforeCall { tracee, ..*self })

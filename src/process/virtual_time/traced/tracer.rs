@@ -29,7 +29,8 @@ mod syscalls;
 /// The tracer of a node's process and its descendants.
 #[derive(Debug)]
 pub(super) struct Ptracer {
-    root: i32,
+    /// Pid of the node's first process.
+    root_pid: i32,
     /// The processes that have not ended, by process id.
     processes: BTreeMap<i32, VirtualEnvironment>,
     pub(super) child_count: u64,
@@ -39,7 +40,7 @@ pub(super) struct Ptracer {
     /// Number of system calls since the last switch between threads.
     calls_in_turn: u32,
     /// CPU time of the current thread when the watchdog first found it computing.
-    computing_since: Option<Duration>,
+    compute_started_at: Option<Duration>,
     /// Whether a signal may be pending for a waiting thread.
     may_have_signals: bool,
     /// Whether a seccomp filter stops the threads. Otherwise they are stopped at every system call.
@@ -62,9 +63,9 @@ pub(super) struct Ptracer {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ForkPoint {
     /// Whether forks serve several seeds, so that the process must not draw random numbers.
-    pub(super) seeds_differ: bool,
-    /// Whether the process is the fork of a template, and must get past the call at which the template is stopped.
-    pub(super) skips_first: bool,
+    pub(super) is_for_all_seeds: bool,
+    /// Whether to run past the first fork point. Set for a fork that starts at the call where its template is stopped.
+    pub(super) skips_first_stop: bool,
     pub(super) is_reached: bool,
 }
 
@@ -81,19 +82,19 @@ pub(super) enum Progress {
 impl Ptracer {
     /// Starts to trace a process that has stopped itself.
     pub(super) fn attach(environment: VirtualEnvironment) -> io::Result<Ptracer> {
-        let (root, watchdog) = (environment.pid, Watchdog::new()?);
+        let (root_pid, watchdog) = (environment.pid, Watchdog::new()?);
         let mut scheduler = Scheduler::default();
-        scheduler.add(Tracee::seize(root)?, root);
+        scheduler.add(Tracee::seize(root_pid)?, root_pid);
         let mut processes = BTreeMap::new();
-        processes.insert(root, environment);
+        processes.insert(root_pid, environment);
         Ok(Ptracer {
-            root,
+            root_pid,
             processes,
             child_count: 0,
             scheduler,
             current: None,
             calls_in_turn: 0,
-            computing_since: None,
+            compute_started_at: None,
             may_have_signals: false,
             has_filter: true,
             watchdog,
@@ -107,8 +108,8 @@ impl Ptracer {
     }
 
     /// Returns the environment of the node's first process, which must not have ended.
-    pub(super) fn root(&mut self) -> &mut VirtualEnvironment {
-        self.processes.get_mut(&self.root).expect("the node has not ended")
+    pub(super) fn root_environment(&mut self) -> &mut VirtualEnvironment {
+        self.processes.get_mut(&self.root_pid).expect("the node has not ended")
     }
 
     pub(super) fn pids(&self) -> Vec<i32> {
@@ -131,15 +132,16 @@ impl Ptracer {
             };
             let next = self.perform(id, action);
             self.current = (next != Action::Switch).then_some((id, next));
-            if self.computing_since.is_some() {
+            if self.compute_started_at.is_some() {
                 break;
             }
         }
         Progress::Busy
     }
 
+    /// Picks the next thread to run, with its action. Returns `None` if no thread can continue.
     fn next_turn(&mut self) -> Option<(ThreadId, Action)> {
-        (self.calls_in_turn, self.computing_since) = (0, None);
+        (self.calls_in_turn, self.compute_started_at) = (0, None);
         if self.may_have_signals && !self.scheduler.has_ready() {
             self.wake_signalled();
         }
@@ -155,7 +157,7 @@ impl Ptracer {
             Action::Deliver(signal) => self.resume(id, signal),
             Action::Return(result) => {
                 let thread = self.scheduler.thread(id);
-                (thread.pending, thread.stops_at_call) = (None, false);
+                (thread.pending, thread.stops_at_next_call) = (None, false);
                 thread.tracee.set_result(result);
                 self.resume(id, 0)
             }
@@ -169,7 +171,7 @@ impl Ptracer {
     fn resume(&mut self, id: ThreadId, signal: i32) -> Action {
         let thread = self.scheduler.thread(id);
         let tracee = thread.tracee;
-        if thread.stops_at_call || !self.has_filter {
+        if thread.stops_at_next_call || !self.has_filter {
             tracee.resume_until_call(signal);
         } else {
             tracee.resume(signal);
@@ -188,17 +190,17 @@ impl Ptracer {
         self.processes.get_mut(&pid).expect("a process outlives its threads")
     }
 
-    /// Injects a system call into a waiting thread. Copies `data` to the thread's stack, and passes its address to the builder `call`.
-    fn inject(&mut self, id: ThreadId, data: &[u8], call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
+    /// Injects a system call into a waiting thread. `data` is copied to the thread's stack, and `build_call` gets its address.
+    fn inject(&mut self, id: ThreadId, data: &[u8], build_call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
         let tracee = self.scheduler.thread(id).tracee;
-        let address = tracee.scratch(data.len());
+        let address = tracee.scratch_address(data.len());
         self.environment(id).memory.write(address, data)?;
-        tracee.inject(&call(address))
+        tracee.inject(&build_call(address))
     }
 
     /// Records a caveat if the system has refused to install the seccomp filter or to disable ASLR.
     pub(super) fn check_sandbox(&mut self) {
-        let caveat = sandbox_caveat(self.root);
+        let caveat = sandbox_caveat(self.root_pid);
         self.has_filter = caveat != Some(Caveat::NoSeccomp);
         caveat.into_iter().for_each(|caveat| self.add_caveat(caveat));
     }
@@ -229,7 +231,7 @@ impl Ptracer {
                         break status;
                     }
                 };
-                if thread == self.root {
+                if thread == self.root_pid {
                     self.exit_status = Some(status);
                 }
             }

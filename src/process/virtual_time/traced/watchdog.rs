@@ -1,7 +1,7 @@
 //! Ends the tracer's wait for a thread that does not stop by itself: it computes, or is blocked in a system call that is not trapped.
 //!
-//! waitpid(2) has no timeout. So one thread looks at all waits from time to time, and sends SIGSTOP to the process of a long one. The tracer
-//! discards this signal, so the program never notices it.
+//! waitpid(2) has no timeout. So a background thread periodically checks all tracers, and sends SIGSTOP to a process that a tracer has been
+//! waiting for too long. The tracer discards this signal, so the program never notices it.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +16,7 @@ use crate::process::child::spawn_io_thread;
 use crate::process::process_tree::{state_of, threads};
 
 /// Real time between two checks by the watchdog thread.
-const INTERVAL: Duration = Duration::from_millis(3);
+const CHECK_INTERVAL: Duration = Duration::from_millis(3);
 
 /// One entry per tracer. The watchdog thread exits when the list is empty.
 static WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
@@ -25,42 +25,48 @@ static WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
 #[derive(Debug)]
 pub(super) struct Watchdog {
     /// The waitpid(2) call in progress, packed as `seq << 32 | thread id`, or 0 if there is none.
-    current: Arc<AtomicU64>,
+    current_wait: Arc<AtomicU64>,
     seq: u64,
 }
 
 struct WatchedWait {
-    current: Weak<AtomicU64>,
+    current_wait: Weak<AtomicU64>,
     last_seen: u64,
     was_signalled: bool,
 }
 
 impl Watchdog {
+    /// Registers a tracer, and starts the watchdog thread if it is not running.
+    ///
     /// # Errors
     /// If the system refuses to start a thread.
     pub(super) fn new() -> io::Result<Watchdog> {
         let mut waits = WAITS.lock().unwrap_or_else(PoisonError::into_inner);
         if waits.is_empty() {
-            spawn_io_thread(watch)?;
+            spawn_io_thread(run_watchdog)?;
         }
-        let current = Arc::default();
-        waits.push(WatchedWait { current: Arc::downgrade(&current), last_seen: 0, was_signalled: false });
-        Ok(Watchdog { current, seq: 0 })
+        let current_wait = Arc::default();
+        waits.push(WatchedWait {
+            current_wait: Arc::downgrade(&current_wait),
+            last_seen: 0,
+            was_signalled: false,
+        });
+        Ok(Watchdog { current_wait, seq: 0 })
     }
 
     /// Waits for the next stop of a thread, which comes within some milliseconds.
     pub(super) fn wait(&mut self, tracee: Tracee) -> TraceStop {
         self.seq += 1;
-        self.current.store(self.seq << 32 | tracee.0 as u64, Ordering::Relaxed);
+        self.current_wait.store(self.seq << 32 | tracee.0 as u64, Ordering::Relaxed);
         let stop = tracee.wait();
-        self.current.store(0, Ordering::Relaxed);
+        self.current_wait.store(0, Ordering::Relaxed);
         stop
     }
 }
 
-fn watch() {
+fn run_watchdog() {
     loop {
-        std::thread::sleep(INTERVAL);
+        std::thread::sleep(CHECK_INTERVAL);
         let mut waits = WAITS.lock().unwrap_or_else(PoisonError::into_inner);
         waits.retain_mut(WatchedWait::check);
         if waits.is_empty() {
@@ -72,8 +78,8 @@ fn watch() {
 impl WatchedWait {
     /// Interrupts the tracee if the tracer has been in the same waitpid(2) call since the last check. Returns false if the tracer is gone.
     fn check(&mut self) -> bool {
-        let Some(current) = self.current.upgrade() else { return false };
-        let wait = current.load(Ordering::Relaxed);
+        let Some(current_wait) = self.current_wait.upgrade() else { return false };
+        let wait = current_wait.load(Ordering::Relaxed);
         let (is_stalled, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
         if is_stalled && self.was_signalled && state_of(thread) != 'R' {
             // The kernel reports an exit or an exec only after the other threads of the process have been reaped.

@@ -3,22 +3,22 @@
 use nix::libc;
 
 use super::Syscall;
-use crate::process::virtual_time::traced::alarms::{AlarmCall, KernelTimer};
+use crate::process::virtual_time::traced::alarms::{KernelTimer, TimerCall};
 use crate::process::virtual_time::traced::time::ClockKind;
 
 impl Syscall {
     /// Decodes a timer system call. Returns `None` for any other call.
-    pub(in super::super) fn as_alarm_call(&self) -> Option<AlarmCall> {
+    pub(in super::super) fn to_timer_call(&self) -> Option<TimerCall> {
         /// Maximum `which` of setitimer(2).
         const ITIMER_PROF: u64 = 2;
         const TIMER_ABSTIME: u64 = 1;
         let [first, second, third, fourth, ..] = self.arguments;
         let id = first as i32;
         let is_absolute = second & TIMER_ABSTIME != 0;
-        let set = |timer| AlarmCall::Set { timer, is_absolute, new: third, old: fourth, unit: 1 };
+        let set = |timer| TimerCall::Set { timer, is_absolute, new: third, old: fourth, unit: 1 };
         match self.number {
-            libc::SYS_alarm => Some(AlarmCall::SetSeconds(u64::from(first as u32))),
-            libc::SYS_setitimer if first <= ITIMER_PROF => Some(AlarmCall::Set {
+            libc::SYS_alarm => Some(TimerCall::Alarm(u64::from(first as u32))),
+            libc::SYS_setitimer if first <= ITIMER_PROF => Some(TimerCall::Set {
                 timer: KernelTimer::Itimer(first),
                 is_absolute: false,
                 new: second,
@@ -26,20 +26,20 @@ impl Syscall {
                 unit: 1_000,
             }),
             libc::SYS_getitimer if first <= ITIMER_PROF => {
-                Some(AlarmCall::Get { timer: KernelTimer::Itimer(first), address: second, unit: 1_000 })
+                Some(TimerCall::Get { timer: KernelTimer::Itimer(first), address: second, unit: 1_000 })
             }
             libc::SYS_timer_create => {
-                Some(AlarmCall::Create { clock: ClockKind::from_id(first), event: second, id: third })
+                Some(TimerCall::Create { clock: ClockKind::from_id(first), event: second, id: third })
             }
             libc::SYS_timer_settime => Some(set(KernelTimer::Posix(id))),
             libc::SYS_timer_gettime => {
-                Some(AlarmCall::Get { timer: KernelTimer::Posix(id), address: second, unit: 1 })
+                Some(TimerCall::Get { timer: KernelTimer::Posix(id), address: second, unit: 1 })
             }
-            libc::SYS_timer_getoverrun => Some(AlarmCall::GetOverrun(id)),
-            libc::SYS_timer_delete => Some(AlarmCall::Delete(id)),
+            libc::SYS_timer_getoverrun => Some(TimerCall::GetOverrun(id)),
+            libc::SYS_timer_delete => Some(TimerCall::Delete(id)),
             libc::SYS_timerfd_settime => Some(set(KernelTimer::File(id))),
             libc::SYS_timerfd_gettime => {
-                Some(AlarmCall::Get { timer: KernelTimer::File(id), address: second, unit: 1 })
+                Some(TimerCall::Get { timer: KernelTimer::File(id), address: second, unit: 1 })
             }
             _ => None,
         }
@@ -57,7 +57,7 @@ impl Syscall {
     }
 
     /// Returns a copy of this timerfd_settime(2) call that only disarms the timer. `zeros` is an address of 32 zero bytes.
-    pub(in super::super) fn to_disarm(self, zeros: u64) -> Syscall {
+    pub(in super::super) fn to_disarm_call(self, zeros: u64) -> Syscall {
         self.with_argument(2, zeros).with_argument(3, 0)
     }
 

@@ -31,12 +31,11 @@ impl OpenFile {
         let field = |name: &str| fdinfo.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
         let flags = u64::from_str_radix(field("flags:")?, 8).ok()?;
         if std::fs::read_link(&path).ok()?.as_os_str() == "anon_inode:[eventfd]" {
-            /// The flags with which an eventfd can be created: EFD_CLOEXEC and EFD_NONBLOCK.
-            const SETTABLE: u64 = 0o2_004_000;
+            const EVENTFD_FLAGS: u64 = (libc::EFD_CLOEXEC | libc::EFD_NONBLOCK) as u64;
             let is_semaphore = field("eventfd-semaphore:").is_some_and(|text| text != "0");
             let value = u64::from_str_radix(field("eventfd-count:")?, 16).ok()?;
             let kind = FileKind::EventFd(value);
-            return (!is_semaphore).then_some(OpenFile { fd, kind, flags: flags & SETTABLE });
+            return (!is_semaphore).then_some(OpenFile { fd, kind, flags: flags & EVENTFD_FLAGS });
         }
         let kind = FileKind::Regular(field("pos:")?.parse().ok()?);
         std::fs::metadata(path).ok()?.is_file().then_some(OpenFile { fd, kind, flags })
@@ -44,17 +43,17 @@ impl OpenFile {
 
     /// Makes a process open `path` with the descriptor and the flags of this file.
     pub(super) fn open(&self, path: &str, process: &StoppedBeforeCall, memory: &Memory) -> io::Result<()> {
-        let address = process.tracee.scratch(path.len() + 1);
+        let address = process.tracee.scratch_address(path.len() + 1);
         memory.write(address, format!("{path}\0").as_bytes())?;
         self.replace(&Syscall::new(libc::SYS_open, &[address, self.flags]), process)
     }
 
     /// Injects `call`, which must return a new file descriptor, and moves that descriptor to `self.fd`.
     pub(super) fn replace(&self, call: &Syscall, process: &StoppedBeforeCall) -> io::Result<()> {
-        const O_CLOEXEC: u64 = 0o2_000_000;
-        let new_fd = process.make_call(call)?.cast_unsigned();
-        process.make_call(&Syscall::new(libc::SYS_dup3, &[new_fd, self.fd, self.flags & O_CLOEXEC]))?;
-        process.make_call(&Syscall::new(libc::SYS_close, &[new_fd]))?;
+        const O_CLOEXEC: u64 = libc::O_CLOEXEC as u64;
+        let new_fd = process.inject_call(call)?.cast_unsigned();
+        process.inject_call(&Syscall::new(libc::SYS_dup3, &[new_fd, self.fd, self.flags & O_CLOEXEC]))?;
+        process.inject_call(&Syscall::new(libc::SYS_close, &[new_fd]))?;
         Ok(())
     }
 }

@@ -46,28 +46,37 @@ impl Caller<'_> {
     }
 
     /// Writes a `struct sockaddr_in` with [`write_sized`](Caller::write_sized).
-    pub(super) fn write_address(&self, buffer: u64, length: u64, address: SocketAddrV4) -> io::Result<()> {
+    pub(super) fn write_address(
+        &self,
+        buffer: u64,
+        length_address: u64,
+        address: SocketAddrV4,
+    ) -> io::Result<()> {
         let bytes =
             [&[libc::AF_INET as u8, 0][..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]]
                 .concat();
-        self.write_sized(buffer, length, &bytes)
+        self.write_sized(buffer, length_address, &bytes)
     }
 
-    /// Writes `value` to `buffer`, unless null. `length` points to a value-result `socklen_t`: the capacity in, the value's size out.
-    pub(super) fn write_sized(&self, buffer: u64, length: u64, value: &[u8]) -> io::Result<()> {
+    /// Writes `value` to `buffer`, unless `buffer` is null. `length_address` points to the buffer's capacity, and receives the value's
+    /// size.
+    pub(super) fn write_sized(&self, buffer: u64, length_address: u64, value: &[u8]) -> io::Result<()> {
         if buffer == 0 {
             return Ok(());
         }
-        let Some(capacity) = self.environment.memory.read_u32(length) else { return fail(libc::EFAULT) };
+        let Some(capacity) = self.environment.memory.read_u32(length_address) else {
+            return fail(libc::EFAULT);
+        };
         self.write(buffer, &value[..value.len().min(capacity as usize)])?;
-        self.write(length, &(value.len() as u32).to_le_bytes())
+        self.write(length_address, &(value.len() as u32).to_le_bytes())
     }
 
     /// Injects socketpair(2) into the program. Returns the program's file descriptor and the simulator's end of the pair.
     pub(super) fn open_pair(&self, type_and_flags: i32) -> io::Result<(u64, UnixStream)> {
-        let address = self.tracee.scratch(8);
+        let address = self.tracee.scratch_address(8);
         let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, address];
         self.tracee.inject(&Syscall::new(libc::SYS_socketpair, &arguments))?;
+        // The two 32-bit descriptors are read as one word.
         let pair = self.environment.memory.read_words(address, 1)?[0];
         let (program_fd, simulator_fd) = (pair & 0xffff_ffff, pair >> 32);
         let end = duplicate_file(self.environment.pid, simulator_fd);
@@ -86,7 +95,7 @@ impl Caller<'_> {
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| end)
     }
 
-    /// Duplicates the program's descriptor of the call's socket. Drop it soon: while it is open, the program's close(2) goes unnoticed.
+    /// Duplicates the program's descriptor of the call's socket. While the duplicate exists, a close(2) by the program goes unnoticed.
     pub(super) fn program_end(&self) -> io::Result<UnixStream> {
         duplicate_file(self.environment.pid, self.call.arguments[0])
     }

@@ -12,7 +12,8 @@ use super::caller::{Caller, fail};
 use super::packet::Packet;
 use super::tcp::Connection;
 use super::{
-    EPHEMERAL_PORTS, Socket, SocketId, SocketRole, SocketTable, UNBOUND, address_of, names, overlap, poll_now,
+    EPHEMERAL_PORTS, Socket, SocketId, SocketState, SocketTable, UNBOUND, address_of, addresses_overlap,
+    names, poll_now,
 };
 
 /// The calls that are trapped if sockets are simulated. Reads are always trapped.
@@ -31,12 +32,12 @@ const SOCKET_FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
 pub(in super::super) enum SocketOutcome {
     Returns(i64),
     /// The call is passed through to the kernel, with an optional timeout in nanoseconds.
-    Kernel(Option<u64>),
+    PassThrough(Option<u64>),
     /// The thread blocks and retries the call later, with an optional timeout in nanoseconds.
     Blocks(Option<u64>),
 }
 
-use SocketOutcome::{Blocks, Kernel, Returns};
+use SocketOutcome::{Blocks, PassThrough, Returns};
 
 impl SocketTable {
     /// Handles a read or one of the [`SOCKET_CALLS`].
@@ -55,38 +56,40 @@ impl SocketTable {
         }
         let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.by_name.get(&name)) else {
             let is_daemon = number == libc::SYS_connect && connects_to_system_daemon(caller)?;
-            return if is_daemon { fail(libc::ENOENT) } else { Ok(Kernel(None)) };
+            return if is_daemon { fail(libc::ENOENT) } else { Ok(PassThrough(None)) };
         };
         let socket = &mut self.sockets[id];
         let is_send = matches!(number, libc::SYS_sendto | libc::SYS_sendmsg | libc::SYS_sendmmsg);
-        match (number, socket.role) {
+        match (number, socket.state) {
             (libc::SYS_bind, _) => self.bind(id, caller.read_address(address)?.unwrap_or(UNBOUND))?,
-            (libc::SYS_listen | libc::SYS_accept | libc::SYS_accept4, SocketRole::Udp) => {
+            (libc::SYS_listen | libc::SYS_accept | libc::SYS_accept4, SocketState::Udp) => {
                 return fail(libc::EOPNOTSUPP);
             }
-            (libc::SYS_listen, SocketRole::Unconnected | SocketRole::Listening) => {
-                socket.role = SocketRole::Listening;
+            (libc::SYS_listen, SocketState::Unconnected | SocketState::Listening) => {
+                socket.state = SocketState::Listening;
                 self.ensure_bound(id)?;
             }
-            (libc::SYS_accept | libc::SYS_accept4, SocketRole::Listening) => return self.accept(id, caller),
+            (libc::SYS_accept | libc::SYS_accept4, SocketState::Listening) => return self.accept(id, caller),
             (libc::SYS_listen | libc::SYS_accept | libc::SYS_accept4, _) => return fail(libc::EINVAL),
             (libc::SYS_connect, _) => return self.connect(id, caller),
             (libc::SYS_getsockname, _) => caller.write_address(address, length, socket.local)?,
-            (libc::SYS_getpeername, role) => match socket.remote.filter(|_| role != SocketRole::Connecting) {
-                Some(remote) => caller.write_address(address, length, remote)?,
-                None => return fail(libc::ENOTCONN),
-            },
+            (libc::SYS_getpeername, state) => {
+                match socket.remote.filter(|_| state != SocketState::Connecting) {
+                    Some(remote) => caller.write_address(address, length, remote)?,
+                    None => return fail(libc::ENOTCONN),
+                }
+            }
             (libc::SYS_getsockopt, _) => return socket.getsockopt(caller),
             (libc::SYS_setsockopt, _) => socket.setsockopt(caller)?,
-            (_, SocketRole::Udp) if is_send => return self.send_datagrams(id, caller),
-            (_, SocketRole::Udp) => return self.receive_datagrams(id, caller),
-            (_, SocketRole::Unconnected | SocketRole::Listening) => {
+            (_, SocketState::Udp) if is_send => return self.send_datagrams(id, caller),
+            (_, SocketState::Udp) => return self.receive_datagrams(id, caller),
+            (_, SocketState::Unconnected | SocketState::Listening) => {
                 let errno = if is_send { libc::EPIPE } else { libc::ENOTCONN };
                 return fail(socket.error.take().unwrap_or(errno));
             }
             _ => {
                 let timeout = socket.timeout(if is_send { libc::SO_SNDTIMEO } else { libc::SO_RCVTIMEO });
-                return socket.error.take().map_or(Ok(Kernel(timeout)), fail);
+                return socket.error.take().map_or(Ok(PassThrough(timeout)), fail);
             }
         }
         Ok(Returns(0))
@@ -95,21 +98,21 @@ impl SocketTable {
     /// Emulates socket(2). An IPv4 TCP or UDP socket is backed by a Unix socket pair; AF_UNIX is left to the kernel.
     fn open(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let [family, kind, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
-        let (role, unix_type) = match (family, kind & !SOCKET_FLAGS, protocol) {
-            (libc::AF_UNIX, ..) => return Ok(Kernel(None)),
+        let (state, unix_type) = match (family, kind & !SOCKET_FLAGS, protocol) {
+            (libc::AF_UNIX, ..) => return Ok(PassThrough(None)),
             (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => {
-                (SocketRole::Unconnected, libc::SOCK_STREAM)
+                (SocketState::Unconnected, libc::SOCK_STREAM)
             }
             // Unlike SOCK_DGRAM, SOCK_SEQPACKET reports POLLHUP when the other end is closed.
             (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
-                (SocketRole::Udp, libc::SOCK_SEQPACKET)
+                (SocketState::Udp, libc::SOCK_SEQPACKET)
             }
             (libc::AF_INET, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return fail(libc::EPERM),
             (libc::AF_INET, ..) => return fail(libc::EPROTONOSUPPORT),
             _ => return fail(libc::EAFNOSUPPORT),
         };
-        let (fd, id, end) = self.add_socket(caller, role, unix_type | (kind & SOCKET_FLAGS))?;
-        self.ends.insert(id, end);
+        let (fd, id, end) = self.add_socket(caller, state, unix_type | (kind & SOCKET_FLAGS))?;
+        self.simulator_ends.insert(id, end);
         Ok(Returns(fd))
     }
 
@@ -117,13 +120,13 @@ impl SocketTable {
     fn add_socket(
         &mut self,
         caller: &Caller<'_>,
-        role: SocketRole,
+        state: SocketState,
         type_and_flags: i32,
     ) -> io::Result<(i64, SocketId, UnixStream)> {
         let ((fd, end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
         self.by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
         let socket =
-            Socket { role, local: UNBOUND, remote: None, queue: [].into(), error: None, options: Vec::new() };
+            Socket { state, local: UNBOUND, remote: None, queue: [].into(), error: None, options: [].into() };
         self.sockets.push(socket);
         Ok((fd.cast_signed(), id, end))
     }
@@ -147,8 +150,8 @@ impl SocketTable {
         self.drain_simulator_ends();
         if address.port() == 0 {
             for _ in EPHEMERAL_PORTS {
-                address
-                    .set_port((EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32) as u16);
+                let port = EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32;
+                address.set_port(port as u16);
                 self.next_port = self.next_port.wrapping_add(1);
                 if !self.is_address_in_use(id, address)
                     && self.connections.keys().all(|(local, _)| local.port() != address.port())
@@ -166,15 +169,15 @@ impl SocketTable {
 
     /// Returns whether another socket of the same protocol is bound to `address` (EADDRINUSE), unless both have set SO_REUSEPORT.
     fn is_address_in_use(&self, id: SocketId, address: SocketAddrV4) -> bool {
-        let is_udp = |socket: &Socket| socket.role == SocketRole::Udp;
+        let is_udp = |socket: &Socket| socket.state == SocketState::Udp;
         let has_reuse_port = |socket: &Socket| {
             socket.option(libc::SOL_SOCKET, libc::SO_REUSEPORT).is_some_and(|value| value != [0; 4])
         };
         let socket = &self.sockets[id];
-        let mut others = self.ends.keys().map(|other| &self.sockets[*other]);
+        let mut others = self.simulator_ends.keys().map(|other| &self.sockets[*other]);
         others.any(|other| {
             is_udp(other) == is_udp(socket)
-                && overlap(other.local, address)
+                && addresses_overlap(other.local, address)
                 && !(has_reuse_port(other) && has_reuse_port(socket))
         })
     }
@@ -193,8 +196,8 @@ impl SocketTable {
             remote.set_ip(Ipv4Addr::LOCALHOST);
         }
         self.ensure_bound(id)?;
-        let Socket { mut local, role, .. } = self.sockets[id];
-        let is_dns_query = role == SocketRole::Udp && remote.port() == names::DNS_PORT;
+        let Socket { mut local, state, .. } = self.sockets[id];
+        let is_dns_query = state == SocketState::Udp && remote.port() == names::DNS_PORT;
         let reaches_node = names::node_at(*remote.ip()).is_some() && !local.ip().is_loopback();
         if !self.is_local(*remote.ip()) && !reaches_node && !is_dns_query {
             return fail(libc::ENETUNREACH);
@@ -208,17 +211,19 @@ impl SocketTable {
     /// Emulates connect(2). UDP only stores the peer. TCP starts a handshake, and a later retry of the call reports the result.
     fn connect(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let socket = &mut self.sockets[id];
-        socket.error.take().map_or(Ok(()), fail)?;
+        if let Some(errno) = socket.error.take() {
+            return fail(errno);
+        }
         let in_progress = |errno| if caller.is_blocking() { Ok(Blocks(None)) } else { fail(errno) };
-        match (socket.role, caller.read_address(caller.call.arguments[1])?) {
-            (SocketRole::Connecting, _) => return in_progress(libc::EALREADY),
-            (SocketRole::JustConnected, _) => socket.role = SocketRole::Connected,
-            (SocketRole::Connected | SocketRole::Listening, _) => return fail(libc::EISCONN),
-            (SocketRole::Udp | SocketRole::Unconnected, None) => socket.remote = None,
-            (role, Some(remote)) => {
+        match (socket.state, caller.read_address(caller.call.arguments[1])?) {
+            (SocketState::Connecting, _) => return in_progress(libc::EALREADY),
+            (SocketState::JustConnected, _) => socket.state = SocketState::Connected,
+            (SocketState::Connected | SocketState::Listening, _) => return fail(libc::EISCONN),
+            (SocketState::Udp | SocketState::Unconnected, None) => socket.remote = None,
+            (state, Some(remote)) => {
                 let endpoints = self.find_route(id, remote)?;
                 (self.sockets[id].local, self.sockets[id].remote) = (endpoints.0, Some(endpoints.1));
-                if role != SocketRole::Udp {
+                if state != SocketState::Udp {
                     self.begin_handshake(id, endpoints, caller)?;
                     return in_progress(libc::EINPROGRESS);
                 }
@@ -237,15 +242,16 @@ impl SocketTable {
         if self.connections.contains_key(&endpoints) {
             return fail(libc::EADDRNOTAVAIL);
         }
-        let end = self.ends.remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
-        let mut connection = Connection::open(endpoints, caller.now, &mut self.unrouted);
+        let end = self.simulator_ends.remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
+        let mut connection = Connection::open(endpoints, caller.now, &mut self.routing_queue);
         (connection.socket, connection.end) = (Some(id), Some(end));
-        // Pad the send buffer until POLLOUT clears, at a quarter of its size. The connection discards the padding once established.
+        // Fill the send buffer with padding until the socket is no longer writable. The connection discards the padding after the
+        // handshake.
         let mut program_end = caller.program_end()?;
         while poll_now(&program_end).contains(PollFlags::OUT) {
-            connection.padding_bytes += program_end.write(&[0; 1 << 14])?;
+            connection.padding_bytes_left += program_end.write(&[0; 1 << 14])?;
         }
-        self.sockets[id].role = SocketRole::Connecting;
+        self.sockets[id].state = SocketState::Connecting;
         self.connections.insert(endpoints, connection);
         Ok(())
     }
@@ -263,10 +269,11 @@ impl SocketTable {
         let flags = if caller.call.number == libc::SYS_accept4 { flags as i32 & SOCKET_FLAGS } else { 0 };
         let Some(Packet { from, to, .. }) = self.sockets[listener].dequeue(caller)? else {
             // The backlog is empty. Wait, unless the program has shut the listener down.
-            let is_open = self.ends.get(&listener).is_some_and(|end| !poll_now(end).contains(PollFlags::HUP));
+            let is_open =
+                self.simulator_ends.get(&listener).is_some_and(|end| !poll_now(end).contains(PollFlags::HUP));
             return if is_open { self.sockets[listener].wait_for_queue(caller) } else { fail(libc::EINVAL) };
         };
-        let (fd, id, end) = self.add_socket(caller, SocketRole::Connected, libc::SOCK_STREAM | flags)?;
+        let (fd, id, end) = self.add_socket(caller, SocketState::Connected, libc::SOCK_STREAM | flags)?;
         (self.sockets[id].local, self.sockets[id].remote) = (to, Some(from));
         match self.connections.get_mut(&(to, from)) {
             Some(connection) => (connection.socket, connection.end) = (Some(id), Some(end)),
@@ -296,9 +303,8 @@ impl Socket {
         let ([seconds, micros], _) = self.option(libc::SOL_SOCKET, name)?.as_chunks::<8>() else {
             return None;
         };
-        let micros = u64::from_le_bytes(*seconds)
-            .saturating_mul(1_000_000)
-            .saturating_add(u64::from_le_bytes(*micros));
+        let [seconds, micros] = [*seconds, *micros].map(u64::from_le_bytes);
+        let micros = seconds.saturating_mul(1_000_000).saturating_add(micros);
         (micros > 0).then_some(micros.saturating_mul(1_000))
     }
 
@@ -311,15 +317,16 @@ impl Socket {
         if level == libc::IPPROTO_UDP {
             return fail(libc::ENOPROTOOPT);
         }
-        self.options.retain(|option| (option.0, option.1) != (level, name));
-        self.options.push((level, name, caller.read(value, (length as u32).min(MAX_OPTION_BYTES) as usize)?));
+        self.options.remove(&(level, name));
+        let value = caller.read(value, (length as u32).min(MAX_OPTION_BYTES) as usize)?;
+        self.options.insert((level, name), value);
         Ok(())
     }
 
     /// Emulates getsockopt(2): returns the value that the program has set, or else a default for the simulated socket.
     fn getsockopt(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let [_, level, name, buffer, length, _] = caller.call.arguments;
-        let is_udp = self.role == SocketRole::Udp;
+        let is_udp = self.state == SocketState::Udp;
         if let Some(value) = self.option(level as i32, name as i32) {
             return caller.write_sized(buffer, length, value).map(|()| Returns(0));
         }
@@ -329,8 +336,8 @@ impl Socket {
             (libc::SOL_SOCKET, libc::SO_TYPE) if is_udp => libc::SOCK_DGRAM,
             (libc::SOL_SOCKET, libc::SO_PROTOCOL) if is_udp => libc::IPPROTO_UDP,
             (libc::SOL_SOCKET, libc::SO_PROTOCOL) => libc::IPPROTO_TCP,
-            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => (self.role == SocketRole::Listening).into(),
-            (libc::SOL_SOCKET, _) => return Ok(Kernel(None)),
+            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => (self.state == SocketState::Listening).into(),
+            (libc::SOL_SOCKET, _) => return Ok(PassThrough(None)),
             (libc::IPPROTO_UDP, _) => return fail(libc::ENOPROTOOPT),
             _ => 0,
         };

@@ -20,7 +20,7 @@ pub(super) fn as_text(data: &[u8]) -> Option<&str> {
     str::from_utf8(data).ok().filter(|_| is_readable)
 }
 
-/// Decodes JSON anywhere in the data, words of a text, MessagePack or Protocol Buffers, also if gzip or zlib has compressed them.
+/// Tries to decode the data as embedded JSON, words of a text, MessagePack or Protocol Buffers. Decompresses gzip and zlib first.
 pub(super) fn decode(data: &[u8]) -> Option<Json> {
     let (mut inflated, limit) = (Vec::new(), MAX_DECODED_BYTES as u64 + 1);
     let is_compressed = match data {
@@ -35,7 +35,7 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
         return None;
     }
     find_embedded_json(data).or_else(|| match as_text(data) {
-        Some(text) => words(text),
+        Some(text) => split_words(text),
         None => {
             let mut rest = data;
             let document = parse_message_pack(&mut rest, 0)
@@ -62,14 +62,14 @@ fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
 }
 
 /// Splits a text into words and numbers, skipping HTTP headers and the length prefixes of Redis' protocol (RESP).
-fn words(text: &str) -> Option<Json> {
+fn split_words(text: &str) -> Option<Json> {
     let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
     let words = text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c));
     let words = words.filter(|word| !word.is_empty() && !word.starts_with(['*', '$']));
     let words: Vec<Json> =
         words.map(|word| word.parse::<i64>().map_or_else(|_| word.into(), Json::from)).collect();
-    // Numbers go into a separate field, because reports use a JSON path only if everything at that path is a workload value.
+    // Numbers get their own field, because reports ignore a field that mixes workload values with other data.
     let (numbers, others): (Vec<Json>, Vec<Json>) = words.into_iter().partition(Json::is_number);
     (!numbers.is_empty() || !others.is_empty())
         .then(|| serde_json::json!({ "numbers": numbers, "words": others }))
@@ -78,6 +78,7 @@ fn words(text: &str) -> Option<Json> {
 /// Reads one value of MessagePack from the start of `data`. Floats become null, and extensions are not read.
 fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
     let marker = *data.split_off_first().filter(|_| depth < MAX_DEPTH)?;
+    // Size in bytes of the number that follows the marker.
     let width = match marker {
         0xc4 | 0xcc | 0xd0 | 0xd9 => 1,
         0xc5 | 0xcd | 0xd1 | 0xda | 0xdc | 0xde => 2,
@@ -121,6 +122,7 @@ fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     while !data.is_empty() {
         let tag =
             read_varint(&mut data).filter(|tag| depth < MAX_DEPTH && (1..MAX_FIELD).contains(&(tag >> 3)))?;
+        // Wire types: 0 is a varint, 1 and 5 are fixed-size numbers, and 2 is a string, a nested message or packed varints.
         let value = match tag & 7 {
             0 => read_varint(&mut data)?.into(),
             1 => u64::from_le_bytes(data.split_off(..8)?.try_into().ok()?).into(),
@@ -138,6 +140,7 @@ fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     Some(fields.into())
 }
 
+/// Reads a base-128 varint from the start of `data`.
 fn read_varint(data: &mut &[u8]) -> Option<u64> {
     let last = data.iter().take(10).position(|byte| *byte < 0x80)?;
     Some(data.split_off(..=last)?.iter().rev().fold(0, |number, byte| number << 7 | u64::from(byte & 0x7f)))

@@ -24,6 +24,7 @@ struct DatagramLayout {
 }
 
 impl SocketTable {
+    /// Emulates sendto(2), sendmsg(2) and sendmmsg(2) on a UDP socket.
     pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let mut result = 0;
         for index in 0..caller.batch_size() {
@@ -41,11 +42,12 @@ impl SocketTable {
             }
             let (from, to) = self.find_route(id, remote)?;
             result = caller.report_length(index, &layout, data.len())?;
-            self.unrouted.push_back(Packet::datagram(from, to, data));
+            self.routing_queue.push_back(Packet::datagram(from, to, data));
         }
         Ok(SocketOutcome::Returns(result))
     }
 
+    /// Emulates read(2), recvfrom(2), recvmsg(2) and recvmmsg(2) on a UDP socket.
     pub(super) fn receive_datagrams(
         &mut self,
         id: SocketId,
@@ -57,8 +59,8 @@ impl SocketTable {
         }
         let mut result = None;
         for index in 0..caller.batch_size() {
-            let consumes = flags & libc::MSG_PEEK == 0;
-            let packet = if consumes { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
+            let is_consuming = flags & libc::MSG_PEEK == 0;
+            let packet = if is_consuming { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
             let Some(Packet { from, data, .. }) = packet else { break };
             let (layout, mut rest) = (caller.layout(index)?, &data[..]);
             for [address, capacity] in &layout.buffers {
@@ -101,11 +103,11 @@ impl Caller<'_> {
     fn layout(&self, index: u64) -> io::Result<DatagramLayout> {
         let (memory, [_, address, length, _, peer, peer_length]) =
             (&self.environment.memory, self.call.arguments);
-        let plain = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
+        let basic = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
         match self.call.number {
-            libc::SYS_read => Ok(plain),
-            libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..plain }),
-            libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..plain }),
+            libc::SYS_read => Ok(basic),
+            libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..basic }),
+            libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..basic }),
             _ if self.call.is_read() => fail(libc::ESPIPE),
             _ => {
                 let header = address + index * size_of::<mmsghdr>() as u64;
@@ -119,7 +121,8 @@ impl Caller<'_> {
         }
     }
 
-    /// Returns the call's result so far: `length`, or for a batch call the number of datagrams, after storing `length` in `msg_len`.
+    /// Returns the call's result after a datagram of `length` bytes. A batch call stores `length` in `msg_len`, and returns the number of
+    /// datagrams so far.
     fn report_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
         if !self.is_batch() {
             return Ok(length as i64);

@@ -98,9 +98,11 @@ impl Packet {
         let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
         let (name, _) = name.split_once(':')?;
         let (kind, _) = *TYPE_NAMES.iter().find(|(_, other)| *other == name)?;
+        // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
         let mut fields = packet_header.split(' ').step_by(2);
         let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
-        let [seq, ack] = [(); 2].map(|()| fields.next().and_then(|number| number.parse().ok()).unwrap_or(0));
+        let mut next_number = || fields.next().and_then(|number| number.parse().ok()).unwrap_or(0);
+        let (seq, ack) = (next_number(), next_number());
         let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
         Some(Packet { kind, from, to, seq, ack, data })
     }
@@ -111,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_packet_survives_its_form_as_a_message() {
+    fn every_packet_round_trips_through_its_message_body() {
         let (from, to) = ("10.0.0.1:40000".parse().unwrap(), "10.0.1.1:80".parse().unwrap());
         for (kind, _) in TYPE_NAMES {
             for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {

@@ -17,8 +17,8 @@ use super::{Endpoints, MAX_PAYLOAD, SocketId, poll_now};
 const SECOND: u64 = 1_000_000_000;
 
 /// Initial retransmission timeout, in nanoseconds. Exponential backoff has a low cap, so that connections recover while a cluster settles.
-const FIRST_TIMEOUT: u64 = SECOND * 2 / 5;
-const MAX_TIMEOUT: u64 = 8 * FIRST_TIMEOUT;
+const INITIAL_RETRANSMIT_TIMEOUT: u64 = SECOND * 2 / 5;
+const MAX_RETRANSMIT_TIMEOUT: u64 = 8 * INITIAL_RETRANSMIT_TIMEOUT;
 
 /// Nanoseconds without a reply until a handshake or an established connection fails with ETIMEDOUT, as on Linux.
 const CONNECT_TIMEOUT: u64 = 127 * SECOND;
@@ -35,7 +35,7 @@ pub(super) struct Connection {
     pub(super) socket: Option<SocketId>,
     pub(super) end: Option<UnixStream>,
     /// Padding bytes still to discard. They were written to the program's socket to keep it unwritable during the handshake.
-    pub(super) padding_bytes: usize,
+    pub(super) padding_bytes_left: usize,
     pub(super) is_established: bool,
     pub(super) has_ended: bool,
     pub(super) error: Option<i32>,
@@ -44,13 +44,13 @@ pub(super) struct Connection {
     unacked: VecDeque<Packet>,
     has_sent_close: bool,
     pub(super) retransmit_at: Option<u64>,
-    timeout: u64,
+    retransmit_timeout: u64,
     /// Sum of the retransmission timeouts that have expired since the peer's last packet, in nanoseconds.
     unanswered_nanos: u64,
 
-    /// Sequence number of the next segment to deliver to the program. `received` is the reorder buffer, by sequence number.
+    /// Sequence number of the next segment to deliver to the program.
     expected_seq: u64,
-    received: BTreeMap<u64, Packet>,
+    reorder_buffer: BTreeMap<u64, Packet>,
     has_received_close: bool,
     is_ack_pending: bool,
 }
@@ -64,7 +64,7 @@ impl Connection {
     }
 
     /// Passive open: creates a connection and sends `Accept` (SYN-ACK).
-    pub(super) fn answer(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
+    pub(super) fn accept(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
         let mut connection = Connection::new(endpoints, 1);
         connection.send(PacketType::Accept, Vec::new(), now, network);
         connection
@@ -75,7 +75,7 @@ impl Connection {
             endpoints,
             socket: None,
             end: None,
-            padding_bytes: 0,
+            padding_bytes_left: 0,
             is_established: false,
             has_ended: false,
             error: None,
@@ -83,10 +83,10 @@ impl Connection {
             unacked: VecDeque::new(),
             has_sent_close: false,
             retransmit_at: None,
-            timeout: FIRST_TIMEOUT,
+            retransmit_timeout: INITIAL_RETRANSMIT_TIMEOUT,
             unanswered_nanos: 0,
             expected_seq,
-            received: BTreeMap::new(),
+            reorder_buffer: BTreeMap::new(),
             has_received_close: false,
             is_ack_pending: false,
         }
@@ -100,12 +100,12 @@ impl Connection {
             (self.has_ended, self.error) = (true, (!self.has_received_close).then_some(error));
             return;
         }
-        if self.unacked.front().is_some_and(|first| first.seq < packet.ack)
-            && (self.expected_seq > 0 || packet.kind == PacketType::Accept)
-        {
+        let acks_new_segments = self.unacked.front().is_some_and(|first| first.seq < packet.ack);
+        let has_peer_handshake = self.expected_seq > 0 || packet.kind == PacketType::Accept;
+        if acks_new_segments && has_peer_handshake {
             self.unacked.retain(|segment| segment.seq >= packet.ack);
             self.is_established = true;
-            if self.timeout > FIRST_TIMEOUT {
+            if self.retransmit_timeout > INITIAL_RETRANSMIT_TIMEOUT {
                 // The link works again, and the later segments were probably lost as well.
                 network.extend(self.unacked.iter().cloned());
             }
@@ -114,7 +114,7 @@ impl Connection {
         if packet.kind != PacketType::Ack {
             self.is_ack_pending = true;
             if packet.seq >= self.expected_seq {
-                self.received.entry(packet.seq).or_insert(packet);
+                self.reorder_buffer.entry(packet.seq).or_insert(packet);
             }
         }
     }
@@ -128,7 +128,7 @@ impl Connection {
             let events = poll_now(&end);
             if self.is_established {
                 has_changed = self.deliver(&end, network);
-                has_changed |= events.contains(PollFlags::IN) && self.send_written(&end, now, network);
+                has_changed |= events.contains(PollFlags::IN) && self.send_program_data(&end, now, network);
             }
             let has_more_to_send = self.is_established && !(self.has_sent_close && self.unacked.is_empty());
             self.has_ended |= events.contains(PollFlags::HUP) && !has_more_to_send;
@@ -146,7 +146,7 @@ impl Connection {
     /// Passes the segments that are next in order to the program, as far as its socket has room. Returns whether it passed any data.
     fn deliver(&mut self, mut end: &UnixStream, network: &mut VecDeque<Packet>) -> bool {
         let mut has_delivered = false;
-        while let Some(segment) = self.received.get_mut(&self.expected_seq) {
+        while let Some(segment) = self.reorder_buffer.get_mut(&self.expected_seq) {
             if segment.kind == PacketType::Close {
                 self.has_received_close = true;
                 _ = end.shutdown(Shutdown::Write);
@@ -165,7 +165,7 @@ impl Connection {
             }
             has_delivered = true;
             if segment.data.is_empty() {
-                self.received.remove(&self.expected_seq);
+                self.reorder_buffer.remove(&self.expected_seq);
                 (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
             }
         }
@@ -173,7 +173,7 @@ impl Connection {
     }
 
     /// Sends what the program has written, as far as the window has room. Returns whether it took anything from the socket.
-    fn send_written(&mut self, mut end: &UnixStream, now: u64, network: &mut VecDeque<Packet>) -> bool {
+    fn send_program_data(&mut self, mut end: &UnixStream, now: u64, network: &mut VecDeque<Packet>) -> bool {
         let (mut buffer, mut has_read) = (vec![0; MAX_PAYLOAD], false);
         while !self.has_sent_close && !self.is_window_full() {
             match end.read(&mut buffer) {
@@ -182,9 +182,9 @@ impl Connection {
                     self.has_sent_close = true;
                     self.send(PacketType::Close, Vec::new(), now, network);
                 }
-                Ok(count) if count <= self.padding_bytes => self.padding_bytes -= count,
+                Ok(count) if count <= self.padding_bytes_left => self.padding_bytes_left -= count,
                 Ok(count) => {
-                    let data = buffer[std::mem::take(&mut self.padding_bytes)..count].to_vec();
+                    let data = buffer[std::mem::take(&mut self.padding_bytes_left)..count].to_vec();
                     self.send(PacketType::Data, data, now, network);
                 }
             }
@@ -200,19 +200,20 @@ impl Connection {
 
     /// Sends the oldest unacknowledged segment again, or gives the connection up.
     fn retransmit(&mut self, now: u64, network: &mut VecDeque<Packet>) {
-        self.unanswered_nanos += self.timeout;
-        if self.unanswered_nanos >= if self.is_established { DATA_TIMEOUT } else { CONNECT_TIMEOUT } {
+        self.unanswered_nanos += self.retransmit_timeout;
+        let give_up_after = if self.is_established { DATA_TIMEOUT } else { CONNECT_TIMEOUT };
+        if self.unanswered_nanos >= give_up_after {
             (self.has_ended, self.error) = (true, Some(ETIMEDOUT));
             return;
         }
         network.extend(self.unacked.front().cloned());
-        self.timeout = (2 * self.timeout).min(MAX_TIMEOUT);
-        self.retransmit_at = Some(now + self.timeout);
+        self.retransmit_timeout = (2 * self.retransmit_timeout).min(MAX_RETRANSMIT_TIMEOUT);
+        self.retransmit_at = Some(now + self.retransmit_timeout);
     }
 
     pub(super) fn restart_timer(&mut self, now: u64) {
-        self.timeout = FIRST_TIMEOUT;
-        self.retransmit_at = (!self.unacked.is_empty()).then_some(now + FIRST_TIMEOUT);
+        self.retransmit_timeout = INITIAL_RETRANSMIT_TIMEOUT;
+        self.retransmit_at = (!self.unacked.is_empty()).then_some(now + INITIAL_RETRANSMIT_TIMEOUT);
     }
 
     /// Aborts the connection.
@@ -225,7 +226,7 @@ impl Connection {
     fn send(&mut self, kind: PacketType, data: Vec<u8>, now: u64, network: &mut VecDeque<Packet>) {
         let segment = self.packet(kind, data);
         (self.next_seq, self.is_ack_pending) = (self.next_seq + 1, false);
-        self.retransmit_at.get_or_insert(now + self.timeout);
+        self.retransmit_at.get_or_insert(now + self.retransmit_timeout);
         self.unacked.push_back(segment.clone());
         network.push_back(segment);
     }

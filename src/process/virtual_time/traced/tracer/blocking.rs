@@ -29,6 +29,7 @@ impl Ptracer {
         self.scheduler.thread(id).pending.get_or_insert(pending);
     }
 
+    /// Records a call that may block, and lets the kernel attempt it next.
     pub(super) fn begin_attempt(&mut self, id: ThreadId, call: Syscall) -> Action {
         self.begin_call(id, call);
         Action::Attempt
@@ -63,15 +64,15 @@ impl Ptracer {
         self.write_remaining_time(id, &pending);
         let thread = self.scheduler.thread(id);
         if is_blocked {
-            thread.stops_at_call = !call.is_trapped();
+            thread.stops_at_next_call = !call.is_trapped();
             tracee.prepare_restart(&registers);
             return self.scheduler.wait_in_call(id, WaitKind::Blocked);
         }
-        if let Some(rest) = call.rest_after(result) {
+        if let Some(rest) = call.remaining_transfer(result) {
             // The interrupt may have cut the transfer short.
             thread.pending =
                 Some(PendingCall { transferred: pending.transferred + result as u64, ..pending });
-            thread.stops_at_call = !rest.is_trapped();
+            thread.stops_at_next_call = !rest.is_trapped();
             rest.write_arguments(&mut registers);
             registers.rax = RESTART_AFTER_HANDLER.cast_unsigned();
             tracee.set_registers(registers);
@@ -89,10 +90,11 @@ impl Ptracer {
         Action::Continue
     }
 
-    /// Clears a thread's pending call. After a transfer in parts, restores the arguments and adds the earlier bytes to `result`.
+    /// Clears a thread's pending call. If the call was split into several transfers, restores its arguments and returns the total to the
+    /// program.
     pub(super) fn end_call(&mut self, id: ThreadId, result: i64) {
         let thread = self.scheduler.thread(id);
-        thread.stops_at_call = false;
+        thread.stops_at_next_call = false;
         if let Some(pending) = thread.pending.take()
             && pending.transferred > 0
         {

@@ -19,37 +19,39 @@ impl Ptracer {
         self.processes.values_mut().for_each(|process| process.advance_to(now));
     }
 
-    /// Resets virtual time to 0 without setting the program's clocks back. First rounds them up to a multiple of 100 ms, because the number of
-    /// clock reads during startup varies, for example with a cold disk cache.
-    pub(in super::super) fn restart_time(&mut self) {
-        const ROUND_TIME: u64 = 100_000_000;
-        self.advance_to((self.scheduler.now + 1).next_multiple_of(ROUND_TIME));
+    /// Resets virtual time to 0 without setting the program's clocks back.
+    ///
+    /// The clocks are first rounded up to a multiple of 100 ms. This hides the number of clock reads during startup, which varies, for
+    /// example with a cold disk cache.
+    pub(in super::super) fn reset_time(&mut self) {
+        const GRANULARITY_NANOS: u64 = 100_000_000;
+        self.advance_to((self.scheduler.now + 1).next_multiple_of(GRANULARITY_NANOS));
         self.processes.values_mut().for_each(|process| process.rebase(self.scheduler.now));
-        self.scheduler.restart_time();
-        self.sockets.iter_mut().for_each(SocketTable::restart_time);
+        self.scheduler.reset_time();
+        self.sockets.iter_mut().for_each(SocketTable::reset_time);
     }
 
     /// Returns the earliest deadline of a wait or a timer.
     pub(in super::super) fn first_deadline(&self) -> Option<u64> {
         let wait = self.scheduler.first_deadline().map(|(deadline, _)| deadline);
         let retransmission = self.sockets.as_ref().and_then(SocketTable::first_deadline);
-        wait.into_iter().chain(retransmission).chain(self.first_alarm().map(|(deadline, ..)| deadline)).min()
+        wait.into_iter().chain(retransmission).chain(self.first_timer().map(|(deadline, ..)| deadline)).min()
     }
 
-    /// Returns the earliest timer of all processes as `(deadline, process number, pid, timer)`. The number breaks ties deterministically.
-    fn first_alarm(&self) -> Option<(u64, u64, i32, KernelTimer)> {
-        let alarms = self.processes.values().filter_map(|process| {
-            let (deadline, timer) = process.alarms.first_deadline()?;
+    /// Returns the earliest timer of all processes as `(deadline, process number, pid, timer)`. The process number breaks ties.
+    fn first_timer(&self) -> Option<(u64, u64, i32, KernelTimer)> {
+        let timers = self.processes.values().filter_map(|process| {
+            let (deadline, timer) = process.timers.first_deadline()?;
             Some((deadline, process.number, process.pid, timer))
         });
-        alarms.min()
+        timers.min()
     }
 
-    /// Ends the earliest wait or fires the earliest timer, if it is due. Returns whether it was.
+    /// Ends the earliest wait or fires the earliest timer. Returns false if neither is due.
     pub(in super::super) fn expire_next(&mut self) -> bool {
         let Some(due) = self.first_deadline().filter(|due| *due <= self.scheduler.now) else { return false };
-        match (self.first_alarm(), self.scheduler.first_deadline()) {
-            (Some((deadline, _, pid, timer)), _) if deadline == due => self.fire(pid, timer),
+        match (self.first_timer(), self.scheduler.first_deadline()) {
+            (Some((deadline, _, pid, timer)), _) if deadline == due => self.fire_timer(pid, timer),
             (_, Some((deadline, id))) if deadline == due => self.scheduler.wake(id, Action::TimeOut),
             // A TCP retransmission is due. `SocketTable::exchange` sends it once the node is idle.
             _ => {}
@@ -58,12 +60,12 @@ impl Ptracer {
     }
 
     /// Expires a timer, and injects the system call that queues its signal or makes its timerfd readable.
-    fn fire(&mut self, pid: i32, timer: KernelTimer) {
+    fn fire_timer(&mut self, pid: i32, timer: KernelTimer) {
         let Some(process) = self.processes.get_mut(&pid) else { return };
-        let expiry = process.alarms.expire(timer);
-        let threads = self
-            .scheduler
-            .select(&|thread| thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _))));
+        let expiry = process.timers.expire(timer);
+        let threads = self.scheduler.threads_where(&|thread| {
+            thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
+        });
         let Some(&id) = threads.first() else { return };
         // Errors of the injected system calls mean that the thread has ended or the file is closed.
         match expiry {

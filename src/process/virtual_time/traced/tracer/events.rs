@@ -13,9 +13,9 @@ use super::Ptracer;
 use crate::process::process_tree::cpu_time;
 use crate::process::virtual_time::caveat::Caveat;
 
-/// CPU time without a system call after which a thread is preempted, because it may be spinning on another thread. After the first preemption,
-/// `LATER_TIME_SLICE` applies.
+/// CPU time without a system call after which a thread is preempted, because it may be spinning until another thread acts.
 const FIRST_TIME_SLICE: Duration = Duration::from_secs(2);
+/// The time slice once any thread has been preempted.
 const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
 
 impl Ptracer {
@@ -28,7 +28,7 @@ impl Ptracer {
             TraceStop::Trapped | TraceStop::Syscall => {
                 let Some(registers) = tracee.registers().filter(is_at_entry) else { return Action::Continue };
                 let call = Syscall::from_registers(&registers);
-                let is_retry = std::mem::take(&mut thread.stops_at_call);
+                let is_retry = std::mem::take(&mut thread.stops_at_next_call);
                 let is_intercepted = stop == TraceStop::Trapped || (call.is_trapped() && !self.has_filter);
                 if is_intercepted {
                     self.handle_call(id, call)
@@ -41,6 +41,7 @@ impl Ptracer {
             TraceStop::Interrupted => Action::Continue,
             TraceStop::Signal(SIGSTOP) => self.handle_watchdog(id),
             TraceStop::Signal(SIGSEGV) if self.environment(id).emulate_rdtsc(tracee) => Action::Continue,
+            // Signals above SIGSYS are real-time signals, which are not delivered.
             TraceStop::Signal(signal) if signal > SIGSYS => {
                 self.add_caveat(Caveat::RealTimeSignal);
                 Action::Continue
@@ -64,7 +65,7 @@ impl Ptracer {
                 self.error = self.environment(id).on_exec().err();
                 self.remove_threads(pid);
                 self.scheduler.add(Tracee(pid), pid);
-                if pid == self.root {
+                if pid == self.root_pid {
                     self.check_sandbox();
                 }
                 Action::Switch
@@ -74,14 +75,14 @@ impl Ptracer {
                 self.processes.remove(&pid);
                 // The parent gets SIGCHLD.
                 self.may_have_signals = true;
-                self.exit_status = (pid == self.root).then_some(status);
+                self.exit_status = (pid == self.root_pid).then_some(status);
                 Action::Switch
             }
             TraceStop::Exited(_) if is_exiting => {
                 self.scheduler.remove(id);
                 self.wake_changed_futexes();
                 // If only the main thread remains and its exit was deferred, let it exit now.
-                if let [last] = self.scheduler.select(&|thread| thread.pid == pid)[..]
+                if let [last] = self.scheduler.threads_where(&|thread| thread.pid == pid)[..]
                     && self.scheduler.thread(last).wait == Some((WaitKind::Process(pid), None))
                 {
                     self.scheduler.wake(last, Action::Continue);
@@ -115,10 +116,11 @@ impl Ptracer {
 
     /// Forgets the threads of a process after its exec or exit, and wakes the parent that waits for this in vfork(2).
     fn remove_threads(&mut self, pid: i32) {
-        for id in self.scheduler.select(&|thread| thread.pid == pid) {
+        for id in self.scheduler.threads_where(&|thread| thread.pid == pid) {
             self.scheduler.remove(id);
         }
-        for id in self.scheduler.select(&|thread| thread.wait == Some((WaitKind::Process(pid), None))) {
+        for id in self.scheduler.threads_where(&|thread| thread.wait == Some((WaitKind::Process(pid), None)))
+        {
             self.scheduler.wake(id, Action::Continue);
         }
     }
@@ -128,14 +130,14 @@ impl Ptracer {
         let thread = self.scheduler.thread(id);
         let Some(registers) = thread.tracee.registers() else { return Action::Continue };
         if would_block(&registers) {
-            thread.stops_at_call = !Syscall::from_registers(&registers).is_trapped();
+            thread.stops_at_next_call = !Syscall::from_registers(&registers).is_trapped();
             thread.tracee.prepare_restart(&registers);
             return Action::Continue;
         }
-        let used = cpu_time(thread.tracee.0);
-        let slice =
+        let cpu_used = cpu_time(thread.tracee.0);
+        let time_slice =
             if self.caveats.contains(&Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
-        if used.saturating_sub(*self.computing_since.get_or_insert(used)) < slice {
+        if cpu_used.saturating_sub(*self.compute_started_at.get_or_insert(cpu_used)) < time_slice {
             return Action::Continue;
         }
         if self.scheduler.has_ready() {
@@ -153,7 +155,7 @@ impl Ptracer {
         self.may_have_signals = false;
         for id in self
             .scheduler
-            .select(&|thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _))))
+            .threads_where(&|thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _))))
         {
             let tracee = self.scheduler.thread(id).tracee;
             let signals = Signals::of_thread(tracee.0);

@@ -2,7 +2,7 @@
 
 use nix::libc::{self, EAGAIN, EFAULT};
 
-use super::super::alarms::AlarmResult;
+use super::super::alarms::TimerCallResult;
 use super::super::calls::{SIGNAL_CALLS, Syscall, SyscallTimeout};
 use super::super::futex::{Futex, FutexOp, MATCH_ANY};
 use super::super::polling::FORCED_SLEEP;
@@ -18,7 +18,7 @@ const MAX_CALLS_IN_TURN: u32 = 1_000;
 impl Ptracer {
     /// Handles a thread that is stopped at the entry of a system call.
     pub(super) fn handle_call(&mut self, id: ThreadId, call: Syscall) -> Action {
-        self.computing_since = None;
+        self.compute_started_at = None;
         if self.is_fork_point(&call) {
             return Action::Switch;
         }
@@ -44,7 +44,7 @@ impl Ptracer {
         if call.is_sleep() {
             let is_valid = self.begin_call(id, call).deadline.is_some();
             if !is_valid {
-                return failure(EFAULT);
+                return return_errno(EFAULT);
             }
             return self.scheduler.wait_in_call(id, WaitKind::Parked);
         }
@@ -75,7 +75,7 @@ impl Ptracer {
             }
             // Defer the main thread's exit: waitpid(2) would not report it until all other threads have exited.
             libc::SYS_exit
-                if tracee.0 == pid && self.scheduler.select(&|thread| thread.pid == pid).len() > 1 =>
+                if tracee.0 == pid && self.scheduler.threads_where(&|thread| thread.pid == pid).len() > 1 =>
             {
                 self.scheduler.wait(id, WaitKind::Process(pid), None)
             }
@@ -86,7 +86,7 @@ impl Ptracer {
             number if SIGNAL_CALLS.contains(&number) => {
                 self.may_have_signals = true;
                 // The kernel prefers the main thread as the recipient, but not while that thread is stopped.
-                if let Some((signal, redirected)) = call.for_main_thread(pid)
+                if let Some((signal, redirected)) = call.redirect_to_main_thread(pid)
                     && !Signals::of_thread(pid).is_blocked(signal)
                 {
                     tracee.replace_call(&redirected);
@@ -105,8 +105,8 @@ impl Ptracer {
         let (tracee, environment) = (thread.tracee, &self.processes[&thread.pid]);
         Some(match sockets.handle_call(&Caller { tracee, environment, call, now }) {
             Ok(SocketOutcome::Returns(result)) => Action::Return(result),
-            Ok(SocketOutcome::Kernel(None)) => return None,
-            Ok(SocketOutcome::Kernel(timeout)) => {
+            Ok(SocketOutcome::PassThrough(None)) => return None,
+            Ok(SocketOutcome::PassThrough(timeout)) => {
                 self.begin_with_timeout(id, call, timeout);
                 Action::Attempt
             }
@@ -128,10 +128,10 @@ impl Ptracer {
     fn emulate_environment_call(&mut self, id: ThreadId, call: &Syscall) -> Action {
         let tracee = self.scheduler.thread(id).tracee;
         let environment = self.environment(id);
-        match environment.emulate_alarm(call) {
-            Some(AlarmResult::Returns(result)) => return Action::Return(result),
-            Some(AlarmResult::DisarmTimerfd) => {
-                return result_of(self.inject(id, &[0; 32], &|zeros| call.to_disarm(zeros)));
+        match environment.emulate_timer_call(call) {
+            Some(TimerCallResult::Returns(result)) => return Action::Return(result),
+            Some(TimerCallResult::DisarmTimerfd) => {
+                return return_result(self.inject(id, &[0; 32], &|zeros| call.to_disarm_call(zeros)));
             }
             None => {}
         }
@@ -142,7 +142,7 @@ impl Ptracer {
         self.scheduler.wait(id, WaitKind::Throttled, Some(deadline))
     }
 
-    /// Answers a read of a file that is a source of random numbers.
+    /// Emulates a read of /dev/urandom or /dev/random. Returns `None` for other files, after a caveat if they are nondeterministic.
     fn read_special_file(&mut self, id: ThreadId, call: &Syscall) -> Option<Action> {
         let environment = self.environment(id);
         match environment.file_name(call.arguments[0])?.as_str() {
@@ -161,13 +161,14 @@ impl Ptracer {
         }
     }
 
+    /// Emulates a futex operation on the scheduler's wait queues.
     fn handle_futex(&mut self, id: ThreadId, call: Syscall, futex: Futex, operation: FutexOp) -> Action {
         let memory = &self.environment(id).memory;
         let woken = match operation {
             FutexOp::Wait { value, .. } | FutexOp::Requeue { expected: Some(value), .. }
                 if memory.read_u32(futex.address) != Some(value) =>
             {
-                return failure(EAGAIN);
+                return return_errno(EAGAIN);
             }
             FutexOp::Wait { value, mask } => {
                 self.begin_call(id, call);
@@ -179,7 +180,7 @@ impl Ptracer {
                 self.wake_futex(futex, wake, MATCH_ANY) + self.scheduler.futexes.requeue(futex, requeue, to)
             }
             FutexOp::WakeAndChange { wake, wake_other, other, change } => {
-                let Some(word) = memory.read_u32(other.address) else { return failure(EFAULT) };
+                let Some(word) = memory.read_u32(other.address) else { return return_errno(EFAULT) };
                 let (changed, wakes_other) = change.apply(word);
                 // This need not be atomic, because no other thread is running.
                 _ = memory.write(other.address, &changed.to_le_bytes());
@@ -210,21 +211,22 @@ impl Ptracer {
     /// Returns whether the process stops before this call, to become a template.
     fn is_fork_point(&mut self, call: &Syscall) -> bool {
         let Some(point) = &mut self.fork_point else { return false };
-        let environment = &self.processes[&self.root];
-        let depends_on_seed = environment.draws_random(call) && !environment.is_same_for_all_seeds(call);
-        let may_wait = call.reads_input() || call.only_sleeps() || call.number == libc::SYS_sched_yield;
-        let must_stop = call.prevents_fork() || may_wait || (point.seeds_differ && depends_on_seed);
-        point.is_reached = must_stop && !std::mem::take(&mut point.skips_first);
+        let environment = &self.processes[&self.root_pid];
+        let depends_on_seed = environment.draws_random(call) && !environment.is_safe_for_all_seeds(call);
+        let may_wait =
+            call.may_wait_for_input() || call.only_sleeps() || call.number == libc::SYS_sched_yield;
+        let must_stop = call.prevents_fork() || may_wait || (point.is_for_all_seeds && depends_on_seed);
+        point.is_reached = must_stop && !std::mem::take(&mut point.skips_first_stop);
         point.is_reached
     }
 }
 
 /// Returns the action that fails a system call with `errno`.
-pub(super) fn failure(errno: i32) -> Action {
+pub(super) fn return_errno(errno: i32) -> Action {
     Action::Return((-errno).into())
 }
 
 /// Converts a result to the action that returns its value, or its negated errno, from a system call.
-pub(super) fn result_of(result: std::io::Result<i64>) -> Action {
-    result.map_or_else(|error| failure(error.raw_os_error().unwrap_or(EFAULT)), Action::Return)
+pub(super) fn return_result(result: std::io::Result<i64>) -> Action {
+    result.map_or_else(|error| return_errno(error.raw_os_error().unwrap_or(EFAULT)), Action::Return)
 }
