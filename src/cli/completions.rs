@@ -28,12 +28,8 @@ pub(super) fn completions(
     out: &mut dyn Write,
 ) -> CliResult {
     let mut script = Vec::new();
-    clap_complete::generate(
-        args.shell,
-        &mut with_possible_values(command, protocols),
-        "rumormill",
-        &mut script,
-    );
+    let mut command = with_possible_values(command, protocols);
+    clap_complete::generate(args.shell, &mut command, "rumormill", &mut script);
     let script = String::from_utf8(script).expect("a script is text");
     let script = add_scenario_completions(script, args.shell);
     out.write_all(script.as_bytes()).map_err(|error| Failure::stdout(&error))?;
@@ -52,37 +48,36 @@ const SCENARIO_ARGS: [(&str, &str); 8] = [
     ("check", "scenario"),
 ];
 
-/// Lets zsh and fish complete both the names of built-in scenarios and files. Bash does so by itself, as it offers files if no name
-/// matches.
+/// Makes zsh and fish complete file names as well as the names of built-in scenarios. Bash already offers files if no name matches.
 fn add_scenario_completions(script: String, shell: Shell) -> String {
     let names = builtin::ALL.iter().map(|builtin| builtin.name).collect::<Vec<_>>().join(" ");
     match shell {
         Shell::Zsh => script.replace(&format!(":({names})'"), &format!(":{{compadd -- {names}; _files}}'")),
         Shell::Fish => {
-            let line = |(command, _)| {
+            let fish_line = |(command, _)| {
                 format!(
                     "complete -c rumormill -n \"__fish_rumormill_using_subcommand {command}\" -a \"{names}\"\n"
                 )
             };
-            script + &SCENARIO_ARGS.map(line).concat()
+            script + &SCENARIO_ARGS.map(fish_line).concat()
         }
         _ => script,
     }
 }
 
-/// Adds the possible values of arguments to the command line. This is only for completion scripts, since the commands themselves give
-/// better errors for unknown names than clap.
+/// Adds the possible values of arguments to clap's definition. Only completion scripts use them, because the commands give better errors
+/// for unknown names than clap does.
 fn with_possible_values(command: clap::Command, protocols: &Protocols) -> clap::Command {
     let workloads: Vec<&'static str> =
         protocols.one_for_each_workload().map(|named| named.workload).collect();
     let protocols: Vec<&'static str> = protocols.iter().map(|named| named.name).collect();
     let scenarios: Vec<&'static str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
-    let kinds: Vec<&'static str> =
+    let fault_kinds: Vec<&'static str> =
         [&FaultClass::ALL.map(FaultClass::name)[..], &["churn", "disk", "swarm"]].concat();
     let choices = [
         ("test", "workload", &workloads),
         ("test", "protocol", &protocols),
-        ("test", "nemesis", &kinds),
+        ("test", "nemesis", &fault_kinds),
         ("serve", "protocol", &protocols),
     ];
     let scenario_choices = SCENARIO_ARGS.map(|(name, argument)| (name, argument, &scenarios));
@@ -90,7 +85,7 @@ fn with_possible_values(command: clap::Command, protocols: &Protocols) -> clap::
         let values = PossibleValuesParser::new(names.iter().map(|name| PossibleValue::new(*name)));
         command.mut_subcommand(name, |command| {
             let command = command.mut_arg(argument, |arg| arg.value_parser(values));
-            // `mut_arg` moves an argument to the end. The arguments for a program must stay last, so they are moved again.
+            // `mut_arg` moves an argument to the end, but the trailing `args` must stay last. A no-op `mut_arg` moves them back.
             let has_trailing = command.get_positionals().any(|arg| arg.get_id() == "args");
             if has_trailing { command.mut_arg("args", |arg| arg) } else { command }
         })

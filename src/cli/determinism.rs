@@ -11,8 +11,8 @@ use crate::base::sort;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// Repeats a failed run twice, and returns a line that says whether it can be reproduced. Returns an empty text for protocols, which
-/// are always deterministic.
+/// Repeats a failed run of an external program twice, and returns a report line that says whether the two runs were identical. Returns an
+/// empty string for built-in protocols, which are always deterministic.
 pub(super) fn determinism_report(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
@@ -27,12 +27,8 @@ pub(super) fn determinism_report(
     let paths = ["one", "other"].map(|name| folder.file(name));
     let mut warnings = Vec::new();
     for path in &paths {
-        let traced = tracing::run(
-            protocol,
-            scenario,
-            RecordOptions { trace: Some(path), ..RecordOptions::default() },
-            interrupt,
-        );
+        let options = RecordOptions { trace: Some(path), ..RecordOptions::default() };
+        let traced = tracing::run(protocol, scenario, options, interrupt);
         if interrupt.is_set() {
             return Ok("repeatable      unknown: interrupted before two more runs had ended\n".to_owned());
         }
@@ -41,18 +37,15 @@ pub(super) fn determinism_report(
         warnings = traced.summary.warnings;
     }
     let difference = first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
-    Ok(difference.map_or_else(
-        || "repeatable      yes: two more runs had the same events\n".to_owned(),
-        |difference| {
-            let (number, hint) = (difference.number, hint(&difference, &warnings));
-            format!("repeatable      no: two more runs differ from event {number} on\n{difference}  {hint}\n")
-        },
-    ))
+    let Some(difference) = difference else {
+        return Ok("repeatable      yes: two more runs had the same events\n".to_owned());
+    };
+    let (number, hint) = (difference.number, likely_cause(&difference, &warnings));
+    Ok(format!("repeatable      no: two more runs differ from event {number} on\n{difference}  {hint}\n"))
 }
 
-/// Returns a likely cause of the difference between two runs: the one that a warning of the run names, or else a guess from the first
-/// event that differs.
-pub(super) fn hint(difference: &Difference, warnings: &[String]) -> &'static str {
+/// Returns a likely cause of the difference between two runs. A cause named in `warnings` takes priority over a guess from the event.
+pub(super) fn likely_cause(difference: &Difference, warnings: &[String]) -> &'static str {
     if warnings.iter().any(|warning| warning.contains("this system or its container forbids")) {
         return "The cause may be the random numbers or the memory addresses that a warning of this run names: on this \
                 system they can differ between runs.";
@@ -77,18 +70,18 @@ enum DiffKind {
 impl DiffKind {
     fn classify(a: &Value, b: &Value) -> DiffKind {
         let fields = |key: &str| [a, b].map(|event| event.get(key));
-        let same = |key: &str| fields(key)[0] == fields(key)[1];
-        if !same("at_ns") || !same("kind") {
+        let is_same = |key: &str| fields(key)[0] == fields(key)[1];
+        if !is_same("at_ns") || !is_same("kind") {
             return DiffKind::Schedule;
         }
         let [Some(a), Some(b)] = fields("body") else { return DiffKind::Order };
-        if sorted(a) == sorted(b) {
+        if sort_recursively(a) == sort_recursively(b) {
             // The order within the message differs, or another message comes first.
             return DiffKind::Order;
         }
-        match (diff_leaves(a, b).as_slice(), same("src") && same("dst")) {
+        match (diff_leaves(a, b).as_slice(), is_same("src") && is_same("dst")) {
             (_, false) => DiffKind::Order,
-            (numbers, true) if numbers.iter().all(|(a, b)| are_timestamps(a, b)) => DiffKind::Time,
+            (leaves, true) if leaves.iter().all(|(a, b)| are_timestamps(a, b)) => DiffKind::Time,
             _ => DiffKind::Random,
         }
     }
@@ -112,16 +105,17 @@ impl DiffKind {
 }
 
 /// Returns the value with all lists and keys sorted.
-fn sorted(value: &Value) -> Value {
+fn sort_recursively(value: &Value) -> Value {
     match value {
         Value::Array(items) => {
-            let mut items: Vec<Value> = items.iter().map(sorted).collect();
+            let mut items: Vec<Value> = items.iter().map(sort_recursively).collect();
             items.sort_by_cached_key(Value::to_string);
             Value::Array(items)
         }
         Value::Object(fields) => {
             // An object may be a serialized map, whose keys have the map's order.
-            let mut fields: Vec<_> = fields.iter().map(|(key, value)| (key.clone(), sorted(value))).collect();
+            let mut fields: Vec<_> =
+                fields.iter().map(|(key, value)| (key.clone(), sort_recursively(value))).collect();
             sort::by(&mut fields, |(a, _), (b, _)| a.cmp(b));
             Value::Object(fields.into_iter().collect())
         }
@@ -143,7 +137,7 @@ fn diff_leaves<'a>(a: &'a Value, b: &'a Value) -> Vec<(&'a Value, &'a Value)> {
     }
 }
 
-/// Whether two numbers look like timestamps of about the same time: both are large, and they differ by less than 0.01 %.
+/// Returns whether two numbers look like timestamps of about the same time: both are large, and they differ by less than 0.01 %.
 fn are_timestamps(a: &Value, b: &Value) -> bool {
     /// Smallest Unix timestamp that is recognized, in seconds: September 2001. Timestamps in smaller units are larger.
     const MIN_TIMESTAMP: f64 = 1e9;

@@ -27,20 +27,20 @@ pub(super) struct Difference {
     lines: [(&'static str, String); 2],
 }
 
-/// Compares two traces line by line, without their headers and results.
+/// Compares two traces line by line, without their headers and results. Each trace is given with its label for the report.
 pub(super) fn first_difference(traces: [(&'static str, &Path); 2]) -> Result<Option<Difference>, Failure> {
     let [(name_a, path_a), (name_b, path_b)] = traces;
     let (mut trace_a, mut trace_b) = (TraceLines::open(path_a)?, TraceLines::open(path_b)?);
     // A truncated trace may lack its header. Then it has no other lines, either.
-    let engine = |line: Option<String>| {
+    let engine_of = |line: Option<String>| {
         line.and_then(|line| header(&line).ok()).map_or(ENGINE, |header| header.engine())
     };
-    let (engine_a, engine_b) = (engine(trace_a.next_line()?), engine(trace_b.next_line()?));
+    let (engine_a, engine_b) = (engine_of(trace_a.next_line()?), engine_of(trace_b.next_line()?));
     let mut context = VecDeque::new();
     for number in 1_u64.. {
         let (mut a, mut b) = (trace_a.next_event()?, trace_b.next_event()?);
-        while !a.iter().zip(&b).any(|(a, b)| is_same_event(a, b)) {
-            // Skip lines that an earlier version of the program did not write.
+        while !matches!((&a, &b), (Some(a), Some(b)) if is_same_event(a, b)) {
+            // Skip kinds of events that the engine of the other trace did not write yet.
             if a.as_deref().is_some_and(|line| is_newer_than(engine_b, line)) {
                 a = trace_a.next_event()?;
             } else if b.as_deref().is_some_and(|line| is_newer_than(engine_a, line)) {
@@ -58,12 +58,9 @@ pub(super) fn first_difference(traces: [(&'static str, &Path); 2]) -> Result<Opt
                 }
             }
             (a, b) => {
-                let text = |line: Option<String>| line.unwrap_or_else(|| "(nothing more)".to_owned());
-                return Ok(Some(Difference {
-                    number,
-                    context,
-                    lines: [(name_a, text(a)), (name_b, text(b))],
-                }));
+                let line_or_end = |line: Option<String>| line.unwrap_or_else(|| "(nothing more)".to_owned());
+                let lines = [(name_a, line_or_end(a)), (name_b, line_or_end(b))];
+                return Ok(Some(Difference { number, context, lines }));
             }
         }
     }
@@ -126,10 +123,10 @@ impl TraceLines<'_> {
 pub(super) fn first_line(path: &Path) -> Result<String, Failure> {
     /// Maximum number of bytes to read. The header of a trace is far shorter, but other files may have very long lines.
     const MAX_HEADER_BYTES: u64 = 1 << 16;
-    let io = |error| Failure::io(&path.display().to_string(), &error);
+    let to_failure = |error| Failure::io(&path.display().to_string(), &error);
     let mut line = String::new();
-    let text = File::open(path).and_then(utf8_reader).map_err(io)?;
-    text.take(MAX_HEADER_BYTES).read_line(&mut line).map_err(io)?;
+    let text = File::open(path).and_then(utf8_reader).map_err(to_failure)?;
+    text.take(MAX_HEADER_BYTES).read_line(&mut line).map_err(to_failure)?;
     Ok(line)
 }
 
@@ -138,10 +135,11 @@ pub(super) struct TempFolder(PathBuf);
 
 impl TempFolder {
     pub(super) fn new() -> Result<TempFolder, Failure> {
-        let path =
+        let numbered_path =
             |number: u32| std::env::temp_dir().join(format!("rumormill-{}-{number}", std::process::id()));
         // A killed process with the same process ID may have left its folder.
-        let path = (0..).map(path).find(|path| !path.exists()).expect("not every numbered folder exists");
+        let path =
+            (0..).map(numbered_path).find(|path| !path.exists()).expect("not every numbered folder exists");
         std::fs::create_dir(&path).map_err(|error| {
             let context = format!(
                 "{}: cannot create a temporary folder; set TMPDIR to a folder that exists",

@@ -7,7 +7,7 @@ use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
 
-const OPTION: &str = "--export-all";
+const EXPORT_ALL: &str = "--export-all";
 const FILES: [&str; 4] = ["table.csv", "plot.svg", "page.html", "command.txt"];
 
 /// The option `--export-all`, which `sweep`, `merge` and `compare` share.
@@ -19,45 +19,48 @@ pub(super) struct ExportAll {
 }
 
 impl ExportAll {
-    /// Returns an error if these outputs and the files of this option would overwrite each other, or a reserved file.
+    /// Returns an error if two outputs have the same path, or one would overwrite a reserved file. The files of `--export-all` count as
+    /// outputs.
     pub(super) fn check_conflicts(
         &self,
         reserved: &[ReservedFile<'_>],
         outputs: &[(&str, Option<&Path>)],
     ) -> Result<(), Failure> {
         let paths = FILES.map(|name| self.export_all.as_ref().map(|folder| folder.join(name)));
-        let own = paths.iter().map(|path| (OPTION, path.as_deref()));
-        check_conflicts(reserved, &outputs.iter().copied().chain(own).collect::<Vec<_>>())
+        let export_all_outputs = paths.iter().map(|path| (EXPORT_ALL, path.as_deref()));
+        check_conflicts(reserved, &outputs.iter().copied().chain(export_all_outputs).collect::<Vec<_>>())
     }
 
-    /// With `--export-all`, writes the table, the plot and the page from `render`. Returns their paths, one per line.
+    /// Writes the files of `--export-all`, if it is given. `render` returns the table, the plot and the page. Returns the lines for the
+    /// report.
     pub(super) fn write(&self, render: impl FnOnce() -> [String; 3]) -> Result<String, Failure> {
         let Some(folder) = &self.export_all else { return Ok(String::new()) };
         let name = folder.display();
         std::fs::create_dir_all(folder).map_err(|error| {
-            Failure::io(&format!("{name}: cannot be created; choose another {OPTION} DIR"), &error)
+            Failure::io(&format!("{name}: cannot be created; choose another {EXPORT_ALL} DIR"), &error)
         })?;
         let command = portable_command(&["--jobs"]);
         let script = format!("# rumormill {}\n{command}\n", env!("CARGO_PKG_VERSION"));
         for (file, text) in FILES.iter().zip(render().into_iter().chain([script])) {
-            export(Some(&folder.join(file)), OPTION, || text)?;
+            export(Some(&folder.join(file)), EXPORT_ALL, || text)?;
         }
         Ok(format!("\n{:<15} {name}: {}\n{:<15} {command}\n", "written", FILES.join(", "), "repeat"))
     }
 }
 
-/// Returns this process's command line without `--jobs` and the output paths. Pictures quote it, and must not depend on those options.
+/// Returns this process's command line for quoting in charts. `--jobs` and output paths are omitted, because charts must not depend on
+/// them.
 pub(super) fn repeat_command() -> String {
-    let dropped =
-        ["--jobs", "--out", "--html", "--svg", "--export-csv", "--export-json", "--export-markdown", OPTION];
-    portable_command(&dropped)
+    let exports = ["--export-csv", "--export-json", "--export-markdown", EXPORT_ALL];
+    portable_command(&[["--jobs", "--out", "--html", "--svg"], exports].concat())
 }
 
-/// Like [`command_without`], for other machines: the program is named without its folder.
-fn portable_command(dropped: &[&str]) -> String {
+/// Like [`command_without`], but as one string, and with the program's file name instead of its path.
+fn portable_command(omitted_options: &[&str]) -> String {
     let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let name = shell_word(&from_os(program.file_name().unwrap_or_default()));
-    std::iter::once(name).chain(command_without(dropped).into_iter().skip(1)).collect::<Vec<_>>().join(" ")
+    let arguments = command_without(omitted_options).into_iter().skip(1);
+    std::iter::once(name).chain(arguments).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the words of this process's command line, quoted for a shell, without these options and their values.

@@ -13,7 +13,7 @@ use super::interrupt::Interrupt;
 use super::load::{self, Loaded};
 use super::output_paths::check_conflicts;
 use super::page::Html;
-use super::progress::{Bar, now};
+use super::progress::{ProgressBar, now};
 use super::stored_sweep::resume_manifest;
 use super::summary::folder_failure;
 use super::sweep::restart_sweep;
@@ -25,7 +25,7 @@ use crate::protocol::Protocols;
 use crate::run::explore::{Bounds, Explorer, Found, KINDS, Kind, Part, SearchOrder, base};
 use crate::run::sweep::folder::{FILES, Folder, FolderState};
 use crate::run::sweep::shard::Shard;
-use crate::run::sweep::sweep as run_parts;
+use crate::run::sweep::sweep as run_in_parallel;
 use crate::run::{QuietPanics, explicit};
 use crate::scenario::Scenario;
 
@@ -166,22 +166,22 @@ impl Args {
 pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
-    let files =
+    let reserved_files =
         args.out.iter().flat_map(|folder| FILES.map(|name| ("a file of the exploration", folder.join(name))));
     check_conflicts(
-        &files.chain([loaded.file()]).collect::<Vec<_>>(),
+        &reserved_files.chain([loaded.file()]).collect::<Vec<_>>(),
         &[("--html", args.html.html.as_deref())],
     )?;
     let bounds = args.bounds()?;
-    let last = loaded.scenario.nodes - 1;
-    if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::greatest).filter(|node| node.0 > last) {
-        return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last}")));
+    let last_node = loaded.scenario.nodes - 1;
+    if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::greatest).filter(|node| node.0 > last_node) {
+        return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last_node}")));
     }
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
     let budget = TimeBudget::new(args.budget, &interrupt);
     if let Some(seeds) = &args.seeds {
-        let counts = seeds::count(args, &loaded, &bounds, seeds, &budget)?;
+        let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget)?;
         drop(quiet);
         print(out, &if args.json { counts.json() } else { counts.text(&loaded.scenario, &bounds) })?;
         return Ok(counts.exit_code());
@@ -191,7 +191,7 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     let mut durations = BTreeMap::new();
     let results = run_remaining(protocols, args, &scope, &budget, &mut durations)?;
     drop(quiet);
-    let code = report::print_report(&scope, results, &durations, (args.json, &args.html), out)?;
+    let code = report::print_report(&scope, results, &durations, args.json, &args.html, out)?;
     match interrupt.is_set() {
         true => Err(Failure::interrupted(
             "interrupted; with --out DIR the same command continues where it stopped",
@@ -211,14 +211,11 @@ struct TimeBudget {
 impl TimeBudget {
     fn new(duration: Span, interrupt: &Interrupt) -> TimeBudget {
         let duration = Duration::from_nanos(duration.as_nanos());
-        TimeBudget {
-            started_at: now(),
-            duration,
-            interrupt: interrupt.clone(),
-            expired: AtomicBool::new(false),
-        }
+        let expired = AtomicBool::new(false);
+        TimeBudget { started_at: now(), duration, interrupt: interrupt.clone(), expired }
     }
 
+    /// Returns whether the exploration may continue. If not, also sets `expired`, which stops the worker threads.
     fn has_time_left(&self) -> bool {
         let expired = self.interrupt.is_set() || now() - self.started_at >= self.duration;
         self.expired.fetch_or(expired, Ordering::Relaxed);
@@ -226,7 +223,8 @@ impl TimeBudget {
     }
 }
 
-/// Makes all runs that are not stored yet, those with the fewest deviations first.
+/// Executes the runs that are not stored yet, level by level. A level is all runs with the same number of deviations, and is split into
+/// parts.
 fn run_remaining(
     protocols: &Protocols,
     args: &Args,
@@ -243,9 +241,9 @@ fn run_remaining(
     let mut folder = match &args.out {
         None => None,
         Some(path) => {
-            let on_line = |deviations: usize, line: &StoredPart| {
+            let on_line = |deviations: usize, stored: &StoredPart| {
                 stored_parts += 1;
-                line.add_to(&mut results, deviations as u32);
+                stored.add_to(&mut results, deviations as u32);
             };
             match Folder::open(path, &manifest, &points, on_line).map_err(folder_failure)? {
                 FolderState::Complete => return Ok(results),
@@ -261,34 +259,35 @@ fn run_remaining(
     };
     let explorer = Explorer::new(scope.loaded.named.protocol, &scope.base, scope.bounds.clone());
     let part_range = manifest.share();
-    let per_level = part_range.end - part_range.start;
-    let mut bar = Bar::new("parts", per_level * points.len() as u64, stored_parts);
+    let parts_per_level = part_range.end - part_range.start;
+    let mut bar = ProgressBar::new("parts", parts_per_level * points.len() as u64, stored_parts);
     for (deviations, point) in (0..).zip(&points) {
-        let offset = per_level * u64::from(deviations);
-        let done = stored_parts.saturating_sub(offset).min(per_level);
-        // Runs with more deviations are skipped once the smallest number that breaks the protocol is known, or if no run can have so
-        // many deviations. A shard cannot conclude the latter: it may have no run with two deviations, but some with three.
-        let is_started = done > 0 && results.0.contains_key(&deviations);
+        let parts_before_level = parts_per_level * u64::from(deviations);
+        let stored_in_level = stored_parts.saturating_sub(parts_before_level).min(parts_per_level);
+        // A level is skipped if a lower one already breaks the protocol, or has no runs at all. A shard can only use the first rule: it may
+        // have no run with two deviations, but some with three.
+        let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
         let is_over = if scope.shard.is_some() { results.is_answered() } else { results.is_over() };
-        let is_needed = is_started || done == 0 && !is_over;
-        let run = |part| Ok(is_needed.then(|| explorer.part(deviations, part, &|| budget.has_time_left())));
-        let first = part_range.start + done;
-        let mut next = first;
+        let is_needed = is_started || (stored_in_level == 0 && !is_over);
+        let run_part =
+            |part| Ok(is_needed.then(|| explorer.part(deviations, part, &|| budget.has_time_left())));
+        let first_part = part_range.start + stored_in_level;
+        let mut next_part = first_part;
         let on_result = |runs: Option<Part>| {
-            let line = StoredPart::new(next, point, runs);
-            next += 1;
-            line.add_to(&mut results, deviations);
+            let stored = StoredPart::new(next_part, point, runs);
+            next_part += 1;
+            stored.add_to(&mut results, deviations);
             // Parts are stored in order, so nothing can be stored after an incomplete part.
-            if let Some(mut folder) = folder.take_if(|_| !line.is_complete()) {
+            if let Some(mut folder) = folder.take_if(|_| !stored.is_complete()) {
                 folder.sync().map_err(|error| Failure::io("--out", &error))?;
             }
-            folder.iter_mut().try_for_each(|folder| folder.append(&line)).map_err(folder_failure)?;
-            bar.show(offset + next - part_range.start, None);
+            folder.iter_mut().try_for_each(|folder| folder.append(&stored)).map_err(folder_failure)?;
+            bar.show(parts_before_level + next_part - part_range.start, None);
             Ok(())
         };
         let started_at = now();
-        run_parts(first..part_range.end, args.jobs(), &budget.expired, run, on_result)?;
-        if done == 0 && is_needed {
+        run_in_parallel(first_part..part_range.end, args.jobs(), &budget.expired, run_part, on_result)?;
+        if stored_in_level == 0 && is_needed {
             durations.insert(deviations, now() - started_at);
         }
         if budget.expired.load(Ordering::Relaxed) {

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::interrupt::Interrupt;
 use super::page::write;
-use super::probability_format::{self, count_or_dash, five_digits, method_and_bound};
+use super::probability_format::{self, count_or_dash, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
 use crate::base::ratio::Chance;
 use crate::base::text::{counted, wrapped};
@@ -52,7 +52,7 @@ pub(super) struct Args {
 }
 
 /// Cluster sizes in the chart, in addition to `--nodes`.
-const SIZES: [u64; 10] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
+const CHART_CLUSTER_SIZES: [u64; 10] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
 pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
     if args.topology != Topology::Total {
@@ -67,7 +67,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
     if let Some(path) = &args.svg {
         write_chart(args, path, &interrupt)?;
     }
-    if report.push_once.is_cut_short {
+    if report.push_once.was_interrupted {
         let text = format!("interrupted after {}: some results are missing", interrupt.elapsed_text());
         return Err(Failure::interrupted(text));
     }
@@ -76,7 +76,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
 
 /// Writes the chart of the fanout against the cluster size.
 fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
-    let sizes: BTreeSet<u64> = SIZES.into_iter().chain([args.nodes]).collect();
+    let sizes: BTreeSet<u64> = CHART_CLUSTER_SIZES.into_iter().chain([args.nodes]).collect();
     let reports =
         sizes.into_iter().map(|nodes| FanoutReport::compute(&Args { nodes, ..args.clone() }, interrupt));
     let reports = reports.collect::<Result<Vec<FanoutReport>, Failure>>()?;
@@ -90,24 +90,19 @@ fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Fa
         series("each round, all nodes", |report| report.push.min_fanout_atomic),
         series("only once, all nodes", |report| report.push_once.min_fanout_atomic),
     ];
-    let within = counted(args.rounds.into(), "round");
+    let round_count = counted(args.rounds.into(), "round");
     let requested = reports.iter().find(|report| report.nodes == args.nodes);
     let answer = requested.and_then(|requested| requested.push.min_fanout_atomic);
+    let Args { nodes, target, .. } = args;
+    let goal = format!("all {nodes} nodes within {round_count} with a probability of {target}");
     let title = match answer {
-        Some(fanout) => format!(
-            "To reach all {} nodes within {within} with a probability of {}, a node must send a rumour to {fanout} peers in each round.",
-            args.nodes, args.target
-        ),
-        None => format!(
-            "No fanout reaches all {} nodes within {within} with a probability of {}.",
-            args.nodes, args.target
-        ),
+        Some(fanout) => {
+            format!("To reach {goal}, a node must send a rumour to {fanout} peers in each round.")
+        }
+        None => format!("No fanout reaches {goal}."),
     };
-    write(
-        path,
-        "--svg",
-        &sizes_with_answer(&title, &all_series, answer.map(|fanout| (args.nodes, fanout))).file(760, &title),
-    )
+    let chart = sizes_with_answer(&title, &all_series, answer.map(|fanout| (args.nodes, fanout)));
+    write(path, "--svg", &chart.file(760, &title))
 }
 
 /// The smallest fanouts by the textbook formula, for push, and for push-once.
@@ -124,7 +119,7 @@ struct FanoutReport {
     push_once: ExactFanouts,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct FormulaFanout {
     min_fanout: Option<u64>,
     miss_prob: Option<f64>,
@@ -148,9 +143,9 @@ struct ExactFanouts {
     error_bound: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
-    /// Whether a signal came before both results were computed.
+    /// Whether a signal arrived before both results were computed.
     #[serde(skip)]
-    is_cut_short: bool,
+    was_interrupted: bool,
 }
 
 impl FanoutReport {
@@ -181,39 +176,40 @@ impl FanoutReport {
             Chance::NEVER => String::new(),
             loss => format!(", {} of all messages lost", loss.as_f64()),
         };
-        let (cluster, within) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
-        let title = format!("To how many peers K must a node send a rumour? {cluster}, {within}{loss}");
+        let (cluster, round_count) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
+        let title = format!("To how many peers K must a node send a rumour? {cluster}, {round_count}{loss}");
         let row = |name: &str, [k, missed, below, messages]: [String; 4]| {
             format!("{name:<9}  {k:>5}  {missed:>13}  {below:>10}  {messages:>8}\n")
         };
-        let head = |missed: &str| row("", ["K", missed, "with K - 1", "messages"].map(str::to_owned));
+        let header_row = |missed: &str| row("", ["K", missed, "with K - 1", "messages"].map(str::to_owned));
         // With K - 1 the true miss probability is positive, so never print it as 0, even if it was rounded to 0.
-        let below = |missed: Option<f64>| five_digits(missed.map(|missed| missed.max(f64::MIN_POSITIVE)));
+        let format_miss_below =
+            |missed: Option<f64>| format_rounded(missed.map(|missed| missed.max(f64::MIN_POSITIVE)));
         let messages =
             |count: Option<f64>| count.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));
         let mut text =
             format!("{}\n\nTo reach a given node with a probability of {target}:\n", wrapped(&title, 0));
-        text += &head("not reached");
+        text += &header_row("not reached");
         let FormulaFanout { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
         let [k, missed, missed_below] =
-            [count_or_dash(*min_fanout), five_digits(*miss_prob), five_digits(*miss_prob_below)];
+            [count_or_dash(*min_fanout), format_rounded(*miss_prob), format_rounded(*miss_prob_below)];
         text += &row("formula", [k, missed, missed_below, messages(None)]);
         let models = [("push", &self.push), ("push-once", &self.push_once)];
         for (name, model) in models {
             let cells = [
                 count_or_dash(model.min_fanout_per_node),
-                five_digits(model.per_node_miss),
-                below(model.per_node_miss_below),
+                format_rounded(model.per_node_miss),
+                format_miss_below(model.per_node_miss_below),
                 messages(model.expected_messages),
             ];
             text += &row(name, cells);
         }
-        text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", head("not all"));
+        text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", header_row("not all"));
         for (name, model) in models {
             let cells = [
                 count_or_dash(model.min_fanout_atomic),
-                five_digits(model.p_not_all),
-                below(model.p_not_all_below),
+                format_rounded(model.p_not_all),
+                format_miss_below(model.p_not_all_below),
                 messages(model.expected_messages_atomic),
             ];
             text += &row(name, cells);
@@ -257,12 +253,7 @@ impl FormulaFanout {
                 miss_prob_below: miss_below,
                 reason: None,
             },
-            Err(reason) => FormulaFanout {
-                min_fanout: None,
-                miss_prob: None,
-                miss_prob_below: None,
-                reason: Some(reason.to_string()),
-            },
+            Err(reason) => FormulaFanout { reason: Some(reason.to_string()), ..FormulaFanout::default() },
         }
     }
 }
@@ -270,7 +261,8 @@ impl FormulaFanout {
 impl ExactFanouts {
     fn compute(setting: Setting, target: Chance, interrupt: &Interrupt) -> Result<ExactFanouts, Failure> {
         let mut model = ExactFanouts::default();
-        let below = |result: &MinFanout, criterion: Criterion| {
+        // The failure probability with a fanout that is one smaller.
+        let failure_below = |result: &MinFanout, criterion: Criterion| {
             result.below.as_ref().map(|answer| criterion.failure(answer))
         };
         let search = |criterion| interrupt.run_interruptible(move || min_fanout(&setting, target, criterion));
@@ -279,7 +271,7 @@ impl ExactFanouts {
             Some(Ok(result)) => {
                 model.min_fanout_per_node = Some(result.fanout);
                 model.per_node_miss = Some(result.at.per_node_miss);
-                model.per_node_miss_below = below(&result, Criterion::PerNode);
+                model.per_node_miss_below = failure_below(&result, Criterion::PerNode);
                 model.expected_messages = Some(result.at.expected_messages);
                 model.record_method(&result);
             }
@@ -290,7 +282,7 @@ impl ExactFanouts {
             Some(Ok(result)) => {
                 model.min_fanout_atomic = Some(result.fanout);
                 model.p_not_all = Some(result.at.p_not_all);
-                model.p_not_all_below = below(&result, Criterion::Atomic);
+                model.p_not_all_below = failure_below(&result, Criterion::Atomic);
                 model.expected_messages_atomic = Some(result.at.expected_messages);
                 model.record_method(&result);
             }
@@ -301,7 +293,7 @@ impl ExactFanouts {
 
     fn into_interrupted(self) -> ExactFanouts {
         let reason = Some("interrupted before all results were computed".to_owned());
-        ExactFanouts { reason, is_cut_short: true, ..self }
+        ExactFanouts { reason, was_interrupted: true, ..self }
     }
 
     /// Records the method of a result. If the two results have different methods, the less exact one is kept.

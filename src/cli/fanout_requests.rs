@@ -1,7 +1,7 @@
 //! The requests `calc_fanout` and `simulate_gossip`, which a broadcast node under `serve` answers in addition to its workload.
 //!
-//! Both are about a cluster given in the request, not about the node's own. A node has one thread, so the size of a request is
-//! limited: no request takes more than about a second.
+//! Both concern a hypothetical cluster that the request describes. A node has only one thread, so requests are limited to about a second of
+//! work.
 
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -93,6 +93,7 @@ impl ExtraRequestHandler for FanoutRequests {
     }
 }
 
+/// Answers `calc_fanout`: the smallest fanout by the requested method, and the exact results for push and push-once.
 fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
     let nodes = fields.required_u64("nodes", MAX_REQUEST_NODES)?;
     let target = fields.target("target_prob")?;
@@ -105,10 +106,14 @@ fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
     let search = |setting: &Setting, criterion| {
         min_fanout_within(setting, target, criterion, Work::new(2 * MAX_REQUEST_WORK))
     };
-    let [push_each, push_all] = [Criterion::PerNode, Criterion::Atomic].map(|goal| search(&push, goal));
-    let [once_each, once_all] = [Criterion::PerNode, Criterion::Atomic].map(|goal| search(&once, goal));
+    let [push_per_node, push_atomic] =
+        [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&push, criterion));
+    let [once_per_node, once_atomic] =
+        [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&once, criterion));
     let result = match method {
-        "exact" => push_each.as_ref().map(|min| (min.fanout, min.at.per_node_miss)).map_err(|reason| *reason),
+        "exact" => {
+            push_per_node.as_ref().map(|min| (min.fanout, min.at.per_node_miss)).map_err(|reason| *reason)
+        }
         _ => formula::min_fanout(nodes, rounds, target).map(|min| (min.fanout, min.miss)),
     };
     let fanout = result.ok().map(|(fanout, _)| fanout);
@@ -117,8 +122,8 @@ fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
         miss_prob: result.ok().map(|(_, miss)| miss),
         reason: result.err().map(|reason| reason.to_string()),
         exact: Exact {
-            push: ModeResults::new(&push, fanout, &push_each, &push_all),
-            push_once: ModeResults::new(&once, fanout, &once_each, &once_all),
+            push: ModeResults::new(&push, fanout, &push_per_node, &push_atomic),
+            push_once: ModeResults::new(&once, fanout, &once_per_node, &once_atomic),
         },
     })
 }
@@ -130,18 +135,15 @@ impl ModeResults {
         per_node: &Result<MinFanout, NoAnswer>,
         atomic: &Result<MinFanout, NoAnswer>,
     ) -> ModeResults {
-        let answer = fanout
-            .map(|fanout| answer_within(&Setting { fanout, ..*setting }, Work::new(MAX_REQUEST_WORK)))
-            .transpose();
-        let error = [answer.as_ref().err(), per_node.as_ref().err(), atomic.as_ref().err()]
-            .into_iter()
-            .flatten()
-            .next();
+        let solve = |fanout| answer_within(&Setting { fanout, ..*setting }, Work::new(MAX_REQUEST_WORK));
+        let answer = fanout.map(solve).transpose();
+        let error = answer.as_ref().err().or(per_node.as_ref().err()).or(atomic.as_ref().err());
         let reason = error.map(ToString::to_string);
         let answer = answer.ok().flatten();
-        let min = [per_node.as_ref().ok(), atomic.as_ref().ok()].into_iter().flatten().map(|min| &min.at);
+        let minimum_answers =
+            [per_node.as_ref().ok(), atomic.as_ref().ok()].into_iter().flatten().map(|min| &min.at);
         // The method is "approximate" if any result is approximate. The minimum finds it, since "approximate" sorts before "exact".
-        let methods = answer.iter().chain(min).map(|answer| method_and_bound(answer).0);
+        let methods = answer.iter().chain(minimum_answers).map(|answer| method_and_bound(answer).0);
         ModeResults {
             per_node_miss: answer.as_ref().map(|answer| answer.per_node_miss),
             p_not_all: answer.as_ref().map(|answer| answer.p_not_all),
@@ -154,6 +156,7 @@ impl ModeResults {
     }
 }
 
+/// Answers `simulate_gossip` with the statistics of random trials.
 fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
     let nodes = fields.required_u64("nodes", MAX_REQUEST_NODES)?;
     let fanout = fields.required_u64("fanout", MAX_REQUEST_NODES)?;
@@ -177,18 +180,18 @@ fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
     }
     let setting = Setting { nodes, fanout, rounds: Some(rounds as u32), loss, mode };
     let stats = monte_carlo::trials(&setting, trials, seed).map_err(|error| error.to_string())?;
-    let to_all = stats.rounds_to_all.as_ref();
+    let rounds_to_all = stats.rounds_to_all.as_ref();
     Ok(Response::SimulateGossipOk {
         delivery_rate: stats.delivery_rate.mean,
-        avg_rounds_to_all: to_all.map(|rounds| rounds.mean.mean),
+        avg_rounds_to_all: rounds_to_all.map(|rounds| rounds.mean.mean),
         atomic_rate: stats.atomic_rate.mean,
         trials_reached_all: stats.trials_reached_all,
-        p50: to_all.map(|rounds| rounds.p50),
-        p90: to_all.map(|rounds| rounds.p90),
-        p99: to_all.map(|rounds| rounds.p99),
-        max: to_all.map(|rounds| rounds.max),
+        p50: rounds_to_all.map(|rounds| rounds.p50),
+        p90: rounds_to_all.map(|rounds| rounds.p90),
+        p99: rounds_to_all.map(|rounds| rounds.p99),
+        max: rounds_to_all.map(|rounds| rounds.max),
         delivery_rate_error: stats.delivery_rate.standard_error,
-        avg_rounds_to_all_error: to_all.and_then(|rounds| rounds.mean.standard_error),
+        avg_rounds_to_all_error: rounds_to_all.and_then(|rounds| rounds.mean.standard_error),
         atomic_rate_error: stats.atomic_rate.standard_error,
         trials: stats.trials,
         seed,
@@ -217,25 +220,29 @@ impl RequestFields {
     }
 
     fn optional_u64(&self, key: &str, max: u64) -> Result<Option<u64>, String> {
+        /// Slightly below 2^53, up to which floats represent all integers.
+        const MAX_EXACT_FLOAT: f64 = 9e15;
         let Some(value) = self.get(key) else { return Ok(None) };
         // 5.0 is accepted as 5, since some JSON libraries write all numbers as floats.
-        let float = value.as_f64().filter(|x| x.fract() == 0.0 && (0.0..9e15).contains(x)).map(|x| x as u64);
+        let is_whole = |float: &f64| float.fract() == 0.0 && (0.0..MAX_EXACT_FLOAT).contains(float);
+        let float = value.as_f64().filter(is_whole).map(|float| float as u64);
         let number = value.as_u64().or(float).filter(|number| *number <= max);
-        let error = || format!("`{key}` is {}; it must be a whole number from 0 to {max}", truncate(value));
+        let error = || format!("`{key}` is {}; it must be a whole number from 0 to {max}", excerpt(value));
         number.map(Some).ok_or_else(error)
     }
 
+    /// Parses an optional probability, which defaults to 0.
     fn chance(&self, key: &str) -> Result<Chance, String> {
         let Some(value) = self.get(key) else { return Ok(Chance::NEVER) };
         let chance = value.as_f64().and_then(Chance::new);
-        chance.ok_or_else(|| format!("`{key}` is {}; it must be a number from 0 to 1", truncate(value)))
+        chance.ok_or_else(|| format!("`{key}` is {}; it must be a number from 0 to 1", excerpt(value)))
     }
 
     fn target(&self, key: &str) -> Result<Chance, String> {
         let missing = || format!("`{key}` is missing; it must be a number up to 1, such as 0.99");
         let value = self.get(key).ok_or_else(missing)?;
         let target = value.as_f64().filter(|target| *target <= 1.0);
-        let error = || format!("`{key}` is {}; it must be a number up to 1, such as 0.99", truncate(value));
+        let error = || format!("`{key}` is {}; it must be a number up to 1, such as 0.99", excerpt(value));
         target.map(target_chance).ok_or_else(error)
     }
 
@@ -243,13 +250,13 @@ impl RequestFields {
     fn one_of<'a>(&self, key: &str, allowed: &[&'a str]) -> Result<&'a str, String> {
         let Some(value) = self.get(key) else { return Ok(allowed[0]) };
         let word = value.as_str().and_then(|word| allowed.iter().find(|choice| **choice == word));
-        let error = || format!("`{key}` is {}; it must be one of {}", truncate(value), allowed.join(", "));
+        let error = || format!("`{key}` is {}; it must be one of {}", excerpt(value), allowed.join(", "));
         word.copied().ok_or_else(error)
     }
 }
 
 /// Formats a value for an error, truncated to 60 characters.
-fn truncate(value: &Value) -> String {
+fn excerpt(value: &Value) -> String {
     const MAX_VALUE_CHARS: usize = 60;
     let text = value.to_string();
     match text.char_indices().nth(MAX_VALUE_CHARS) {

@@ -13,24 +13,24 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
 
 /// Prints a note to stderr if the nemesis has kinds of faults that the protocol does not have to survive.
 pub(super) fn note_unsupported(named: &Named, nemesis: &[&str]) {
-    // A swarm only mixes other kinds. Churn and failing disks are crashes.
+    // `swarm` only mixes other kinds of faults. `churn` and `disk` count as crashes.
     let kinds = nemesis.iter().copied().filter(|kind| *kind != "swarm");
     let nemesis =
         &kinds.map(|kind| if matches!(kind, "churn" | "disk") { "crash" } else { kind }).collect::<Vec<_>>();
     let has_mixed_wipes = nemesis.len() > 1 && nemesis.iter().any(|kind| *kind == FaultClass::Wipe.name());
-    let note = unsupported_faults(named.workload, named.survives, nemesis);
+    let note = unsupported_faults_note(named.workload, named.survives, nemesis);
     if let Some(note) = note.or_else(|| has_mixed_wipes.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {
         // A failed write to stderr cannot be reported anywhere.
         _ = writeln!(std::io::stderr(), "note: {note}");
     }
 }
 
-/// Note for tests that combine wipes with other faults. A value on two nodes survives one wipe, but not further faults before it is
-/// copied again.
+/// Note for tests that combine wipes with other faults, which can destroy the last copy of a value before it is replicated again.
 const NOTE_WIPES_WITH_OTHER_FAULTS: &str = "protocols only have to survive one kind of fault at a time; together with other faults, wipes can \
     destroy all copies of a value, and the report then lists these values";
 
-fn unsupported_faults(workload: &str, survives: &[FaultClass], nemesis: &[&str]) -> Option<String> {
+/// Returns a note that names the kinds in `nemesis` that are not in `survives`, if there are any.
+fn unsupported_faults_note(workload: &str, survives: &[FaultClass], nemesis: &[&str]) -> Option<String> {
     let is_tolerated = |kind: &str| survives.iter().any(|fault| fault.to_string() == kind);
     let unsupported: Vec<&str> = nemesis.iter().copied().filter(|kind| !is_tolerated(kind)).collect();
     (!unsupported.is_empty()).then(|| {
@@ -50,12 +50,12 @@ mod tests {
     #[test]
     fn only_unsupported_faults_get_a_note() {
         let nemesis = ["crash", "wipe", "pause"];
-        assert_eq!(unsupported_faults("ring", &FaultClass::ALL, &nemesis), None);
-        assert_eq!(unsupported_faults("ring", &[], &[]), None);
+        assert_eq!(unsupported_faults_note("ring", &FaultClass::ALL, &nemesis), None);
+        assert_eq!(unsupported_faults_note("ring", &[], &[]), None);
         let expected = "a protocol for the workload ring does not have to survive wipe, pause, only crash, slow; so a failure is \
                     not necessarily a bug";
         assert_eq!(
-            unsupported_faults("ring", &[FaultClass::Crash, FaultClass::Slow], &nemesis).as_deref(),
+            unsupported_faults_note("ring", &[FaultClass::Crash, FaultClass::Slow], &nemesis).as_deref(),
             Some(expected)
         );
     }

@@ -27,7 +27,7 @@ Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 74 input or output failed; 130 interrupted";
 
 /// Replaces clap's list of commands by the grouped one.
-pub(super) fn with_groups(command: clap::Command) -> clap::Command {
+pub(super) fn with_command_groups(command: clap::Command) -> clap::Command {
     let mut page = String::from("{about}\n\n{usage-heading} {usage}\n");
     for (title, names) in GROUPS {
         _ = writeln!(page, "\n{title}:");
@@ -37,9 +37,9 @@ pub(super) fn with_groups(command: clap::Command) -> clap::Command {
             _ = writeln!(page, "{}", wrapped(&format!("  {name:<12} {about}"), 15));
         }
     }
-    page.push_str("\n{all-args}{after-help}");
     // clap's `{all-args}` would list the commands a second time.
-    command.help_template(page.replace("{all-args}", "Options:\n{options}")).after_help(AFTER_HELP)
+    page.push_str("\nOptions:\n{options}{after-help}");
+    command.help_template(page).after_help(AFTER_HELP)
 }
 
 #[cfg(test)]
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_command_is_on_the_first_page_once() {
+    fn the_help_lists_every_command_once() {
         let command = super::super::Args::command();
         let all = command.get_subcommands().filter(|command| !command.is_hide_set());
         let all: BTreeSet<&str> = all.map(clap::Command::get_name).collect();

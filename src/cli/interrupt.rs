@@ -38,7 +38,7 @@ pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
 pub(super) fn ignore_file_size_signal() {
-    // The number of SIGXFSZ on Linux and macOS. An error here is harmless: the signal then kills the process, as by default.
+    // This is its number on Linux and macOS. If the registration fails, the signal keeps its default action.
     #[cfg(unix)]
     const SIGXFSZ: i32 = 25;
     #[cfg(unix)]
@@ -87,8 +87,9 @@ impl Interrupt {
         interrupt
     }
 
-    /// Installs handlers for SIGINT and SIGTERM: the first signal sets the flag, and a second one exits the process. Signals within
-    /// [`SIGNAL_DEBOUNCE`] count as one, because `timeout` and job schedulers signal both the process and its process group.
+    /// Installs handlers for SIGINT and SIGTERM: the first signal sets the flag, and a second one exits the process.
+    ///
+    /// Signals within [`SIGNAL_DEBOUNCE`] count as one, because timeout(1) and job schedulers signal both a process and its group.
     pub(super) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
@@ -119,7 +120,7 @@ impl Interrupt {
         &self.stop
     }
 
-    /// Whether a signal has come.
+    /// Returns whether a signal has arrived.
     pub(super) fn is_set(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
@@ -145,7 +146,8 @@ impl Interrupt {
         work: impl FnOnce(LineSender) -> T + Send + 'static,
     ) -> Result<WorkerOutput<T>, Failure> {
         let (sender, chunks) = sync_channel::<Vec<u8>>(4);
-        // Keeps the channel open until `work` returns, even if it drops its writer early. So `Disconnected` means that it has finished.
+        // Keep the channel open until `work` returns, even if it drops its writer early. `Disconnected` then means that `work` has
+        // finished.
         let keep_alive = sender.clone();
         let lines = LineSender { chunk: Vec::new(), sender, interrupt: self.clone() };
         let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
@@ -207,13 +209,13 @@ impl Write for LineSender {
         Ok(bytes.len())
     }
 
-    /// Sends all complete lines to the writing thread.
+    /// Sends all complete lines to the calling thread, and keeps the incomplete last line.
     fn flush(&mut self) -> io::Result<()> {
         let complete_len = self.chunk.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         if complete_len > 0 {
-            let mut next = Vec::with_capacity(CHUNK_BYTES + CHUNK_BYTES / 16);
-            next.extend_from_slice(&self.chunk[complete_len..]);
-            let mut chunk = std::mem::replace(&mut self.chunk, next);
+            let mut remainder = Vec::with_capacity(CHUNK_BYTES + CHUNK_BYTES / 16);
+            remainder.extend_from_slice(&self.chunk[complete_len..]);
+            let mut chunk = std::mem::replace(&mut self.chunk, remainder);
             chunk.truncate(complete_len);
             // This fails if the receiver stopped waiting after a signal.
             _ = self.sender.send(chunk);

@@ -116,7 +116,7 @@ pub(super) struct Loaded<'a> {
 }
 
 impl Loaded<'_> {
-    /// Returns the scenario's file for the check that no output overwrites it.
+    /// Returns the scenario's file as a path that outputs must not overwrite.
     pub(super) fn file(&self) -> ReservedFile<'static> {
         ("the scenario", to_path(&self.arguments[0]))
     }
@@ -128,10 +128,10 @@ impl Loaded<'_> {
     }
 }
 
-/// Returns the shell command that runs a scenario with the same nodes. `args` are the scenario and its options, quoted.
+/// Returns the shell command that runs a scenario, with `--bin` if it needs a program. `args` are the scenario and its options, quoted.
 pub(super) fn run_command(protocol: &dyn Protocol, scenario: &Scenario, args: &str) -> String {
-    let nodes = tested_program::arguments(protocol, scenario);
-    format!("{} run {args} {nodes}", program_path()).trim_end().to_owned()
+    let program_args = tested_program::arguments(protocol, scenario);
+    format!("{} run {args} {program_args}", program_path()).trim_end().to_owned()
 }
 
 /// Returns the figures for a table over many runs: those in `requested`, or the default figures if `requested` is empty.
@@ -140,17 +140,16 @@ pub(super) fn columns(requested: &[String], loaded: &Loaded<'_>) -> Result<Vec<C
     columns.map_err(|text| Failure::usage(format!("--figures: {text}")))
 }
 
-/// Like [`columns()`], for runs stored in these folders. Omits default figures that are missing in one of the folders,
-/// since an earlier version of the program may have written the runs.
+/// Like [`columns()`], for runs stored in these folders. Omits default figures that a folder lacks because an older version wrote it.
 pub(super) fn stored_columns(
     requested: &[String],
     loaded: &Loaded<'_>,
     folders: &[&Path],
 ) -> Result<Vec<Column>, Failure> {
-    let keys = folders.iter().filter_map(|folder| kept_figures(folder));
-    match keys.reduce(|a, b| a.intersection(&b).cloned().collect()) {
-        Some(keys) if requested.is_empty() => {
-            Ok(columns::default_columns_of_stored(&loaded.scenario, loaded.named.figures, &keys))
+    let stored_figures = folders.iter().filter_map(|folder| kept_figures(folder));
+    match stored_figures.reduce(|a, b| a.intersection(&b).cloned().collect()) {
+        Some(stored_figures) if requested.is_empty() => {
+            Ok(columns::default_columns_of_stored(&loaded.scenario, loaded.named.figures, &stored_figures))
         }
         Some(_) | None => columns(requested, loaded),
     }
@@ -164,18 +163,18 @@ pub(super) fn table_columns(
 ) -> Result<Vec<Column>, Failure> {
     let mut shown = stored_columns(requested, loaded, folders)?;
     if requested.is_empty() && loaded.scenario.bytes {
-        let has_values = shown.iter().any(|column| column.name == COST);
-        let names = has_values.then_some("bytes_per_value").into_iter().chain(["bytes_per_node_s"]);
-        let mut bytes = columns(&names.map(str::to_owned).collect::<Vec<_>>(), loaded)?;
-        bytes.retain(|column| !shown.contains(column));
-        shown.extend(bytes);
+        let shows_cost_per_value = shown.iter().any(|column| column.name == COST);
+        let names = shows_cost_per_value.then_some("bytes_per_value").into_iter().chain(["bytes_per_node_s"]);
+        let mut byte_columns = columns(&names.map(str::to_owned).collect::<Vec<_>>(), loaded)?;
+        byte_columns.retain(|column| !shown.contains(column));
+        shown.extend(byte_columns);
     }
     Ok(shown)
 }
 
 /// Lets scenario paths and program arguments be invalid UTF-8, by encoding them with [`from_os`]. [`to_path`] decodes them.
-pub(super) fn with_file_names(command: clap::Command) -> clap::Command {
-    let parser = || OsStringValueParser::new().map(|parser| from_os(&parser));
+pub(super) fn with_non_utf8_arguments(command: clap::Command) -> clap::Command {
+    let parser = || OsStringValueParser::new().map(|text| from_os(&text));
     let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
         "scenario" | "what" | "args" => arg.value_parser(parser()),
         _ => arg,
@@ -242,13 +241,13 @@ pub(super) fn load_document<'a>(
         return Err(Failure::bad_scenario(document.find_place(error)));
     };
     let scenario = named.protocol.in_full(&scenario, &document).map_err(Failure::bad_scenario)?;
-    let changed = !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some();
+    let is_overridden = !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some();
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = if name.starts_with('-') { format!("./{name}") } else { name.to_owned() };
     let mut arguments = vec![path, "--seed".to_owned(), scenario.seed.to_string()];
     arguments.extend(overrides.set.iter().flat_map(|assignment| ["--set".to_owned(), assignment.clone()]));
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
-    let overridden = if changed { Overridden::Yes } else { Overridden::No };
+    let overridden = if is_overridden { Overridden::Yes } else { Overridden::No };
     Ok(Loaded { named, scenario, document, overridden, arguments })
 }
 
@@ -266,7 +265,7 @@ pub(super) fn assign(document: &mut Document, assignment: &str) -> Result<(), Fa
 fn inline_edges_csv(scenario: &str, document: &mut Document) -> Result<(), Failure> {
     let Some(Ok(file)) = document.get::<String>("edges") else { return Ok(()) };
     // An invalid `nodes` is reported later, when the scenario is parsed.
-    let Some(Ok(count)) = document.get::<u32>("nodes") else { return Ok(()) };
+    let Some(Ok(node_count)) = document.get::<u32>("nodes") else { return Ok(()) };
     let scenario = to_path(scenario);
     let folder = scenario.parent().filter(|_| scenario.is_file());
     let path = folder.map_or_else(|| PathBuf::from(&file), |folder| folder.join(&file));
@@ -277,18 +276,18 @@ fn inline_edges_csv(scenario: &str, document: &mut Document) -> Result<(), Failu
     if text.starts_with(b"PK") {
         return Err(Failure::bad_scenario(format!("{name}: this is a workbook; save its table as CSV")));
     }
-    let links = parse_csv(&String::from_utf8_lossy(&text), count)
+    let links = parse_csv(&String::from_utf8_lossy(&text), node_count)
         .map_err(|(line, text)| Failure::bad_scenario(format!("{name}:{line}: {text}")))?;
     let json = serde_json::to_string(&links).expect("pairs can be written as JSON");
     document.set(&format!("edges={json}")).map_err(Failure::bad_scenario)
 }
 
-/// Suggests the full path of a key for an assignment such as `--set period=1s`. It looks in the protocol, the workload and the
-/// network, and only suggests a path that makes the scenario valid.
+/// Suggests the full path for a bare key, as in `--set period=1s`. Tries the protocol, the workload and the network, and picks the first
+/// path that makes the scenario valid.
 fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str) -> Option<String> {
     let (key, value) = assignment.split_once('=')?;
     let root = document.root();
-    let path_in = |choice: &str| Some(format!("{choice}.{}.{key}", root.find(choice)?.keys().first()?));
+    let path_in = |section: &str| Some(format!("{section}.{}.{key}", root.find(section)?.keys().first()?));
     let paths = [path_in("protocol"), path_in("workload"), Some(format!("network.{key}"))];
     let mut base = document.clone();
     base.leave_out(key);
@@ -320,10 +319,10 @@ pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioErr
 fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Result<(), Failure> {
     let path = assignment.split('=').next().unwrap_or_default();
     let mut keys = path.split('.');
-    let (Some(choice @ ("protocol" | "workload")), Some(name)) = (keys.next(), keys.next()) else {
+    let (Some(section @ ("protocol" | "workload")), Some(name)) = (keys.next(), keys.next()) else {
         return Ok(());
     };
-    let names = document.root().find(choice).map(|item| item.keys()).unwrap_or_default();
+    let names = document.root().find(section).map(|item| item.keys()).unwrap_or_default();
     if names.contains(&name) {
         return Ok(());
     }
@@ -331,12 +330,12 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
         [current] if nearest(name, &[current]).is_none() => ScenarioError::at(
             name,
             format!(
-                "the scenario has the {choice} {current}; to replace it, write --set '{choice}={{\"{name}\":{{}}}}', with its settings"
+                "the scenario has the {section} {current}; to replace it, write --set '{section}={{\"{name}\":{{}}}}', with its settings"
             ),
         ),
         names => ScenarioError::word("key", name, names).below(name),
     };
-    let error = error.below(choice);
+    let error = error.below(section);
     Err(Failure::bad_scenario(error.standing(format!("--set {assignment}"))))
 }
 
@@ -347,6 +346,7 @@ pub(super) fn builtin_text(name: &str) -> Option<&'static str> {
     builtin.filter(|_| !path.exists() || path.is_dir()).map(|builtin| builtin.text)
 }
 
+/// Returns the text of a scenario file or a built-in scenario. For an unknown name, the error suggests a similar one.
 fn read_scenario(name: &str) -> Result<String, Failure> {
     let path = &*to_path(name);
     if let Some(text) = builtin_text(name) {
@@ -362,9 +362,10 @@ fn read_scenario(name: &str) -> Result<String, Failure> {
         let names: Vec<&str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
         // For `quickstart.json` the error suggests the built-in `quickstart`.
         let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or(name);
-        let near = nearest(stem, &names).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+        let suggestion = nearest(stem, &names)
+            .map_or(String::new(), |suggestion| format!("; did you mean `{suggestion}`?"));
         let text = format!(
-            "{name}: no such file, and no scenario of that name{near}\n  scenarios: {}",
+            "{name}: no such file, and no scenario of that name{suggestion}\n  scenarios: {}",
             names.join(", ")
         );
         return Err(Failure::usage(text));
@@ -376,10 +377,10 @@ fn read_scenario(name: &str) -> Result<String, Failure> {
     }
     let bytes = to_utf8(read_bytes(name, path)?);
     String::from_utf8(bytes).map_err(|error| {
-        let valid =
+        let valid_prefix =
             String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]).into_owned();
-        let line = valid.matches('\n').count() + 1;
-        let column = valid.chars().rev().take_while(|c| *c != '\n').count() + 1;
+        let line = valid_prefix.matches('\n').count() + 1;
+        let column = valid_prefix.chars().rev().take_while(|c| *c != '\n').count() + 1;
         Failure::bad_scenario(format!("{name}:{line}:{column}: not UTF-8; save the file as UTF-8"))
     })
 }
@@ -394,11 +395,11 @@ fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");
         return Err(Failure { exit: Exit::Io, text });
     }
-    let io = |error| Failure::io(name, &error);
-    let file = File::open(path).map_err(io)?;
-    let (length, mut bytes) = (file.metadata().map_err(io)?.len(), Vec::new());
+    let to_failure = |error| Failure::io(name, &error);
+    let file = File::open(path).map_err(to_failure)?;
+    let (length, mut bytes) = (file.metadata().map_err(to_failure)?.len(), Vec::new());
     if length <= MAX_SCENARIO_BYTES {
-        file.take(MAX_SCENARIO_BYTES + 1).read_to_end(&mut bytes).map_err(io)?;
+        file.take(MAX_SCENARIO_BYTES + 1).read_to_end(&mut bytes).map_err(to_failure)?;
     }
     if length.max(bytes.len() as u64) > MAX_SCENARIO_BYTES {
         let max_mib = MAX_SCENARIO_BYTES >> 20;

@@ -41,9 +41,9 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         let shards = Shards { manifest: &manifest, parts: &parts, target: &args.out };
         return merge_shards(&shards, &base, args.exports.json, &args.exports.html, out);
     }
-    let mut survey = args.exports.empty_summary(&base, points.len(), &folders[..args.parts.len()])?;
+    let mut summary = args.exports.empty_summary(&base, points.len(), &folders[..args.parts.len()])?;
     let interrupt = Interrupt::install()?;
-    let on_run = |point, record: &RunLine| survey.add(point, record);
+    let on_run = |point, record: &RunLine| summary.add(point, record);
     let merged = merge_parts(&manifest, &parts, &points, &args.out, interrupt.flag(), on_run);
     if let Merged::Stopped(runs) = merged.map_err(summary::folder_failure)? {
         let out = args.out.display();
@@ -51,9 +51,9 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
             format!("interrupted: {runs} runs are merged in {out}; the same command continues after them");
         return Err(Failure::interrupted(text));
     }
-    args.exports.check_figures_stored(&survey, &args.out)?;
+    args.exports.check_figures_stored(&summary, &args.out)?;
     let results =
-        FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &survey, file: None };
+        FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file: None };
     summary::print_summary(protocols, &args.exports, &results, String::new(), out)
 }
 

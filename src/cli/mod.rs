@@ -236,9 +236,10 @@ pub fn main(protocols: Protocols) -> ExitCode {
 /// Returns clap's definition of the command line, for the test that compares it with earlier releases.
 #[doc(hidden)]
 pub fn command() -> clap::Command {
-    load::with_file_names(help::with_groups(Args::command()))
+    load::with_non_utf8_arguments(help::with_command_groups(Args::command()))
 }
 
+/// Parses the arguments, runs the command, prints its error if any, and returns the exit code.
 fn run_args(
     protocols: &Protocols,
     args: impl Iterator<Item = OsString>,
@@ -277,9 +278,12 @@ fn run_args(
         Command::Completions(args) => completions::completions(protocols, Args::command(), &args, out),
         Command::Man(args) => man::man(self::command(), &args, out),
     };
-    match result.and_then(|code| program::resource_failure().map_or(Ok(code), Err)).and_then(|code| {
-        ignore_closed_pipe(out.flush()).map(|()| code).map_err(|error| Failure::stdout(&error))
-    }) {
+    let result = result.and_then(|code| {
+        program::resource_failure().map_or(Ok(()), Err)?;
+        ignore_closed_pipe(out.flush()).map_err(|error| Failure::stdout(&error))?;
+        Ok(code)
+    });
+    match result {
         Ok(code) => code,
         Err(Failure { exit: Exit::ClosedPipe, .. }) => Exit::ClosedPipe as u8,
         Err(failure) => {
@@ -297,19 +301,19 @@ const COMMANDS_WITH_BIN: [&str; 7] = ["run", "replay", "view", "why", "sweep", "
 
 /// Rewrites `run -- FILE` to `run FILE`. With `--bin` nothing changes, because the arguments after `--` belong to that program.
 fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
-    let Some(dashes) = args.iter().position(|arg| arg == "--") else { return args };
-    let (before, after) = args.split_at(dashes);
+    let Some(dashes_index) = args.iter().position(|arg| arg == "--") else { return args };
+    let (before, after) = args.split_at(dashes_index);
     let has_bin = before.iter().any(|arg| arg.to_string_lossy().starts_with("--bin"));
     let accepts_bin = before.iter().skip(1).any(|arg| COMMANDS_WITH_BIN.iter().any(|name| arg == name));
     let Some(file) = after.get(1).filter(|_| accepts_bin && !has_bin) else { return args };
-    // The name of the file may look like an option.
+    // Prefix "./" if the file name looks like an option.
     let file =
         if file.to_string_lossy().starts_with('-') { Path::new(".").join(file).into() } else { file.clone() };
-    args.splice(dashes..dashes + 2, [file]);
+    args.splice(dashes_index..dashes_index + 2, [file]);
     args
 }
 
-/// Prints clap's message and returns the exit code: 0 for help and version, 64 for a wrong command line, where clap has 2.
+/// Prints clap's message. Returns the exit code: 0 for `--help` and `--version`, and 64 (instead of clap's 2) for a usage error.
 fn print_clap_error(error: &clap::Error, stderr: &mut impl Write) -> u8 {
     let result = ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush()));
     match result {
@@ -332,7 +336,8 @@ fn choose_paint(colour: Colour) -> Paint {
     }
 }
 
-/// Whether a stream is a terminal that supports escape sequences. `TERM=dumb`, as in Emacs and many build logs, does not.
+/// Returns whether a stream is a terminal that supports escape sequences. Emacs and many build logs set `TERM=dumb` to say that they do
+/// not.
 fn supports_ansi(stream: &impl IsTerminal) -> bool {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let is_dumb = std::env::var("TERM").is_ok_and(|terminal| terminal == "dumb");

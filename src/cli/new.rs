@@ -81,18 +81,14 @@ const NODES_PER_REGION: u32 = 60;
 
 /// Returns a scenario with regions. One of its faults cuts a region off, and one makes a link between two regions lose messages.
 fn template_with_regions(regions: u32) -> String {
-    let nodes = |region: u32| {
-        format!(
-            "\"region-{}\": [\"n{}..n{}\"]",
-            region + 1,
-            region * NODES_PER_REGION,
-            (region + 1) * NODES_PER_REGION - 1
-        )
+    let region_entry = |region: u32| {
+        let first = region * NODES_PER_REGION;
+        format!("\"region-{}\": [\"n{first}..n{}\"]", region + 1, first + NODES_PER_REGION - 1)
     };
-    let nodes: Vec<String> = (0..regions).map(nodes).collect();
+    let entries: Vec<String> = (0..regions).map(region_entry).collect();
     TEMPLATE_WITH_REGIONS
         .replace("COUNT", &(regions * NODES_PER_REGION).to_string())
-        .replace("REGIONS", &nodes.join(", "))
+        .replace("REGIONS", &entries.join(", "))
 }
 
 fn next_steps(name: &str, example: Example) -> String {

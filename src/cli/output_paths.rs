@@ -7,22 +7,24 @@ use super::Failure;
 /// A file that must not be overwritten, with a description for the error.
 pub(super) type ReservedFile<'a> = (&'a str, PathBuf);
 
-/// Returns an error if an output path is one of the files in `reserved`, or the path of another output.
+/// Returns an error if an output would overwrite a `reserved` file or another output. Each output is an option with its path, if given.
 pub(super) fn check_conflicts(
     reserved: &[ReservedFile<'_>],
     outputs: &[(&str, Option<&Path>)],
 ) -> Result<(), Failure> {
-    let mut reserved: Vec<(PathBuf, String)> =
-        reserved.iter().map(|(role, path)| (resolve(path), (*role).to_owned())).collect();
+    let mut reserved: Vec<(PathBuf, String)> = reserved
+        .iter()
+        .map(|(description, path)| (canonical_path(path), (*description).to_owned()))
+        .collect();
     for (option, path) in outputs {
         if *option != "--trace" && path.is_some_and(|path| path == Path::new("-")) {
             return Err(Failure::usage(format!("{option} -: only a trace can go to stdout; name a file")));
         }
         // Terminals, pipes and /dev/null can be the target of several options.
         let Some(path) = path.filter(|path| !path.exists() || path.is_file()) else { continue };
-        let resolved = resolve(path);
-        if let Some((_, role)) = reserved.iter().find(|(other, _)| *other == resolved) {
-            let text = format!("{option} {}: this is {role}; choose another file", path.display());
+        let resolved = canonical_path(path);
+        if let Some((_, description)) = reserved.iter().find(|(other, _)| *other == resolved) {
+            let text = format!("{option} {}: this is {description}; choose another file", path.display());
             return Err(Failure::usage(text));
         }
         reserved.push((resolved, format!("the output of {option}")));
@@ -31,13 +33,13 @@ pub(super) fn check_conflicts(
 }
 
 /// Returns the canonical path, also for a file that does not exist yet.
-fn resolve(path: &Path) -> PathBuf {
+fn canonical_path(path: &Path) -> PathBuf {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let existing = path.ancestors().find_map(|ancestor| Some((ancestor, ancestor.canonicalize().ok()?)));
     match existing {
-        Some((ancestor, real)) => match path.strip_prefix(ancestor) {
-            Ok(rest) if !rest.as_os_str().is_empty() => real.join(rest),
-            Ok(_) | Err(_) => real,
+        Some((ancestor, canonical)) => match path.strip_prefix(ancestor) {
+            Ok(rest) if !rest.as_os_str().is_empty() => canonical.join(rest),
+            Ok(_) | Err(_) => canonical,
         },
         None => path,
     }

@@ -63,12 +63,12 @@ pub(super) fn format_probability(probability: f64, answer: &Answer) -> String {
     match (probability, answer.method) {
         (0.0, Method::Exact { error_bound: 0.0 }) => "0".to_owned(),
         (0.0, _) => format!("<{MIN_PROBABILITY:.0e}"),
-        (probability, _) => five_digits(Some(probability)),
+        (probability, _) => format_rounded(Some(probability)),
     }
 }
 
 /// Formats a probability with up to five significant digits.
-pub(super) fn five_digits(probability: Option<f64>) -> String {
+pub(super) fn format_rounded(probability: Option<f64>) -> String {
     match probability {
         None => "-".to_owned(),
         Some(tiny) if tiny > 0.0 && tiny < MIN_PROBABILITY => format!("<{MIN_PROBABILITY:.0e}"),
@@ -107,28 +107,20 @@ mod tests {
 
     #[test]
     fn probabilities_have_five_significant_digits() {
-        let texts =
-            [0.0, 1.0, 0.5, 0.0074158333, 0.266010, 0.000220, 2.2e-5, 0.99999].map(|p| five_digits(Some(p)));
+        let texts = [0.0, 1.0, 0.5, 0.0074158333, 0.266010, 0.000220, 2.2e-5, 0.99999]
+            .map(|p| format_rounded(Some(p)));
         assert_eq!(texts, ["0", "1", "0.5", "0.0074158", "0.26601", "0.00022", "2.20e-5", "0.99999"]);
-        assert_eq!(five_digits(None), "-");
+        assert_eq!(format_rounded(None), "-");
     }
 
     #[test]
     fn valid_numbers_parse_and_invalid_ones_fail() {
         assert_eq!((parse_nodes("25"), parse_nodes("0")), (Ok(25), Ok(0)));
-        assert!(
-            parse_nodes("1000000000001").is_err()
-                && parse_nodes("-1").is_err()
-                && parse_nodes("2.5").is_err()
-        );
+        assert!(["1000000000001", "-1", "2.5"].iter().all(|text| parse_nodes(text).is_err()));
         assert_eq!((parse_target("-3"), parse_target("1")), (Ok(-3.0), Ok(1.0)));
-        assert!(
-            parse_target("1.01").is_err() && parse_target("nan").is_err() && parse_target("-inf").is_err()
-        );
+        assert!(["1.01", "nan", "-inf"].iter().all(|text| parse_target(text).is_err()));
         assert_eq!(target_chance(-3.0), Chance::NEVER);
-        assert!(
-            parse_chance("nan").is_err() && parse_chance("-0.1").is_err() && parse_chance("1.1").is_err()
-        );
+        assert!(["nan", "-0.1", "1.1"].iter().all(|text| parse_chance(text).is_err()));
         assert!(parse_rounds("4294967296").is_err() && parse_count("1e3").is_err());
     }
 }

@@ -59,14 +59,14 @@ impl ExternalProgramArgs {
         Ok(Cow::Borrowed(protocols))
     }
 
-    pub(super) fn words(&self) -> Vec<OsString> {
+    pub(super) fn to_command_line(&self) -> Vec<OsString> {
         Vec::new()
     }
 }
 
 #[cfg(unix)]
 impl ExternalProgramArgs {
-    /// Returns the protocols. With `--bin` the program replaces each of them.
+    /// Returns the registry of protocols. With `--bin`, the program replaces each protocol.
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         match &self.bin {
             None => Ok(Cow::Borrowed(protocols)),
@@ -81,21 +81,18 @@ impl ExternalProgramArgs {
     }
 
     /// Returns the arguments that pass these options to another process.
-    pub(super) fn words(&self) -> Vec<OsString> {
+    pub(super) fn to_command_line(&self) -> Vec<OsString> {
         let Some(path) = &self.bin else { return Vec::new() };
-        let words = ["--bin".into(), path.into(), "--virtual".into()];
-        let sockets = self.sockets.are_simulated.then(|| "--sockets".into());
+        let mut words: Vec<OsString> = vec!["--bin".into(), path.into(), "--virtual".into()];
+        words.extend(self.sockets.are_simulated.then(|| "--sockets".into()));
+        words.push("--".into());
+        words.extend(self.args.iter().map(|word| to_os(word)));
         words
-            .into_iter()
-            .chain(sockets)
-            .chain(["--".into()])
-            .chain(self.args.iter().map(|word| to_os(word)))
-            .collect()
     }
 }
 
-#[cfg(unix)]
 /// Returns the protocols with this program in place of each, run in virtual time.
+#[cfg(unix)]
 pub(super) fn replace_protocols(
     protocols: &Protocols,
     program: Program,
@@ -112,7 +109,7 @@ pub(super) fn replace_protocols(
     }
     let start = if sockets.are_simulated { ProgramPool::with_sockets } else { ProgramPool::gather };
     let pool = start(program, arguments).map_err(|error| match error {
-        Unfit::NotStarted(error) => cannot_start(&path, &error),
+        Unfit::NotStarted(error) => spawn_failure(&path, &error),
         Unfit::Unready(reason) => {
             // A node that exits is a test failure rather than a usage error, as in real time.
             let exit = if reason.starts_with("ended") { Exit::NodeFails } else { Exit::Usage };
@@ -132,25 +129,25 @@ static VIRTUAL_PROGRAM: OnceLock<(PathBuf, &ProgramPool)> = OnceLock::new();
 /// Returns an error if the system ran out of processes, threads, files or memory for the nodes during a run.
 pub(super) fn resource_failure() -> Option<Failure> {
     #[cfg(unix)]
-    return VIRTUAL_PROGRAM.get().and_then(|(path, pool)| Some(cannot_start(path, pool.shortage()?)));
+    return VIRTUAL_PROGRAM.get().and_then(|(path, pool)| Some(spawn_failure(path, pool.shortage()?)));
     #[cfg(not(unix))]
     return None;
 }
 
-#[cfg(unix)]
 /// Returns an error if the path names a folder, or a script whose shebang line ends with CRLF.
+#[cfg(unix)]
 pub(super) fn check_program(path: &Path) -> Result<(), Failure> {
     // A name without a folder is looked up in PATH.
-    let problem = if path.components().count() > 1 { program_problem(path) } else { None };
+    let problem = if path.components().count() > 1 { find_program_problem(path) } else { None };
     problem.map_or(Ok(()), |text| Err(Failure::usage(format!("--bin {}: {text}", path.display()))))
 }
 
 #[cfg(unix)]
-fn program_problem(path: &Path) -> Option<&'static str> {
+fn find_program_problem(path: &Path) -> Option<&'static str> {
     if path.is_dir() {
         return Some("is a folder; name the program in it");
     }
-    let head = read_head(path);
+    let head = read_first_bytes(path);
     let line = head.split(|byte| *byte == b'\n').next()?;
     (line.starts_with(b"#!") && line.ends_with(b"\r")).then_some(
         "its lines end as on Windows, so the system looks for an interpreter whose name ends with a carriage return; save the file with Unix \
@@ -160,22 +157,22 @@ fn program_problem(path: &Path) -> Option<&'static str> {
 
 /// Returns the first bytes of a file; none if it cannot be read.
 #[cfg(unix)]
-fn read_head(path: &Path) -> Vec<u8> {
+fn read_first_bytes(path: &Path) -> Vec<u8> {
     let mut bytes = Vec::new();
     // Errors are ignored: the system reports them when the program is started.
     _ = std::fs::File::open(path).and_then(|file| file.take(256).read_to_end(&mut bytes));
     bytes
 }
 
-#[cfg(unix)]
 /// Returns the error for a program that cannot be started, with advice.
-pub(super) fn cannot_start(path: &Path, error: &io::Error) -> Failure {
+#[cfg(unix)]
+pub(super) fn spawn_failure(path: &Path, error: &io::Error) -> Failure {
     let is_errno = |errno: Errno| error.raw_os_error() == Some(errno.raw_os_error());
     let hint = match error.kind() {
         ErrorKind::NotFound if path.components().count() == 1 && path.exists() => {
             format!("; for the file of that name in this folder write --bin ./{}", path.display())
         }
-        ErrorKind::NotFound if path.exists() && read_head(path).starts_with(b"\x7fELF") => {
+        ErrorKind::NotFound if path.exists() && read_first_bytes(path).starts_with(b"\x7fELF") => {
             "; its loader is not installed: it was built for another system (`file` names the loader)".to_owned()
         }
         ErrorKind::NotFound if path.exists() => {

@@ -10,24 +10,26 @@ const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A progress line for many runs. Dropping it clears the line.
 #[derive(Debug)]
-pub(super) struct Bar {
+pub(super) struct ProgressBar {
     /// The unit of the counts, such as "seeds".
     unit: &'static str,
     /// Number of all runs.
     total: u64,
-    /// Number of runs that an earlier process made. The speed is computed without them.
-    initial: u64,
+    /// Number of runs that were already stored at the start. They do not count towards the speed.
+    already_done: u64,
     started_at: Instant,
     last_redraw: Duration,
     line: StatusLine,
 }
 
-impl Bar {
-    /// Creates a line for `total` runs, of which an earlier process made `initial`.
-    pub(super) fn new(unit: &'static str, total: u64, initial: u64) -> Bar {
-        Bar { unit, total, initial, started_at: now(), last_redraw: Duration::ZERO, line: StatusLine::new() }
+impl ProgressBar {
+    /// Creates a progress line for `total` runs.
+    pub(super) fn new(unit: &'static str, total: u64, already_done: u64) -> ProgressBar {
+        let line = StatusLine::new();
+        ProgressBar { unit, total, already_done, started_at: now(), last_redraw: Duration::ZERO, line }
     }
 
+    /// Redraws the line, at most once per [`REDRAW_INTERVAL`].
     pub(super) fn show(&mut self, done: u64, failures: Option<u64>) {
         if !self.line.is_visible {
             return;
@@ -35,7 +37,7 @@ impl Bar {
         let elapsed = now() - self.started_at;
         if elapsed - self.last_redraw >= REDRAW_INTERVAL {
             self.last_redraw = elapsed;
-            self.line.show(&format_line(self.unit, [done, self.initial, self.total], failures, elapsed));
+            self.line.show(&format_line(self.unit, done, self.already_done, self.total, failures, elapsed));
         }
     }
 }
@@ -66,18 +68,20 @@ impl Drop for StatusLine {
 }
 
 /// Returns the real time, for progress lines and time limits.
-#[expect(clippy::disallowed_methods, reason = "how long a reader will wait is real time; no run sees it")]
+#[expect(clippy::disallowed_methods, reason = "progress and time limits use real time, which no run can see")]
 pub(super) fn now() -> Instant {
     Instant::now()
 }
 
 fn format_line(
     unit: &str,
-    [done, initial, total]: [u64; 3],
+    done: u64,
+    already_done: u64,
+    total: u64,
     failures: Option<u64>,
     elapsed: Duration,
 ) -> String {
-    let rate = (done - initial) as f64 / elapsed.as_secs_f64().max(1e-9);
+    let rate = (done - already_done) as f64 / elapsed.as_secs_f64().max(1e-9);
     let seconds_left = (total - done) as f64 / rate.max(1e-9);
     let rate = if rate < 10.0 { format!("{rate:.1}") } else { format!("{rate:.0}") };
     let failed = failures.map_or_else(String::new, |failures| format!(", {failures} failed"));
@@ -100,12 +104,12 @@ mod tests {
     #[test]
     fn the_line_shows_rate_and_remaining_time() {
         let line =
-            |done, elapsed| format_line("seeds", [done, 0, 1_000], Some(2), Duration::from_secs(elapsed));
+            |done, elapsed| format_line("seeds", done, 0, 1_000, Some(2), Duration::from_secs(elapsed));
         assert_eq!(line(400, 10), "400 of 1000 seeds, 2 failed; 40 seeds/s, 15 s to go");
         assert_eq!(line(1, 2), "1 of 1000 seeds, 2 failed; 0.5 seeds/s, 33 min 18 s to go");
         assert_eq!(line(1, 60), "1 of 1000 seeds, 2 failed; 0.0 seeds/s, 16 h 39 min to go");
         assert_eq!(line(1_000, 25), "1000 of 1000 seeds, 2 failed; 40 seeds/s, 0 s to go");
-        let resumed = format_line("trials", [600, 500, 1_000], None, Duration::from_secs(10));
+        let resumed = format_line("trials", 600, 500, 1_000, None, Duration::from_secs(10));
         assert_eq!(resumed, "600 of 1000 trials; 10 trials/s, 40 s to go");
     }
 }

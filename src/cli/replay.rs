@@ -83,7 +83,7 @@ enum TraceDiffers {
 }
 
 impl Args {
-    /// Returns the events that the options select.
+    /// Returns the window of events that `--from`, `--until` and `--node` select.
     fn window(&self) -> Result<Window, Failure> {
         let window = Window {
             from: self.from.unwrap_or(Window::ALL.from),
@@ -97,6 +97,7 @@ impl Args {
         Ok(window)
     }
 
+    /// Like `window`, but also checks that `--node` is a member of the cluster.
     fn checked_window(&self, loaded: &Loaded<'_>) -> Result<Window, Failure> {
         let window = self.window()?;
         let scenario = &loaded.scenario;
@@ -188,9 +189,9 @@ fn compare_with_trace(
 ) -> Result<(Summary, TraceDiffers), Failure> {
     let engine = check_header(loaded, trace)?;
     let folder = TempFolder::new()?;
-    let ours = folder.file("ours");
-    let summary = write_temporary_trace(loaded, &ours, interrupt)?;
-    let Some(difference) = first_difference([("theirs", trace), ("ours", &ours)])? else {
+    let new_trace = folder.file("ours");
+    let summary = write_temporary_trace(loaded, &new_trace, interrupt)?;
+    let Some(difference) = first_difference([("theirs", trace), ("ours", &new_trace)])? else {
         print(out, &format!("{}: every event the same\n", trace.display()))?;
         return Ok((summary, TraceDiffers::No));
     };
@@ -208,26 +209,26 @@ fn compare_with_trace(
 /// Checks that the trace has the same scenario, protocol, cluster size and seed. Returns the engine that made it.
 fn check_header(loaded: &Loaded<'_>, trace: &Path) -> Result<u32, Failure> {
     let path = trace.display();
-    let theirs = header(&first_line(trace)?);
-    let theirs = theirs.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
-    let ours = &loaded.scenario;
-    let mismatch = |field: &str, theirs: &str, ours: &str| {
-        Err(Failure::usage(format!("{path}: the trace is of {field} {theirs}, and this run of {ours}")))
+    let stored = header(&first_line(trace)?);
+    let stored = stored.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
+    let current = &loaded.scenario;
+    let mismatch = |field: &str, stored: &str, current: &str| {
+        Err(Failure::usage(format!("{path}: the trace is of {field} {stored}, and this run of {current}")))
     };
-    if theirs.scenario != ours.name {
-        return mismatch("the scenario", &theirs.scenario, &ours.name);
+    if stored.scenario != current.name {
+        return mismatch("the scenario", &stored.scenario, &current.name);
     }
-    if theirs.protocol != ours.nodes_are() {
-        return mismatch("the protocol", &theirs.protocol, ours.nodes_are());
+    if stored.protocol != current.nodes_are() {
+        return mismatch("the protocol", &stored.protocol, current.nodes_are());
     }
-    if theirs.nodes != ours.nodes {
-        return mismatch("a cluster of", &theirs.nodes.to_string(), &ours.nodes.to_string());
+    if stored.nodes != current.nodes {
+        return mismatch("a cluster of", &stored.nodes.to_string(), &current.nodes.to_string());
     }
-    if theirs.seed != ours.seed {
+    if stored.seed != current.seed {
         return Err(Failure::usage(format!(
             "{path}: the trace is of seed {}, and this run of {}; give --seed {0}",
-            theirs.seed, ours.seed
+            stored.seed, current.seed
         )));
     }
-    Ok(theirs.engine())
+    Ok(stored.engine())
 }

@@ -58,16 +58,12 @@ pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dy
     let options = RecordOptions { trace: args.trace.as_deref(), result: Some(loaded.overridden), picture };
     let TracedRun { summary, trace_result, recording } = run_traced(&loaded, options, &interrupt)?;
     let out = &mut *tracing::report_writer(args.trace.as_deref(), out);
+    // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
     let difference =
         args.check_determinism.then(|| find_nondeterminism(args, &loaded, &interrupt)).transpose();
     if let Ok(Some(Some(difference))) = &difference {
-        match args.json {
-            true => print(
-                out,
-                &format!("{:#}\n", serde_json::json!({ "deterministic": false, "difference": difference })),
-            )?,
-            false => print(out, difference)?,
-        }
+        let json = serde_json::json!({ "deterministic": false, "difference": difference });
+        print(out, &if args.json { format!("{json:#}\n") } else { difference.clone() })?;
         return trace_result.map(|()| NOT_DETERMINISTIC);
     }
     let replay = loaded.replay_command();
@@ -124,16 +120,15 @@ fn find_nondeterminism(
     interrupt: &Interrupt,
 ) -> Result<Option<String>, Failure> {
     let folder = TempFolder::new()?;
-    let paths = ["first", "again", "fresh"].map(|name| folder.file(name));
-    let warnings = write_temporary_trace(loaded, &paths[0], interrupt)?.warnings;
-    write_temporary_trace(loaded, &paths[1], interrupt)?;
-    trace_in_subprocess(args, &paths[2], interrupt)?;
-    for (other, label) in
-        [(&paths[1], "a second run in the same process"), (&paths[2], "a run in a fresh process")]
+    let [first, again, fresh] = ["first", "again", "fresh"].map(|name| folder.file(name));
+    let warnings = write_temporary_trace(loaded, &first, interrupt)?.warnings;
+    write_temporary_trace(loaded, &again, interrupt)?;
+    trace_in_subprocess(args, &fresh, interrupt)?;
+    for (other, label) in [(&again, "a second run in the same process"), (&fresh, "a run in a fresh process")]
     {
-        if let Some(difference) = first_difference([("first run", &paths[0]), ("other run", other)])? {
+        if let Some(difference) = first_difference([("first run", &first), ("other run", other)])? {
             let hint = match loaded.scenario.program {
-                Some(_) => determinism::hint(&difference, &warnings),
+                Some(_) => determinism::likely_cause(&difference, &warnings),
                 None => {
                     "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address."
                 }
@@ -154,19 +149,20 @@ fn trace_in_subprocess(args: &Args, trace: &Path, interrupt: &Interrupt) -> Resu
     command.arg("run").arg(to_os(&args.run.scenario)).arg("--trace").arg(trace);
     args.run.overrides.seed.iter().for_each(|seed| _ = command.arg("--seed").arg(seed.to_string()));
     args.run.overrides.set.iter().for_each(|assignment| _ = command.arg("--set").arg(assignment));
-    command.args(args.run.external.words());
-    let io = |error| Failure::io(&program.display().to_string(), &error);
-    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(io)?;
-    while !interrupt.is_set() && child.try_wait().map_err(io)?.is_none() {
+    command.args(args.run.external.to_command_line());
+    let to_failure = |error| Failure::io(&program.display().to_string(), &error);
+    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;
+    while !interrupt.is_set() && child.try_wait().map_err(to_failure)?.is_none() {
         std::thread::sleep(Duration::from_millis(5));
     }
     if interrupt.is_set() {
         // This fails if the signal that interrupted this process has already ended the child process.
         _ = child.kill();
     }
-    let output = child.wait_with_output().map_err(io)?;
+    let output = child.wait_with_output().map_err(to_failure)?;
     match output.status.code() {
         _ if interrupt.is_set() => Err(comparison_interrupted(interrupt)),
+        // These exit codes are verdicts, so the run has completed.
         Some(0..=2) => Ok(()),
         code => {
             let stderr = String::from_utf8_lossy(&output.stderr);

@@ -17,8 +17,8 @@ pub(super) fn write(protocol: &dyn Protocol, scenario: &Scenario, path: &Path) -
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
 
-/// Saves a failing scenario in `failures/`, and returns its path. It never overwrites a different scenario of the same name and
-/// seed, and does not write an identical one again.
+/// Saves a failing scenario in `failures/`, and returns its path. If a different scenario has the same name and seed, the file name gets a
+/// number.
 pub(super) fn save_failing_scenario(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -28,19 +28,20 @@ pub(super) fn save_failing_scenario(
     let to_failure = |error| Failure::io("failures/: cannot save the failing scenario", &error);
     std::fs::create_dir_all(folder).map_err(to_failure)?;
     let name = format!("{}-seed-{}", file_name(&scenario.name), scenario.seed);
-    let path = |number: u32| match number {
+    let numbered_path = |number: u32| match number {
         1 => folder.join(format!("{name}.json")),
         _ => folder.join(format!("{name}-{number}.json")),
     };
     let is_taken =
         |path: &PathBuf| path.exists() && std::fs::read(path).ok().as_deref() != Some(text.as_bytes());
-    let path = (1..).map(path).find(|path| !is_taken(path)).expect("not every numbered file exists");
+    let path = (1..).map(numbered_path).find(|path| !is_taken(path)).expect("not every numbered file exists");
     if !path.exists() {
         atomic_file::write(&path, text.as_bytes()).map_err(to_failure)?;
     }
     Ok(path)
 }
 
+/// Serializes a scenario with all random choices written out.
 fn explicit_json(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String, Failure> {
     let mut explicit = explicit(protocol, scenario);
     explicit.about = tested_program::about_with_program(&scenario.about, protocol, scenario);

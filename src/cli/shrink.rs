@@ -67,12 +67,12 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let protocol = loaded.named.protocol;
     let interrupt = Interrupt::install()?;
     let failing = explicit(protocol, &loaded.scenario);
-    let shrunk = Shrunk::search(built_in, protocol, failing, args.budget, args.jobs, &interrupt)?;
+    let shrunk = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, &interrupt)?;
     let write_result = shrunk.write(&path);
     let text = shrunk.describe(&path, &write_result);
     print(out, &text)?;
-    let replay = run_command(protocol, &shrunk.after.0, &shell_word(&from_os(path.as_os_str())));
-    let page = RerunPage::new(protocol, &shrunk.after.0, &replay);
+    let replay = run_command(protocol, &shrunk.after.scenario, &shell_word(&from_os(path.as_os_str())));
+    let page = RerunPage::new(protocol, &shrunk.after.scenario, &replay);
     let page = RerunPage { overridden: Overridden::No, note: &text, ..page };
     write_result.and(shrunk.check_finished(&interrupt)).and(page.write(&args.html)).map(|()| 0)
 }
@@ -82,23 +82,31 @@ fn default_output_path(scenario: &str) -> PathBuf {
     to_path(scenario).with_extension("small.json")
 }
 
-/// The result of a search: the scenario before and after shrinking, each with the summary of its run.
-pub(super) struct Shrunk {
-    before: (Scenario, Summary),
-    after: (Scenario, Summary),
+/// A scenario with the summary of its run.
+struct ScenarioRun {
+    scenario: Scenario,
+    summary: Summary,
+}
+
+/// The result of a search: the run before and after shrinking.
+pub(super) struct ShrinkResult {
+    before: ScenarioRun,
+    after: ScenarioRun,
     reason: String,
     end: End,
     /// Why the search stopped early, if `end` says that it did.
     stop_reason: &'static str,
+    /// Number of candidates that were tried.
     tried: u64,
     /// A sequence diagram of the smallest run.
     diagram: String,
     protocol: &'static dyn Protocol,
 }
 
-impl Shrunk {
-    /// Shrinks a failing scenario. The result is run twice from its text, to check the file that will be written. A protocol from `built_in` is the
-    /// reference: candidates that it cannot pass are rejected.
+impl ShrinkResult {
+    /// Shrinks a failing scenario, and verifies the result by running its serialized form.
+    ///
+    /// Candidates that the reference protocol from `built_in` also fails are rejected, because they are probably unsolvable.
     pub(super) fn search(
         built_in: &Protocols,
         protocol: &'static dyn Protocol,
@@ -106,7 +114,7 @@ impl Shrunk {
         budget: Span,
         jobs: Option<usize>,
         interrupt: &Interrupt,
-    ) -> Result<Shrunk, Failure> {
+    ) -> Result<ShrinkResult, Failure> {
         let scenario = failing.clone();
         let first_run = interrupt.run_interruptible(move || Reason::of(protocol, &scenario))?;
         let first_run = first_run.ok_or_else(|| {
@@ -115,7 +123,7 @@ impl Shrunk {
                 "interrupted after {elapsed}, before it was known why the run fails"
             ))
         })?;
-        let (reason, before) = first_run.ok_or_else(|| does_not_fail(&failing))?;
+        let (reason, before) = first_run.ok_or_else(|| no_failure_error(&failing))?;
         // A program that is not deterministic must fail twice, so that a candidate is not accepted by chance.
         let is_repeatable =
             failing.program.is_none() || protocol.run(&failing, None, None).digest == before.digest;
@@ -124,14 +132,16 @@ impl Shrunk {
             .one_for_each_workload()
             .find(|named| named.workload == failing.workload.name)
             .and_then(|named| Reference::new(named.protocol, named.name, &failing));
-        let is_solvable = |candidate: &Scenario| reference.as_ref().is_none_or(|node| node.passes(candidate));
-        let fails = |candidate: &Scenario| {
+        let is_solvable =
+            |candidate: &Scenario| reference.as_ref().is_none_or(|reference| reference.passes(candidate));
+        let still_fails = |candidate: &Scenario| {
             (0..repeats).all(|_| reason.holds(protocol, candidate)) && is_solvable(candidate)
         };
         let (started_at, budget, status) =
             (now(), Duration::from_nanos(budget.as_nanos()), StatusLine::new());
+        // Start from a fully connected topology if it also fails, so that removing nodes cannot disconnect the cluster.
         let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
-        let mut shrinker = Shrinker::new(full_mesh.filter(fails).unwrap_or_else(|| failing.clone()));
+        let mut shrinker = Shrinker::new(full_mesh.filter(still_fails).unwrap_or_else(|| failing.clone()));
         let keep_going = |smallest: &Scenario| {
             let elapsed = now() - started_at;
             status.show(&format!(
@@ -144,8 +154,8 @@ impl Shrunk {
             ));
             elapsed < budget && !interrupt.is_set()
         };
-        let end =
-            search(&mut shrinker, jobs.unwrap_or_else(crate::base::thread_pool::cores), fails, keep_going);
+        let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
+        let end = search(&mut shrinker, jobs, still_fails, keep_going);
         drop(status);
         let stop_reason = if interrupt.is_set() {
             "then the search was interrupted; a smaller scenario may exist"
@@ -155,7 +165,7 @@ impl Shrunk {
         let reason = reason.fingerprint().to_owned();
         let smallest = annotate(protocol, shrinker.smallest(), &failing, &reason);
         // A signal cancels only the run in progress, so retry the verification once after an interrupt.
-        let verify = || run_twice(protocol, smallest.clone(), &reason);
+        let verify = || verify_and_pin(protocol, smallest.clone(), &reason);
         let (smallest, after) =
             verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
         let tried = shrinker.decided();
@@ -166,9 +176,9 @@ impl Shrunk {
             observer.keep_last_messages();
         }
         let diagram = observer.tell(&smallest.members());
-        Ok(Shrunk {
-            before: (failing, before),
-            after: (smallest, after),
+        Ok(ShrinkResult {
+            before: ScenarioRun { scenario: failing, summary: before },
+            after: ScenarioRun { scenario: smallest, summary: after },
             reason,
             end,
             stop_reason,
@@ -179,7 +189,7 @@ impl Shrunk {
     }
 
     pub(super) fn write(&self, path: &Path) -> Result<(), Failure> {
-        atomic_file::write(path, self.after.0.concise().as_bytes())
+        atomic_file::write(path, self.after.scenario.concise().as_bytes())
             .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error))
     }
 
@@ -199,7 +209,7 @@ impl Shrunk {
 
     /// Returns the result as text. It includes the scenario itself if the file could not be written.
     pub(super) fn describe(&self, path: &Path, write_result: &Result<(), Failure>) -> String {
-        let size = |(scenario, summary): &(Scenario, Summary)| {
+        let size_rows = |ScenarioRun { scenario, summary }: &ScenarioRun| {
             let operations = scenario.operations.as_ref().map_or(0, Vec::len);
             [
                 ("faults", scenario.faults.len().to_string()),
@@ -211,12 +221,13 @@ impl Shrunk {
         };
         let mut text = format!("{}\n\n", printable(&self.reason));
         let mut row = |label: &str, row: &str| text.push_str(&format!("{label:<15} {}\n", printable(row)));
-        for ((label, before), (_, after)) in size(&self.before).iter().zip(size(&self.after)) {
+        for ((label, before), (_, after)) in size_rows(&self.before).iter().zip(size_rows(&self.after)) {
             row(label, &format!("{before} -> {after}"));
         }
-        let [before, after] = [&self.before.0, &self.after.0].map(|scenario| scenario.deviations.len());
+        let [before, after] =
+            [&self.before.scenario, &self.after.scenario].map(|scenario| scenario.deviations.len());
         if before > 0 {
-            // `explore` may have reported that fewer deviations do not break the protocol. That holds for the larger scenario.
+            // This does not contradict `explore`, whose minimum holds only for the larger scenario.
             let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
             row("deviations", &format!("{before} -> {after}{note}"));
         }
@@ -228,28 +239,28 @@ impl Shrunk {
             End::Stopped => row("search", &format!("{tried} scenarios tried, {}", self.stop_reason)),
         }
         text.push('\n');
-        for problem in &self.after.1.problems {
+        for problem in &self.after.summary.problems {
             text.push_str(&wrapped(&format!("  - {}", printable(&problem.text)), 4));
             text.push('\n');
         }
         text.push_str(&format!("\n{}", self.diagram));
         let path = from_os(path.as_os_str());
-        text.push_str(&format!("\n{:<15} {}\n", "digest", self.after.1.digest));
+        text.push_str(&format!("\n{:<15} {}\n", "digest", self.after.summary.digest));
         if write_result.is_err() {
             // The search may have taken long, so its result is printed instead.
             return format!(
                 "{text}the file could not be written; this is the scenario:\n\n{}\n",
-                self.after.0.concise()
+                self.after.scenario.concise()
             );
         }
         text.push_str(&format!("{:<15} {}\n", "written", printable(&path)));
-        let replay = run_command(self.protocol, &self.after.0, &shell_word(&path));
+        let replay = run_command(self.protocol, &self.after.scenario, &shell_word(&path));
         text.push_str(&format!("{:<15} {replay}\n", "replay"));
         text
     }
 }
 
-fn does_not_fail(scenario: &Scenario) -> Failure {
+fn no_failure_error(scenario: &Scenario) -> Failure {
     let Scenario { name, seed, .. } = scenario;
     Failure::usage(format!(
         "{name} with seed {seed} does not fail, so there is nothing to shrink; to find a seed that fails, use \
@@ -273,8 +284,8 @@ fn annotate(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, re
     }
 }
 
-/// Serializes the scenario, then parses and runs it twice to check that it is deterministic. Pins the verdict and digest in `expect`.
-fn run_twice(
+/// Runs the serialized scenario twice to check that it still fails deterministically. Records the verdict and the digest in `expect`.
+fn verify_and_pin(
     protocol: &dyn Protocol,
     smallest: Scenario,
     reason: &str,
@@ -356,8 +367,8 @@ mod tests {
         let text = include_str!("../../scenarios/lossy-without-repair.json");
         let failing = explicit(protocol, &read(protocol, "lossy", text).unwrap());
         let (built_in, budget) = (crate::protocol::all(), DEFAULT_BUDGET.parse().unwrap());
-        let shrunk = Shrunk::search(&built_in, protocol, failing, budget, Some(1), &signal).unwrap();
-        let operations = |(scenario, _): &(Scenario, Summary)| scenario.operations.as_ref().unwrap().len();
+        let shrunk = ShrinkResult::search(&built_in, protocol, failing, budget, Some(1), &signal).unwrap();
+        let operations = |run: &ScenarioRun| run.scenario.operations.as_ref().unwrap().len();
         assert!(operations(&shrunk.after) < operations(&shrunk.before));
         let text = shrunk.describe(Path::new("small.json"), &Ok(()));
         assert!(

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use super::interrupt::Interrupt;
 use super::page::write;
 use super::probability_format::{self, method_and_bound, percent};
-use super::progress::Bar;
+use super::progress::ProgressBar;
 use super::sweep::note;
 use super::{CliResult, Failure, print, topology};
 use crate::base::ratio::Chance;
@@ -134,8 +134,9 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
         topology::check(args.topology, args.nodes)?;
         Err("none: exact results exist only if all nodes can contact each other".to_owned())
     };
-    let count = args.trials.or((args.topology != Topology::Total).then_some(DEFAULT_TRIALS));
-    let trials = count.map(|count| run_trials(args, &setting, count, &interrupt)).transpose()?.flatten();
+    let trial_count = args.trials.or((args.topology != Topology::Total).then_some(DEFAULT_TRIALS));
+    let trials =
+        trial_count.map(|count| run_trials(args, &setting, count, &interrupt)).transpose()?.flatten();
     let spread = SpreadReport { args, setting, exact, trials };
     match args.json {
         true => print(out, &probability_format::json(&spread.json()))?,
@@ -148,7 +149,7 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
         note("--svg is not written: the chart needs an exact result");
     }
     let completed = spread.trials.as_ref().map_or(0, |completed| completed.trials);
-    match count {
+    match trial_count {
         Some(requested) if completed < requested => {
             Err(Failure::interrupted(format!("interrupted: {completed} of {requested} trials were run")))
         }
@@ -156,7 +157,7 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     }
 }
 
-/// Runs the trials. After a signal it returns those that were finished; `None` if there are none.
+/// Runs the trials. After a signal, returns the finished trials, or `None` if there are none.
 fn run_trials(
     args: &Args,
     setting: &Setting,
@@ -164,17 +165,10 @@ fn run_trials(
     interrupt: &Interrupt,
 ) -> Result<Option<Trials>, Failure> {
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
-    let mut bar = Bar::new("trials", count, 0);
-    let mut progress = |done| bar.show(done, None);
-    let result = monte_carlo::watched_on(
-        args.topology,
-        setting,
-        count,
-        args.seed,
-        jobs,
-        interrupt.flag(),
-        &mut progress,
-    );
+    let mut bar = ProgressBar::new("trials", count, 0);
+    let progress = |done| bar.show(done, None);
+    let stop = interrupt.flag();
+    let result = monte_carlo::watched_on(args.topology, setting, count, args.seed, jobs, stop, progress);
     drop(bar);
     match result {
         Ok(trials) => Ok(Some(trials)),
@@ -195,7 +189,7 @@ impl SpreadReport<'_> {
     fn json(&self) -> SpreadJson {
         let SpreadReport { args, setting, exact, .. } = self;
         let answer = exact.as_ref().ok();
-        let field = |figure: fn(&Answer) -> f64| answer.map(figure);
+        let exact_figure = |figure: fn(&Answer) -> f64| answer.map(figure);
         let round = |(round, state): (usize, &Round)| RoundJson {
             round: round as u32,
             share_informed: state.share_informed,
@@ -212,17 +206,17 @@ impl SpreadReport<'_> {
             nodes: setting.nodes,
             fanout: setting.fanout,
             rounds: setting.rounds,
-            mode: self.mode(),
+            mode: self.mode_name(),
             not_back_to_sender: args.not_back_to_sender,
             copies,
             loss: setting.loss,
             per_round: answer.iter().flat_map(|exact| exact.rounds.iter().enumerate().map(round)).collect(),
-            per_node_miss: field(|exact| exact.per_node_miss),
-            p_not_all: field(|exact| exact.p_not_all),
-            mean_informed: field(|exact| exact.mean_informed),
-            var_informed: field(|exact| exact.var_informed),
-            expected_messages: field(|exact| exact.expected_messages),
-            expected_answers: field(|exact| exact.expected_answers),
+            per_node_miss: exact_figure(|exact| exact.per_node_miss),
+            p_not_all: exact_figure(|exact| exact.p_not_all),
+            mean_informed: exact_figure(|exact| exact.mean_informed),
+            var_informed: exact_figure(|exact| exact.var_informed),
+            expected_messages: exact_figure(|exact| exact.expected_messages),
+            expected_answers: exact_figure(|exact| exact.expected_answers),
             rounds_to_all: answer.and_then(|exact| exact.rounds_to_all.as_ref()).map(RoundsJson::from),
             rounds_to_all_if_reached: answer
                 .and_then(|exact| exact.rounds_to_all_if_reached.as_ref())
@@ -237,7 +231,7 @@ impl SpreadReport<'_> {
     /// Returns the results of the trials, with their z-scores against the exact values.
     fn simulated(&self, trials: &Trials) -> SimulatedJson {
         let answer = self.exact.as_ref().ok();
-        let z = |estimate: Estimate, exact: Option<f64>| exact.and_then(|exact| estimate.z(exact));
+        let z_score = |estimate: Estimate, exact: Option<f64>| exact.and_then(|exact| estimate.z(exact));
         let rounds = trials.rounds_to_all.as_ref();
         let mean_rounds =
             answer.and_then(|exact| exact.rounds_to_all_if_reached.as_ref()).map(|exact| exact.mean);
@@ -246,25 +240,25 @@ impl SpreadReport<'_> {
             seed: self.args.seed,
             delivery_rate: trials.delivery_rate.mean,
             delivery_rate_error: trials.delivery_rate.standard_error,
-            delivery_rate_z: z(trials.delivery_rate, answer.map(|exact| 1.0 - exact.per_node_miss)),
+            delivery_rate_z: z_score(trials.delivery_rate, answer.map(|exact| 1.0 - exact.per_node_miss)),
             atomic_rate: trials.atomic_rate.mean,
             atomic_rate_error: trials.atomic_rate.standard_error,
-            atomic_rate_z: z(trials.atomic_rate, answer.map(|exact| 1.0 - exact.p_not_all)),
+            atomic_rate_z: z_score(trials.atomic_rate, answer.map(|exact| 1.0 - exact.p_not_all)),
             trials_reached_all: trials.trials_reached_all,
             avg_rounds_to_all: rounds.map(|rounds| rounds.mean.mean),
             avg_rounds_to_all_error: rounds.and_then(|rounds| rounds.mean.standard_error),
-            avg_rounds_to_all_z: rounds.and_then(|rounds| z(rounds.mean, mean_rounds)),
+            avg_rounds_to_all_z: rounds.and_then(|rounds| z_score(rounds.mean, mean_rounds)),
             p50: rounds.map(|rounds| rounds.p50),
             p90: rounds.map(|rounds| rounds.p90),
             p99: rounds.map(|rounds| rounds.p99),
             max: rounds.map(|rounds| rounds.max),
             messages: trials.messages.mean,
             messages_error: trials.messages.standard_error,
-            messages_z: z(trials.messages, answer.map(|exact| exact.expected_messages)),
+            messages_z: z_score(trials.messages, answer.map(|exact| exact.expected_messages)),
         }
     }
 
-    fn mode(&self) -> String {
+    fn mode_name(&self) -> String {
         self.args.mode.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
 
@@ -285,7 +279,7 @@ impl SpreadReport<'_> {
 
     fn heading(&self) -> String {
         let Setting { nodes, fanout, rounds, loss, mode } = self.setting;
-        let mut text = format!("{} among {}, fanout {fanout}", self.mode(), counted(nodes, "node"));
+        let mut text = format!("{} among {}, fanout {fanout}", self.mode_name(), counted(nodes, "node"));
         match mode {
             Mode::Limited { copies } => _ = write!(text, ", at most {copies} copies a node"),
             Mode::PushOnce(Sender::LeftOut) => text += ", never back to the sender",
@@ -304,30 +298,29 @@ impl SpreadReport<'_> {
         text + "\n\n"
     }
 
-    /// Returns a line for each round, up to the last one with a visible change.
+    /// Returns a bar chart with one line per round, up to the last round with a visible change.
     fn plot(&self, answer: &Answer) -> String {
         /// Maximum number of lines.
         const MAX_PLOT_LINES: usize = 40;
         /// Smallest change of a probability that counts as visible.
         const MIN_CHANGE: f64 = 1e-6;
-        const WIDTH: f64 = 40.0;
+        const BAR_WIDTH: f64 = 40.0;
         let Some(last) = answer.rounds.last() else { return String::new() };
         let is_settled = |state: &Round| {
             last.share_informed - state.share_informed < MIN_CHANGE
                 && state.p_not_all - last.p_not_all < MIN_CHANGE
         };
-        let lines = answer.rounds.iter().position(is_settled).map_or(answer.rounds.len(), |index| index + 1);
-        let lines = lines.min(MAX_PLOT_LINES);
+        let line_count =
+            answer.rounds.iter().position(is_settled).map_or(answer.rounds.len(), |index| index + 1);
+        let line_count = line_count.min(MAX_PLOT_LINES);
         let mut text = format!("{:>5} {:>9} {:>10}\n", "round", "informed", "not all");
-        for (round, state) in answer.rounds.iter().enumerate().take(lines) {
-            let bar = "█".repeat((state.share_informed * WIDTH).round() as usize);
-            let (share, not_all) = (
-                percent(state.share_informed),
-                probability_format::format_probability(state.p_not_all, answer),
-            );
+        for (round, state) in answer.rounds.iter().enumerate().take(line_count) {
+            let bar = "█".repeat((state.share_informed * BAR_WIDTH).round() as usize);
+            let share = percent(state.share_informed);
+            let not_all = probability_format::format_probability(state.p_not_all, answer);
             _ = writeln!(text, "{round:>5} {share:>9} {not_all:>10}  {bar}");
         }
-        let omitted = answer.rounds.len() - lines;
+        let omitted = answer.rounds.len() - line_count;
         if omitted > 0 {
             _ = writeln!(text, "  ... {}; --json has them", counted(omitted as u64, "more round"));
         }
@@ -342,29 +335,16 @@ impl SpreadReport<'_> {
             let z = z.map_or_else(String::new, |z| format!(", off by {z:+.1} standard errors"));
             _ = writeln!(text, "{label:<18} {figure}{error}{z}");
         };
-        row(
-            "delivery rate",
-            format!("{:.6}", stats.delivery_rate),
-            stats.delivery_rate_error,
-            stats.delivery_rate_z,
-        );
+        let delivery_rate = format!("{:.6}", stats.delivery_rate);
+        row("delivery rate", delivery_rate, stats.delivery_rate_error, stats.delivery_rate_z);
         row("atomic rate", format!("{:.6}", stats.atomic_rate), stats.atomic_rate_error, stats.atomic_rate_z);
         match (stats.avg_rounds_to_all, &trials.rounds_to_all) {
             (Some(mean), Some(rounds)) => {
-                row(
-                    "rounds to all",
-                    format!("{mean:.4}"),
-                    stats.avg_rounds_to_all_error,
-                    stats.avg_rounds_to_all_z,
-                );
+                let mean = format!("{mean:.4}");
+                row("rounds to all", mean, stats.avg_rounds_to_all_error, stats.avg_rounds_to_all_z);
                 let monte_carlo::RoundsToAll { p50, p90, p99, max, .. } = rounds;
                 let quantiles = format!("50 % {p50}, 90 % {p90}, 99 % {p99}, max {max}");
-                row(
-                    "",
-                    quantiles + &format!("; {} trials reached all", stats.trials_reached_all),
-                    None,
-                    None,
-                );
+                row("", format!("{quantiles}; {} trials reached all", stats.trials_reached_all), None, None);
             }
             _ => row("rounds to all", "no trial reached all nodes".to_owned(), None, None),
         }
@@ -373,39 +353,30 @@ impl SpreadReport<'_> {
     }
 }
 
+/// Formats the exact results.
 fn format_figures(answer: &Answer) -> String {
+    const MIN_VISIBLE_DIFFERENCE: f64 = 5e-4;
     let mut text = String::new();
     let mut row = |label: &str, value: String| _ = writeln!(text, "{label:<18} {value}");
     row("a node is missed", probability_format::format_probability(answer.per_node_miss, answer));
     row("not all reached", probability_format::format_probability(answer.p_not_all, answer));
-    row(
-        "informed",
-        format!(
-            "mean {:.4}, standard deviation {:.4}",
-            answer.mean_informed,
-            libm::sqrt(answer.var_informed)
-        ),
-    );
+    let deviation = libm::sqrt(answer.var_informed);
+    row("informed", format!("mean {:.4}, standard deviation {deviation:.4}", answer.mean_informed));
     let mut messages = format!("{:.1}", answer.expected_messages);
     if answer.expected_answers > 0.0 {
         _ = write!(messages, ", and {:.1} responses", answer.expected_answers);
     }
     row("messages", messages);
     let mut rounds_row = |stats: &RoundsToAll, label: &str, condition: &str| {
-        row(
-            label,
-            format!(
-                "mean {:.3}; 50 % {}, 90 % {}, 99 % {}{condition}",
-                stats.mean, stats.p50, stats.p90, stats.p99
-            ),
-        );
+        let RoundsToAll { mean, p50, p90, p99, .. } = stats;
+        row(label, format!("mean {mean:.3}; 50 % {p50}, 90 % {p90}, 99 % {p99}{condition}"));
     };
     let reached = answer.rounds_to_all_if_reached.as_ref();
     match (answer.rounds_to_all.as_ref(), reached) {
         (Some(all), reached) => {
             rounds_row(all, "rounds to all", "");
             // Also show the mean conditional on reaching all nodes within the round limit, because that is what the trials measure.
-            let in_time = reached.filter(|reached| (reached.mean - all.mean).abs() >= 5e-4);
+            let in_time = reached.filter(|reached| (reached.mean - all.mean).abs() >= MIN_VISIBLE_DIFFERENCE);
             in_time.into_iter().for_each(|in_time| rounds_row(in_time, "", " (if reached in time)"));
         }
         (None, Some(reached)) => rounds_row(reached, "rounds to all", " (if all are reached)"),

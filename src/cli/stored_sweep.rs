@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::load::{Loaded, Overrides, assign, builtin_text, load_document};
-use super::{Exit, Failure, summary};
+use super::{Failure, summary};
 use crate::protocol::Protocols;
 use crate::run::sweep::folder::{MANIFEST, manifest, read_available};
 use crate::run::sweep::manifest::{Manifest, id};
@@ -21,7 +21,9 @@ fn load_if_runnable<'a>(
     Ok(load_stored(protocols, &name, manifest)?.ok())
 }
 
-/// Loads the scenario in a manifest, with the name of the program that ran as its nodes. The inner error says why this program cannot run it.
+/// Loads the scenario in a manifest, and restores the name of its external program, if any.
+///
+/// The outer error means invalid JSON. The inner error means that this build cannot run the scenario.
 pub(super) fn load_stored<'a>(
     protocols: &'a Protocols,
     name: &str,
@@ -37,8 +39,8 @@ pub(super) fn load_stored<'a>(
     }))
 }
 
-/// Returns the old version of a built-in scenario that has changed since the stored sweep began. Returns `None` if it has not changed,
-/// or if the folder holds another sweep.
+/// Returns the stored version of a built-in scenario, if the scenario has changed since the sweep in `folder` began. Returns `None`
+/// otherwise, or if the folder holds another sweep.
 pub(super) fn original_scenario<'a>(
     protocols: &'a Protocols,
     folder: &Path,
@@ -57,8 +59,8 @@ pub(super) fn original_scenario<'a>(
     Ok((same_overrides && has_changed && original.scenario.name == current.scenario.name).then_some(original))
 }
 
-/// Returns the manifest for continuing the sweep in this folder. It names the engines that made the stored runs. If another
-/// version of the program wrote the same scenario with other keys, the manifest keeps the stored text and id.
+/// Returns `current` adapted for resuming the sweep in `folder`: it lists the engines of the stored runs. If the stored scenario is the
+/// same but another version serialized it differently, the stored text and id are kept.
 pub(super) fn resume_manifest(
     protocols: &Protocols,
     folder: &Path,
@@ -87,14 +89,14 @@ impl<'a> StoredSweep<'a> {
                 "{}: this folder contains no sweep; `sweep ... --out DIR` writes one",
                 folder.display()
             );
-            Failure { exit: Exit::Usage, text }
+            Failure::usage(text)
         })?;
         if manifest.explore.is_some() {
             let text = format!(
                 "{0}: this is an exploration, not a sweep; `merge {0} --out DIR` prints its result",
                 folder.display()
             );
-            return Err(Failure { exit: Exit::Usage, text });
+            return Err(Failure::usage(text));
         }
         let name = folder.join(MANIFEST).display().to_string();
         let points = manifest.points().map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))?;

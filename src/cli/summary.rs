@@ -106,8 +106,7 @@ impl Exports {
         }
     }
 
-    /// Returns an error if a figure in `--figures` is missing in some runs of a folder. Missing default figures are no error: their cells
-    /// stay empty.
+    /// Returns an error if some stored runs lack a figure that `--figures` asks for. Missing default figures only leave their cells empty.
     pub(super) fn check_figures_stored(&self, summary: &SweepSummary, folder: &Path) -> Result<(), Failure> {
         let Some(name) = summary.lacking.as_ref().filter(|_| !self.figures.is_empty()) else { return Ok(()) };
         let text = format!(
@@ -121,22 +120,23 @@ impl Exports {
     pub(super) fn empty_summary(
         &self,
         base: &Loaded<'_>,
-        points: usize,
+        point_count: usize,
         folders: &[&Path],
     ) -> Result<SweepSummary, Failure> {
         let columns = load::table_columns(&self.figures, base, folders)?;
         let has_figure =
             |name: &&&str| Figure::find(base.named.figures.iter().chain(METRICS), name).is_some();
-        let extra: Vec<String> =
+        let chart_figures: Vec<String> =
             CHART_FIGURES.iter().filter(has_figure).map(|name| (*name).to_owned()).collect();
-        // `--within` and the answer for several settings need the latency and the cost, which are among these figures.
-        let needs_extra = self.html.html.is_some()
+        // `--within` and the comparison of several settings also need two of these figures: the latency and the cost.
+        let needs_chart_figures = self.html.html.is_some()
             || self.svg.is_some()
             || self.all.export_all.is_some()
             || self.within.is_some()
-            || points > 1;
-        let extra = if needs_extra && !extra.is_empty() { load::columns(&extra, base)? } else { Vec::new() };
-        Ok(SweepSummary::new(points, columns).with(extra))
+            || point_count > 1;
+        let summary = SweepSummary::new(point_count, columns);
+        let is_needed = needs_chart_figures && !chart_figures.is_empty();
+        Ok(summary.with(if is_needed { load::columns(&chart_figures, base)? } else { Vec::new() }))
     }
 }
 
@@ -156,13 +156,10 @@ impl FinishedSweep<'_> {
     pub(super) fn findings(&self, saved: Option<Kept>, within: Option<Span>) -> Findings<'_> {
         let FinishedSweep { base, manifest, points, summary, file } = self;
         let command = file.map_or(String::new(), |file| {
-            // The first three arguments are the file and the seed, which differs from run to run.
+            // Skip `FILE --seed N`, because the seed differs from run to run.
             let words = std::iter::once(file).chain(base.arguments.iter().skip(3).map(String::as_str));
-            run_command(
-                base.named.protocol,
-                &base.scenario,
-                &words.map(shell_word).collect::<Vec<_>>().join(" "),
-            )
+            let args: Vec<String> = words.map(shell_word).collect();
+            run_command(base.named.protocol, &base.scenario, &args.join(" "))
         });
         Findings {
             scenario: &base.scenario,
@@ -209,7 +206,7 @@ pub(super) fn folder_failure(error: FolderError) -> Failure {
     Failure { exit, text: error.to_string() }
 }
 
-/// Prints and exports the summary of a sweep, and saves its first failing scenario. Pictures quote the command `repeat`.
+/// Prints and exports the summary of a sweep, and saves its first failing scenario. `repeat` is the command line that charts quote.
 pub(super) fn print_summary(
     protocols: &Protocols,
     exports: &Exports,
@@ -226,7 +223,7 @@ pub(super) fn print_summary(
         }
         Err(failure) => Kept::Unsaved { why: failure.text },
     });
-    // `--within` bounds the time in which values spread, which not every workload has.
+    // `--within` limits the time in which values spread, so it does not apply to workloads without such values.
     let has_latency = Figure::find(sweep.base.named.figures, LATENCY).is_some();
     if exports.within.is_some() && !has_latency {
         let name = &sweep.base.scenario.workload.name;
@@ -272,10 +269,10 @@ fn save_first_failure(
 ) -> Result<PathBuf, Failure> {
     let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
     let protocol = loaded.named.protocol;
-    // A stored sweep names its program, which `merge` does not run.
+    // Under `merge`, only the base scenario has the name of the external program.
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
-    tested_program::check_requests_known(protocol, &scenario)?;
+    tested_program::check_requests_drawable(protocol, &scenario)?;
     scenario.expect.digest = Some(first.digest.clone());
     scenario.expect.engine = match sweep.manifest.engines.as_slice() {
         [engine] => Some(*engine),

@@ -8,7 +8,7 @@ use super::experiment::repeat_command;
 use super::interrupt::Interrupt;
 use super::load::{self, Loaded, Overrides, load};
 use super::program::ExternalProgramArgs;
-use super::progress::Bar;
+use super::progress::ProgressBar;
 use super::stored_sweep::{original_scenario, resume_manifest};
 use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{check_program_given, stored_document};
@@ -21,7 +21,7 @@ use crate::run::sweep::manifest::{self, Manifest};
 use crate::run::sweep::run_line::RunLine;
 use crate::run::sweep::shard::Shard;
 use crate::run::sweep::survey::SweepSummary;
-use crate::run::sweep::sweep as run_numbered;
+use crate::run::sweep::sweep as run_in_parallel;
 use crate::run::sweep::vary::{Point, Vary, grid};
 use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
@@ -71,15 +71,12 @@ Examples:
 Exit codes: 0 no run failed; 1 (or --fail-exit) a run failed; 130 interrupted.
 docs/clusters.md describes the stored files, and how to run shards on a cluster.";
 
-/// The exit code after Ctrl-C.
-const INTERRUPTED: u8 = 130;
-
 pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let overrides = Overrides { seed: None, set: args.set.clone(), bytes: args.bytes };
     let protocols = &*args.external.apply_to(protocols)?;
     let mut base = load(protocols, &args.scenario, &overrides)?;
-    let set = args.set.iter().filter_map(|assignment| assignment.split('=').next());
-    check_program_given(&base, set.chain(args.vary.iter().map(|vary| vary.key.as_str())))?;
+    let set_keys = args.set.iter().filter_map(|assignment| assignment.split('=').next());
+    check_program_given(&base, set_keys.chain(args.vary.iter().map(|vary| vary.key.as_str())))?;
     let mut file = Some(args.scenario.as_str());
     if let Some(folder) = &args.out
         && let Some(original) = original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
@@ -124,12 +121,12 @@ pub(super) fn sweep_loaded(
     file: Option<&str>,
     out: &mut dyn Write,
 ) -> CliResult {
-    args.exports
-        .check_output_paths(Some(base.file()), &args.out.as_deref().into_iter().collect::<Vec<_>>())?;
+    let out_folder = args.out.as_deref();
+    args.exports.check_output_paths(Some(base.file()), out_folder.as_slice())?;
     let points = grid(&args.vary).map_err(|error| Failure::usage(format!("--vary: {error}")))?;
-    let key = |assignment: &String| assignment.split('=').next().map(str::to_owned);
+    let key_of = |assignment: &String| assignment.split('=').next().map(str::to_owned);
     if let Some(duplicate) =
-        args.set.iter().filter_map(key).find(|key| args.vary.iter().any(|vary| vary.key == *key))
+        args.set.iter().filter_map(key_of).find(|key| args.vary.iter().any(|vary| vary.key == *key))
     {
         return Err(Failure::usage(format!(
             "--set {duplicate}: --vary changes the same key; remove one of them"
@@ -162,47 +159,43 @@ pub(super) fn sweep_loaded(
         Some(folder) => resume_manifest(protocols, folder, manifest)?,
         None => manifest,
     };
-    let summary = args.exports.empty_summary(
-        &base,
-        points.len(),
-        &args.out.as_deref().into_iter().collect::<Vec<_>>(),
-    )?;
+    let summary = args.exports.empty_summary(&base, points.len(), out_folder.as_slice())?;
     let quiet = QuietPanics::begin();
-    let (summary, stopped) = run_remaining(args, &mut manifest, &points, &loaded, summary)?;
+    let (summary, interrupted) = run_remaining(args, &mut manifest, &points, &loaded, summary)?;
     drop(quiet);
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
     let code = summary::print_summary(protocols, &args.exports, &results, repeat_command(), out)?;
-    Ok(if stopped == Stopped::Yes { INTERRUPTED } else { code })
+    Ok(if interrupted == Interrupted::Yes { Exit::Interrupted as u8 } else { code })
 }
 
 /// Whether a sweep was interrupted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stopped {
+enum Interrupted {
     No,
     Yes,
 }
 
-/// Makes all runs that are not stored yet.
+/// Executes the runs that are not stored yet. Before resuming, repeats some stored runs to check that this build gives the same results.
 fn run_remaining(
     args: &Args,
     manifest: &mut Manifest,
     points: &[Point],
     loaded: &[Loaded<'_>],
     mut summary: SweepSummary,
-) -> Result<(SweepSummary, Stopped), Failure> {
+) -> Result<(SweepSummary, Interrupted), Failure> {
     let interrupt = Interrupt::install()?;
     let columns = summary.columns.clone();
-    let empty = summary.clone();
+    let empty_summary = summary.clone();
     // `samples` collects the stored runs 1, 2, 4, 8, ... and the last one. Rerunning them detects a changed program.
-    let (mut count, mut samples) = (0_u64, Vec::new());
+    let (mut stored_count, mut samples) = (0_u64, Vec::new());
     let opened = match &args.out {
         None => None,
         Some(path) => {
             let opened = Folder::open(path, manifest, points, |point, record| {
                 summary.add(point, record);
-                count += 1;
-                if !(count - 1).is_power_of_two() {
+                stored_count += 1;
+                if !(stored_count - 1).is_power_of_two() {
                     samples.pop();
                 }
                 samples.push((point, record.clone()));
@@ -213,20 +206,20 @@ fn run_remaining(
         }
     };
     let seeds = manifest.share();
-    let per_point = seeds.end - seeds.start;
-    let total = per_point.saturating_mul(points.len() as u64);
+    let seeds_per_point = seeds.end - seeds.start;
+    let total = seeds_per_point.saturating_mul(points.len() as u64);
     let mut folder = match opened {
         None => None,
         Some((path, FolderState::Complete)) => {
             note(&format!("{}: all {total} runs are stored already", path.display()));
-            return Ok((summary, Stopped::No));
+            return Ok((summary, Interrupted::No));
         }
         Some((path, FolderState::Open(mut folder))) => {
             let is_of_this_engine = folder.manifest.is_of_this_engine();
             let samples = samples.iter().rev().take(if is_of_this_engine { 1 } else { usize::MAX });
             let mut outcome = RerunOutcome::Same;
             for (point, record) in samples {
-                outcome = repeat_run(&points[*point], &loaded[*point], record, &folder.manifest);
+                outcome = compare_rerun(&points[*point], &loaded[*point], record, &folder.manifest);
                 if !matches!(outcome, RerunOutcome::Same) {
                     break;
                 }
@@ -240,7 +233,7 @@ fn run_remaining(
                 }
                 RerunOutcome::Same | RerunOutcome::OtherEngine => {
                     restart_sweep(path, &mut folder, manifest)?;
-                    summary = empty;
+                    summary = empty_summary;
                 }
                 RerunOutcome::Changed(text) => {
                     return Err(Failure { exit: Exit::Io, text: format!("{}: {text}", path.display()) });
@@ -251,14 +244,15 @@ fn run_remaining(
         }
     };
     let (mut done, mut failures) = (summary.runs(), summary.failures());
-    let mut bar = Bar::new("seeds", total, done);
+    let mut bar = ProgressBar::new("seeds", total, done);
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
     // The runs are numbered in the order of the folder: all seeds of the first point, then those of the second one.
-    let run = |number: u64| {
-        let (index, seed) = ((number / per_point) as usize, seeds.start + number % per_point);
+    let run = |run_index: u64| {
+        let (index, seed) =
+            ((run_index / seeds_per_point) as usize, seeds.start + run_index % seeds_per_point);
         Ok((index, run_seed(&loaded[index], &points[index], seed, &columns)))
     };
-    run_numbered(done..total, jobs, interrupt.flag(), run, |(index, line): (usize, RunLine)| {
+    run_in_parallel(done..total, jobs, interrupt.flag(), run, |(index, line): (usize, RunLine)| {
         folder.as_mut().map_or(Ok(()), |folder| folder.append(&line)).map_err(summary::folder_failure)?;
         summary.add(index, &line);
         (done, failures) = (done + 1, failures + u64::from(line.fingerprint.is_some()));
@@ -268,10 +262,10 @@ fn run_remaining(
     drop(bar);
     if summary.runs() == total {
         folder.map_or(Ok(()), Folder::finish).map_err(summary::folder_failure)?;
-        return Ok((summary, Stopped::No));
+        return Ok((summary, Interrupted::No));
     }
     report_interrupt(args, folder, summary.runs(), total)?;
-    Ok((summary, Stopped::Yes))
+    Ok((summary, Interrupted::Yes))
 }
 
 /// Prints how many runs are stored, and which are damaged.
@@ -290,6 +284,7 @@ fn note_resume(path: &Path, folder: &Folder, total: u64) {
     }
 }
 
+/// Flushes the stored runs to disk, and prints how far the interrupted sweep got.
 fn report_interrupt(args: &Args, folder: Option<Folder>, runs: u64, total: u64) -> Result<(), Failure> {
     match (folder, &args.out) {
         (Some(mut folder), Some(path)) => {
@@ -312,7 +307,7 @@ pub(super) fn note(text: &str) {
     _ = writeln!(std::io::stderr(), "{}", crate::base::text::printable(text));
 }
 
-/// Moves the runs of an earlier engine to a file of their own, so that one engine makes all runs of the sweep.
+/// Moves the stored runs of an earlier engine to a backup file, so that all runs of the sweep come from one engine.
 pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
     let (runs, engine) = (folder.runs, folder.manifest.engine_names(" and "));
     let backup = folder.begin_again(manifest).map_err(summary::folder_failure)?;
@@ -333,8 +328,8 @@ enum RerunOutcome {
     Changed(String),
 }
 
-/// Repeats a stored run, to find out whether this build of the program makes the same runs as the one that began the sweep.
-fn repeat_run(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest: &Manifest) -> RerunOutcome {
+/// Repeats a stored run, to check whether this build gives the same result as the build that began the sweep.
+fn compare_rerun(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest: &Manifest) -> RerunOutcome {
     let rerun = run_seed(loaded, point, stored.seed, &[]);
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =

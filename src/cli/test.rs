@@ -10,7 +10,7 @@ use super::interrupt::Interrupt;
 use super::load::{self, Loaded, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
-use super::shrink::{DEFAULT_BUDGET, Shrunk};
+use super::shrink::{DEFAULT_BUDGET, ShrinkResult};
 use super::sweep::note;
 use super::{CliResult, Failure, fault_tolerance, print, save};
 use crate::base::time::Span;
@@ -181,15 +181,13 @@ impl Args {
         return false;
     }
 
-    fn nodes(&self) -> u32 {
+    fn cluster_size(&self) -> u32 {
         #[cfg(unix)]
         return self.bin.nodes(self.node_count).len() as u32;
         #[cfg(not(unix))]
         return self.node_count.unwrap_or(5);
     }
-}
 
-impl Args {
     /// Formats the report of one run as the options ask for.
     fn format_report(&self, report: &Report<'_>, paint: Paint) -> String {
         match (self.json, self.edn) {
@@ -265,7 +263,7 @@ fn shrink(
     }
     let protocol = loaded.named.protocol;
     let failing = explicit(protocol, failing);
-    let shrunk = Shrunk::search(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
+    let shrunk = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
     let path = saved_path.with_extension("small.json");
     let written = shrunk.write(&path);
     if !args.json {

@@ -54,8 +54,8 @@ pub(super) fn check_program_given<'a>(
     loaded: &Loaded<'_>,
     mut changed_keys: impl Iterator<Item = &'a str>,
 ) -> Result<(), Failure> {
-    let is_given = loaded.scenario.program.is_some();
-    let Some(tested) = TestedProgram::find(&loaded.scenario.about).filter(|_| !is_given) else {
+    let has_program = loaded.scenario.program.is_some();
+    let Some(tested) = TestedProgram::find(&loaded.scenario.about).filter(|_| !has_program) else {
         return Ok(());
     };
     if changed_keys.any(|key| key == "protocol") {
@@ -78,8 +78,8 @@ pub(super) fn about_with_program(about: &str, protocol: &dyn Protocol, scenario:
     }
 }
 
-/// Returns the `--bin ...` arguments that rerun the scenario; empty for a built-in protocol. If this command has no `--bin`, as in `merge`,
-/// they are taken from the scenario's `about` text.
+/// Returns the `--bin ...` arguments that rerun the scenario, or "" for a built-in protocol. Commands without `--bin`, such as `merge`, get
+/// them from the scenario's `about` text.
 pub(super) fn arguments<'a>(protocol: &'a dyn Protocol, scenario: &'a Scenario) -> &'a str {
     match protocol.arguments().trim() {
         "" if scenario.program.is_some() => {
@@ -94,8 +94,8 @@ pub(super) fn unavailable_program<'a>(protocol: &dyn Protocol, scenario: &'a Sce
     scenario.program.as_deref().filter(|_| protocol.arguments().is_empty())
 }
 
-/// Fails if the client requests cannot be drawn from the seed alone, because they depend on responses of an unavailable program.
-pub(super) fn check_requests_known(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), Failure> {
+/// Returns an error if the clients' requests depend on the responses of a program that this command cannot run.
+pub(super) fn check_requests_drawable(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), Failure> {
     let Some(name) = unavailable_program(protocol, scenario) else { return Ok(()) };
     match protocol.drawn(scenario).when_busy {
         WhenBusy::NextFree | WhenBusy::AnyFree => Err(Failure::usage(format!(
@@ -121,7 +121,7 @@ pub(super) fn stored_document(loaded: &Loaded<'_>) -> Document {
 
 /// Prints a note if a program is given to a command that runs nothing.
 pub(super) fn note_unused(args: &ExternalProgramArgs, reason: &str) {
-    if !args.words().is_empty() {
+    if !args.to_command_line().is_empty() {
         note(&format!("--bin is not used: {reason}"));
     }
 }

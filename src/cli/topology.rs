@@ -3,7 +3,7 @@
 use super::Failure;
 use crate::base::topology::Topology;
 
-/// Returns a topology on the command line as JSON: a word such as grid, or an object such as {"random-regular": 8}.
+/// Converts the value of `--topology` to JSON. The value is a word such as grid, or an object such as {"random-regular": 8}.
 pub(super) fn json(text: &str) -> String {
     let is_object = text.trim_start().starts_with('{');
     if is_object {

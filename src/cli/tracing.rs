@@ -33,7 +33,7 @@ pub(super) struct TracedRun {
     pub(super) recording: Option<Recording>,
 }
 
-/// Runs a scenario in virtual time. If a signal interrupts it, the events so far stay in the trace.
+/// Runs a scenario in virtual time, and records what `options` asks for. After an interrupt, the trace keeps the events so far.
 pub(super) fn run(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
@@ -48,10 +48,8 @@ pub(super) fn run(
         let mut recorder = picture.map(Recorder::new);
         let summary = run_with_stories(protocol, &scenario, observers(&mut tracer, &mut recorder).if_any());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, result) {
-            tracer.result(
-                summary.ended,
-                &result_json(&Report::new(&scenario, &summary, overridden, "").told()),
-            );
+            let report = Report::new(&scenario, &summary, overridden, "").told();
+            tracer.result(summary.ended, &result_json(&report));
         }
         // Writing to a `LineSender` cannot fail. `Interrupt::run_with_output` returns the errors of the file.
         _ = tracer.map(Tracer::finish);
@@ -82,7 +80,7 @@ pub(super) fn observers<'a, W: Write>(
     MultiObserver(tracer.chain(recorder).collect())
 }
 
-/// Returns the result for the trace as JSON. It has no `replay` command, since the trace may be read elsewhere.
+/// Serializes the report for the end of a trace. The replay command is omitted, because the trace may be read on another machine.
 fn result_json(report: &ReportSummary) -> String {
     let report = ReportSummary { replay: String::new(), ..report.clone() };
     serde_json::to_string(&report).expect("a result can be written as JSON")

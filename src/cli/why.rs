@@ -9,7 +9,7 @@ use super::interrupt::Interrupt;
 use super::load::{Loaded, MAX_JOBS, program_path};
 use super::output_paths::check_conflicts;
 use super::page::{Html, RerunPage};
-use super::progress::Bar;
+use super::progress::ProgressBar;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::rng::Reseed;
@@ -17,9 +17,7 @@ use crate::base::sort;
 use crate::base::text::{counted, printable, wrapped};
 use crate::base::time::Time;
 use crate::protocol::Protocols;
-use crate::run::why::{
-    Curve, Decided, Instants, Point, ReplayOutcome, SearchBudget, why_on_threads as find_out,
-};
+use crate::run::why::{Curve, Decided, Instants, Point, ReplayOutcome, SearchBudget, why_on_threads};
 use crate::run::{Protocol, QuietPanics, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::watch::transcript::{Transcript, Window};
@@ -34,10 +32,10 @@ pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
     /// Number of runs for each instant. More runs show smaller differences.
-    #[arg(long, value_name = "M", default_value = "20", value_parser = at_least_1, help_heading = super::EFFORT)]
+    #[arg(long, value_name = "M", default_value = "20", value_parser = parse_positive, help_heading = super::EFFORT)]
     samples: NonZeroU32,
     /// Number of instants to examine, evenly spread over the run, before the search for the decisive one.
-    #[arg(long, value_name = "N", default_value = "20", value_parser = at_least_1, help_heading = super::EFFORT)]
+    #[arg(long, value_name = "N", default_value = "20", value_parser = parse_positive, help_heading = super::EFFORT)]
     grid: NonZeroU32,
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", help_heading = super::EFFORT)]
@@ -58,7 +56,7 @@ const MAX_TRANSCRIPT_LINES: usize = 24;
 /// Number of instants in the transcript before and after the decisive one.
 const CONTEXT_INSTANTS: isize = 3;
 
-fn at_least_1(text: &str) -> Result<NonZeroU32, String> {
+fn parse_positive(text: &str) -> Result<NonZeroU32, String> {
     text.parse().map_err(|_| "write a whole number, 1 or more".to_owned())
 }
 
@@ -102,6 +100,7 @@ struct TranscriptExcerpt {
 }
 
 impl WhyAnalysis {
+    /// Runs the scenario, and then repeats it with new random draws from various instants on, to find when its failure was decided.
     fn search(
         loaded: &Loaded<'_>,
         budget: SearchBudget,
@@ -120,7 +119,7 @@ impl WhyAnalysis {
                 "interrupted after {elapsed}, before it was known whether the run fails"
             ))
         })?;
-        let fingerprint = summary.fingerprint(&expanded).ok_or_else(|| does_not_fail(loaded, &summary))?;
+        let fingerprint = summary.fingerprint(&expanded).ok_or_else(|| no_failure_error(loaded, &summary))?;
         let make_replayer = || {
             let mut runs = protocol.trials(&expanded);
             let (expanded, fingerprint) = (&expanded, &fingerprint);
@@ -137,45 +136,41 @@ impl WhyAnalysis {
                 }
             }
         };
+        let samples = budget.samples;
         // The binary search examines about log2 of the number of instants; 32 is an upper estimate.
-        let max_runs = u64::from(budget.samples) * (u64::from(budget.grid) + 32);
-        let (mut runs, mut failures, mut bar) = (0, 0, Bar::new("seeds", max_runs, 0));
+        let max_runs = u64::from(samples) * (u64::from(budget.grid) + 32);
+        let (mut runs, mut failures, mut bar) = (0, 0, ProgressBar::new("seeds", max_runs, 0));
         let mut points = Vec::new();
-        let curve = find_out(expanded.seed, &instants, budget, interrupt.flag(), make_replayer, |point| {
-            points.push(*point);
-            runs += u64::from(point.samples);
-            failures += u64::from(point.same);
-            bar.show(runs, Some(failures));
-        });
+        let curve =
+            why_on_threads(expanded.seed, &instants, budget, interrupt.flag(), make_replayer, |point| {
+                points.push(*point);
+                runs += u64::from(point.samples);
+                failures += u64::from(point.same);
+                bar.show(runs, Some(failures));
+            });
         drop(bar);
         let Some(Curve { points, decided }) = curve else {
             sort::by_key(&mut points, |point| point.from);
-            return Ok(WhyAnalysis {
-                fingerprint,
-                samples: budget.samples,
-                points,
-                decided: None,
-                excerpt: None,
-            });
+            return Ok(WhyAnalysis { fingerprint, samples, points, decided: None, excerpt: None });
         };
-        let excerpt = |decided, from, until| {
+        let make_excerpt = |decided, from, until| {
             let window = Window { from, until, node: None };
             Some(TranscriptExcerpt { window, transcript: transcript(protocol, &expanded, window, decided) })
         };
         let excerpt = match decided {
             Decided::FromTheStart | Decided::Gradually(..) => None,
-            Decided::At(Point { from, .. }, _) => excerpt(
+            Decided::At(Point { from, .. }, _) => make_excerpt(
                 from,
                 instants.beside(from, -CONTEXT_INSTANTS),
                 instants.beside(from, CONTEXT_INSTANTS),
             ),
-            Decided::Between(low, high) => excerpt(low.from, low.from, instants.beside(high.from, -1)),
+            Decided::Between(low, high) => make_excerpt(low.from, low.from, instants.beside(high.from, -1)),
         };
-        Ok(WhyAnalysis { fingerprint, samples: budget.samples, points, decided: Some(decided), excerpt })
+        Ok(WhyAnalysis { fingerprint, samples, points, decided: Some(decided), excerpt })
     }
 }
 
-fn does_not_fail(loaded: &Loaded<'_>, summary: &Summary) -> Failure {
+fn no_failure_error(loaded: &Loaded<'_>, summary: &Summary) -> Failure {
     Failure::usage(format!(
         "{}: the run of seed {} does not fail (its verdict is {}, and it meets its bounds), so there is nothing to \
          explain; give a --seed that fails",
@@ -184,15 +179,16 @@ fn does_not_fail(loaded: &Loaded<'_>, summary: &Summary) -> Failure {
 }
 
 /// Returns the transcript of a time window, with a mark at the decisive instant.
-fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, decided: Time) -> String {
+fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, decisive_time: Time) -> String {
     let mut text = Vec::new();
     protocol.run(expanded, None, Some(&mut Transcript::new(&mut text, window)));
     let text = String::from_utf8(text).expect("a transcript is UTF-8");
     let lines: Vec<&str> = text.lines().collect();
-    let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decided));
-    let middle = lines.iter().position(|line| is_decisive(line)).unwrap_or_default();
-    let first =
-        middle.saturating_sub(MAX_TRANSCRIPT_LINES / 2).min(lines.len().saturating_sub(MAX_TRANSCRIPT_LINES));
+    let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decisive_time));
+    let decisive_index = lines.iter().position(|line| is_decisive(line)).unwrap_or_default();
+    let first = decisive_index
+        .saturating_sub(MAX_TRANSCRIPT_LINES / 2)
+        .min(lines.len().saturating_sub(MAX_TRANSCRIPT_LINES));
     let mark = |line: &&str| format!("{} {line}", if is_decisive(line) { ">" } else { " " });
     let mut output: Vec<String> = lines.iter().skip(first).take(MAX_TRANSCRIPT_LINES).map(mark).collect();
     if output.len() < lines.len() {
@@ -218,14 +214,8 @@ impl WhyAnalysis {
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
         let page = RerunPage::new(loaded.named.protocol, &loaded.scenario, &replay);
-        RerunPage {
-            overridden: loaded.overridden,
-            note: &note,
-            failure_curve: &failure_curve,
-            cursor,
-            ..page
-        }
-        .write(html)
+        let overridden = loaded.overridden;
+        RerunPage { overridden, note: &note, failure_curve: &failure_curve, cursor, ..page }.write(html)
     }
 
     fn text(&self, loaded: &Loaded<'_>) -> String {
@@ -256,6 +246,7 @@ impl WhyAnalysis {
         text
     }
 
+    /// Describes in one sentence when the failure was decided.
     fn describe(&self, decided: &Decided) -> String {
         let ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
         let redrawn = |point: &Point| match point.from {
@@ -295,16 +286,16 @@ impl WhyAnalysis {
     }
 
     fn json(&self, loaded: &Loaded<'_>) -> String {
-        let from = |point: &Point| (point.from != Time::MAX).then(|| point.from.as_nanos());
-        let (kind, ends) = match &self.decided {
+        let redrawn_from_ns = |point: &Point| (point.from != Time::MAX).then(|| point.from.as_nanos());
+        let (kind, between_ns) = match &self.decided {
             None => ("unknown", None),
             Some(Decided::FromTheStart) => ("from-the-start", None),
-            Some(Decided::At(low, high)) => ("at", Some([from(low), from(high)])),
-            Some(Decided::Between(low, high)) => ("between", Some([from(low), from(high)])),
-            Some(Decided::Gradually(low, high)) => ("gradually", Some([from(low), from(high)])),
+            Some(Decided::At(low, high)) => ("at", Some([low, high].map(redrawn_from_ns))),
+            Some(Decided::Between(low, high)) => ("between", Some([low, high].map(redrawn_from_ns))),
+            Some(Decided::Gradually(low, high)) => ("gradually", Some([low, high].map(redrawn_from_ns))),
         };
         let points = self.points.iter().map(|point| PointJson {
-            redrawn_from_ns: from(point),
+            redrawn_from_ns: redrawn_from_ns(point),
             samples: point.samples,
             same: point.same,
             other: point.other,
@@ -317,7 +308,7 @@ impl WhyAnalysis {
             seed: loaded.scenario.seed,
             fingerprint: &self.fingerprint,
             decided: kind,
-            between_ns: ends,
+            between_ns,
             points: points.collect(),
         };
         serde_json::to_string_pretty(&json)
@@ -328,8 +319,8 @@ impl WhyAnalysis {
 
 /// Returns the lines of the curve. Of several equal points in a row only the first and the last are shown.
 fn format_curve(points: &[Point]) -> String {
-    let same = |a: &Point, b: &Point| (a.same, a.other) == (b.same, b.other);
-    let lines = points.chunk_by(same).map(|points| match points {
+    let has_same_counts = |a: &Point, b: &Point| (a.same, a.other) == (b.same, b.other);
+    let lines = points.chunk_by(has_same_counts).map(|points| match points {
         [first, between @ .., last] if between.len() > 1 => {
             let between = format!("{:>12}  the same share at {} instants in between\n", "...", between.len());
             format_point(first) + &between + &format_point(last)
@@ -350,7 +341,7 @@ fn format_point(point: &Point) -> String {
     format!("{from:>12}  {:>5.2}  {bar}{other}", point.share()).trim_end().to_owned() + "\n"
 }
 
-/// Formats a time in microseconds, since neighbouring instants can be close together.
+/// Formats a time in seconds with microsecond precision, because neighbouring instants can be close together.
 fn format_micros(time: Time) -> String {
     let micros = time.as_nanos() / 1_000;
     format!("{}.{:06}s", micros / 1_000_000, micros % 1_000_000)

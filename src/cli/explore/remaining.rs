@@ -24,15 +24,19 @@ pub(super) struct RemainingRuns {
 }
 
 impl RemainingRuns {
-    /// Counts the runs of the first incomplete level. Returns `None` if no more runs are needed, for example because one already breaks the protocol.
-    /// If the level has no runs, adds it to `results` as empty and returns `None`.
+    /// Counts the runs of the first incomplete level.
+    ///
+    /// Returns `None` if no more runs are needed, for example because a run has broken the protocol. Also returns `None` if the level turns
+    /// out to be empty, after recording that in `results`.
     pub(super) fn count(scope: &ExploreScope<'_>, results: &mut Found) -> Option<RemainingRuns> {
         let is_needed = scope.shard.is_none() && !results.is_over() && results.empty().is_none();
-        let (last, level) = results.0.last_key_value().filter(|_| is_needed)?;
-        let (deviations, is_started) = if level.is_whole() { (last + 1, false) } else { (*last, true) };
+        let (last_deviations, level) = results.0.last_key_value().filter(|_| is_needed)?;
+        let (deviations, is_started) =
+            if level.is_whole() { (last_deviations + 1, false) } else { (*last_deviations, true) };
         let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
         let started_at = now();
-        // The limit `COUNT_TIMEOUT` only applies after the budget was used up. Otherwise the output would depend on the machine's speed.
+        // A started level means that the budget ran out. Only then does `COUNT_TIMEOUT` apply, so that other output does not depend on
+        // timing.
         let keep_going = || !scope.interrupt.is_set() && (!is_started || now() - started_at < COUNT_TIMEOUT);
         if !keep_going() {
             return None;
@@ -46,6 +50,7 @@ impl RemainingRuns {
         Some(RemainingRuns { deviations, runs, is_started })
     }
 
+    /// Describes the missing runs, and the option that would include them.
     pub(super) fn describe(self, results: &Found, durations: &LevelDurations) -> String {
         let RemainingRuns { deviations, runs, is_started } = self;
         let subject = match deviations {

@@ -39,32 +39,30 @@ pub(super) fn print_report(
     scope: &ExploreScope<'_>,
     mut results: Found,
     durations: &LevelDurations,
-    (json, html): (bool, &Html),
+    as_json: bool,
+    html: &Html,
     out: &mut dyn Write,
 ) -> CliResult {
-    let failure = results.fewest(Class::Broken).map(|(deviations, group)| {
+    let breaking_run = results.fewest(Class::Broken).map(|(deviations, group)| {
         let name = format!("{}-{deviations}-deviations", scope.base.name);
         save_breaking_run(scope, Scenario { name, deviations: group.first.clone(), ..scope.base.clone() })
     });
     let protocol = scope.loaded.named.protocol;
     let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
     let missing = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
-    let text = format_text(
-        scope,
-        &results,
-        missing.map(|missing| missing.describe(&results, durations)),
-        failure.as_ref(),
-    );
-    print(out, &if json { format_json(scope, &results, missing, failure.as_ref()) } else { text.clone() })?;
+    let missing_text = missing.map(|missing| missing.describe(&results, durations));
+    let text = format_text(scope, &results, missing_text, breaking_run.as_ref());
+    let json = as_json.then(|| format_json(scope, &results, missing, breaking_run.as_ref()));
+    print(out, json.as_ref().unwrap_or(&text))?;
     if let (Some(path), false) = (&html.html, is_runnable) {
         let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
         return Err(Failure::usage(text));
     }
-    let replay = match failure.as_ref().map(|failure| &failure.saved) {
+    let replay = match breaking_run.as_ref().map(|breaking_run| &breaking_run.saved) {
         Some(Ok((_, replay))) => replay.clone(),
         Some(Err(_)) | None => scope.loaded.replay_command(),
     };
-    let scenario = failure.as_ref().map_or(&scope.base, |failure| &failure.scenario);
+    let scenario = breaking_run.as_ref().map_or(&scope.base, |breaking_run| &breaking_run.scenario);
     let page = RerunPage::new(protocol, scenario, &replay);
     RerunPage { note: &text, extra_html: &section(&results, durations), ..page }.write(html)?;
     Ok(exit_code(scope, &results))
@@ -72,19 +70,21 @@ pub(super) fn print_report(
 
 /// Returns 1 if a run breaks the protocol, 0 if none does, and 2 if that is unknown.
 fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
-    match (results.is_answered(), results.is_whole() && vacuity_reason(scope, results).is_none()) {
+    let is_conclusive = results.is_whole() && inconclusive_reason(scope, results).is_none();
+    let is_broken = results.is_answered();
+    match (is_broken, is_conclusive) {
         (true, _) => 1,
         (false, true) => 0,
         (false, false) => 2,
     }
 }
 
-/// Returns the reason if the exploration proves nothing. For a shard it is normal to have no runs with deviations.
-fn vacuity_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<Empty> {
+/// Returns why the exploration proves nothing, if so. A shard without any deviations to try is normal, and does not count.
+fn inconclusive_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<Empty> {
     results.empty().filter(|reason| scope.shard.is_none() || *reason == Empty::NothingToJudge)
 }
 
-/// Returns the error for a merged exploration of a program, which `merge` does not run.
+/// Returns the error for a merged exploration of an external program: `merge` cannot repeat its runs.
 fn missing_program_error(scope: &ExploreScope<'_>) -> String {
     let arguments = tested_program::arguments(scope.loaded.named.protocol, &scope.base);
     format!(
@@ -127,19 +127,19 @@ fn format_text(
     scope: &ExploreScope<'_>,
     results: &Found,
     missing: Option<String>,
-    failure: Option<&BreakingRun>,
+    breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base: Scenario { name, workload, seed, .. }, shard, .. } = scope;
     let nodes = counted(scope.base.members().present().into(), "node");
     let shard_note = shard.map_or(String::new(), |shard| format!(", shard {shard}"));
     let levels = if shard.is_some() { OfShard(results).to_string() } else { results.to_string() };
+    let verdict = match exit_code(scope, results) {
+        0 => "PASS",
+        1 => "FAIL",
+        _ => "UNKNOWN",
+    };
     let mut text = format!(
-        "{}  {}: {} under {}, {nodes}, seed {seed}{shard_note}\n      {}\n\n{levels}",
-        match exit_code(scope, results) {
-            0 => "PASS",
-            1 => "FAIL",
-            _ => "UNKNOWN",
-        },
+        "{verdict}  {}: {} under {}, {nodes}, seed {seed}{shard_note}\n      {}\n\n{levels}",
         printable(name),
         printable(scope.base.nodes_are()),
         printable(&workload.name),
@@ -148,7 +148,7 @@ fn format_text(
     let mut row = |label: &str, value: &str| text.push_str(&format!("{label:<15} {}\n", printable(value)));
     missing.iter().for_each(|missing| row("missing", missing));
     write_bounds(scope, &mut row);
-    match failure.map(|failure| &failure.saved) {
+    match breaking_run.map(|breaking_run| &breaking_run.saved) {
         Some(Ok((path, replay))) => {
             row("written", path);
             row("replay", replay);
@@ -156,7 +156,7 @@ fn format_text(
         Some(Err(failure)) => row("not written", &failure.text),
         None => {}
     }
-    failure.iter().for_each(|failure| text.push_str(&format!("\n{}", failure.explanation)));
+    breaking_run.iter().for_each(|breaking_run| text.push_str(&format!("\n{}", breaking_run.explanation)));
     text
 }
 
@@ -167,7 +167,7 @@ fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
         1 => "no single deviation breaks the protocol".to_owned(),
         _ => format!("no combination of up to {count} deviations breaks the protocol"),
     };
-    if let (false, Some(reason)) = (results.is_answered(), vacuity_reason(scope, results)) {
+    if let (false, Some(reason)) = (results.is_answered(), inconclusive_reason(scope, results)) {
         return reason.to_string();
     }
     if scope.shard.is_some() && !results.is_answered() {
@@ -176,10 +176,10 @@ fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
     match results.fewest(Class::Broken) {
         Some((0, _)) => "the protocol already breaks without deviations".to_owned(),
         Some((fewest, _)) => match results.closed() {
-            Some(exhausted) if exhausted + 1 == fewest && fewest == 1 => {
+            Some(last_complete_level) if last_complete_level + 1 == fewest && fewest == 1 => {
                 "a single deviation breaks the protocol".to_owned()
             }
-            Some(exhausted) if exhausted + 1 == fewest => {
+            Some(last_complete_level) if last_complete_level + 1 == fewest => {
                 let nodes = scope.base.members().present();
                 format!("{fewest} deviations break the protocol among {nodes} nodes, and fewer do not")
             }
@@ -191,8 +191,8 @@ fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
         None if results.is_whole() => survives(scope.bounds.most),
         None => match results.closed() {
             Some(0) | None => "no run so far breaks the protocol, but not all runs were made".to_owned(),
-            Some(exhausted) => {
-                format!("{}; not all runs with more deviations were made", survives(exhausted))
+            Some(last_complete_level) => {
+                format!("{}; not all runs with more deviations were made", survives(last_complete_level))
             }
         },
     }
@@ -219,7 +219,7 @@ fn format_json(
     scope: &ExploreScope<'_>,
     results: &Found,
     missing: Option<RemainingRuns>,
-    failure: Option<&BreakingRun>,
+    breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base, bounds, shard, .. } = scope;
     let levels = results.0.iter().map(|(deviations, level)| {
@@ -230,7 +230,7 @@ fn format_json(
             json!({ "deviations": deviations, "fingerprint": group.fingerprint, "first": group.first })
         })
     };
-    let saved = failure.and_then(|failure| failure.saved.as_ref().ok());
+    let saved = breaking_run.and_then(|breaking_run| breaking_run.saved.as_ref().ok());
     let json = json!({
         "format": FORMAT,
         "version": env!("CARGO_PKG_VERSION"),

@@ -12,7 +12,7 @@ use super::{Args, TimeBudget};
 use crate::base::text::printable;
 use crate::cli::Failure;
 use crate::cli::load::Loaded;
-use crate::cli::progress::Bar;
+use crate::cli::progress::ProgressBar;
 use crate::run::explore::{Bounds, Class, Empty, Explorer, Found, PARTS};
 use crate::run::sweep::manifest::format_seeds;
 use crate::run::sweep::sweep;
@@ -23,12 +23,17 @@ pub(super) struct SeedCounts {
     seeds: Range<u64>,
     /// Maximum number of deviations in a run.
     max_deviations: u32,
-    /// Maps the minimum number of deviations that breaks the protocol (`None`: it never broke) to (number of seeds, first seed).
-    by_fewest: BTreeMap<Option<u32>, (u64, u64)>,
+    /// The seeds by the smallest number of deviations that breaks the protocol. `None`: no run broke it.
+    by_fewest: BTreeMap<Option<u32>, SeedGroup>,
     /// Number of seeds with a result.
     decided: u64,
     /// Number of explorations that prove nothing, and the reason of the last one.
-    vacuous: Option<(u64, Empty)>,
+    inconclusive: Option<(u64, Empty)>,
+}
+
+struct SeedGroup {
+    count: u64,
+    first: u64,
 }
 
 /// The result of the exploration of one seed.
@@ -38,10 +43,11 @@ enum SeedResult {
     /// The exploration proves nothing.
     Empty(Empty),
     /// The budget was used up, or a signal came.
-    CutOff,
+    Unfinished,
 }
 
-pub(super) fn count(
+/// Explores the scenario with each seed, in parallel, until the budget runs out.
+pub(super) fn explore_seeds(
     args: &Args,
     loaded: &Loaded<'_>,
     bounds: &Bounds,
@@ -64,7 +70,7 @@ pub(super) fn count(
         let result = match results.empty() {
             Some(reason) => SeedResult::Empty(reason),
             None if results.is_whole() => SeedResult::Fewest(None),
-            None => SeedResult::CutOff,
+            None => SeedResult::Unfinished,
         };
         Ok::<_, Failure>((seed, result))
     };
@@ -74,19 +80,19 @@ pub(super) fn count(
         max_deviations,
         by_fewest: BTreeMap::new(),
         decided: 0,
-        vacuous: None,
+        inconclusive: None,
     };
-    let mut bar = Bar::new("seeds", seeds.end - seeds.start, 0);
+    let mut bar = ProgressBar::new("seeds", seeds.end - seeds.start, 0);
     let on_result = |(seed, result): (u64, SeedResult)| {
         match result {
             SeedResult::Fewest(fewest) => {
                 counts.decided += 1;
-                counts.by_fewest.entry(fewest).or_insert((0, seed)).0 += 1;
+                counts.by_fewest.entry(fewest).or_insert(SeedGroup { count: 0, first: seed }).count += 1;
             }
             SeedResult::Empty(reason) => {
-                counts.vacuous = Some((counts.vacuous.map_or(1, |(count, _)| count + 1), reason))
+                counts.inconclusive = Some((counts.inconclusive.map_or(1, |(count, _)| count + 1), reason))
             }
-            SeedResult::CutOff => {}
+            SeedResult::Unfinished => {}
         }
         bar.show(counts.decided, None);
         Ok(())
@@ -103,6 +109,7 @@ impl SeedCounts {
         self.seeds.end - self.seeds.start
     }
 
+    /// Returns 1 if any seed breaks the protocol, 0 if none does, and 2 if some seeds have no result.
     pub(super) fn exit_code(&self) -> u8 {
         match (self.by_fewest.keys().any(Option::is_some), self.decided == self.total()) {
             (true, _) => 1,
@@ -121,15 +128,15 @@ impl SeedCounts {
             format_seeds(&self.seeds),
             kinds.join(", ")
         );
-        for (fewest, (count, first)) in &self.by_fewest {
+        for (fewest, SeedGroup { count, first }) in &self.by_fewest {
             let label =
                 fewest.map_or(format!("none up to {}", self.max_deviations), |fewest| fewest.to_string());
             text += &format!("{label:<15} {count} seeds (first: seed {first})\n");
         }
-        if let Some((count, reason)) = self.vacuous {
+        if let Some((count, reason)) = self.inconclusive {
             text += &format!("{:<15} {count} seeds: {reason}\n", "unknown");
         }
-        let missing = self.total() - self.decided - self.vacuous.map_or(0, |(count, _)| count);
+        let missing = self.total() - self.decided - self.inconclusive.map_or(0, |(count, _)| count);
         if missing > 0 {
             text += &format!("{:<15} {missing} seeds; give a longer --budget\n", "unknown");
         }
@@ -137,8 +144,8 @@ impl SeedCounts {
     }
 
     pub(super) fn json(&self) -> String {
-        let row = |(fewest, (count, first)): (&Option<u32>, &(u64, u64))| json!({ "fewest": fewest, "seeds": count, "first": first });
-        let rows: Vec<_> = self.by_fewest.iter().map(row).collect();
+        let to_row = |(fewest, group): (_, &SeedGroup)| json!({ "fewest": fewest, "seeds": group.count, "first": group.first });
+        let rows: Vec<_> = self.by_fewest.iter().map(to_row).collect();
         let json = json!({ "format": 1, "seeds": format_seeds(&self.seeds), "most": self.max_deviations, "known": self.decided, "by_fewest": rows });
         format!("{json:#}\n")
     }

@@ -1,7 +1,7 @@
 //! Stores the results of an exploration in a folder, and merges its shards.
 //!
-//! The folder has the format of a sweep. The runs with each number of deviations are divided into parts. The numbers of these parts
-//! take the place of the seeds, and the number of deviations is the varied key. Each line holds the result of one part.
+//! The folder has the format of a sweep, with the number of deviations as the varied key. The runs of each level are divided into parts,
+//! whose numbers take the place of seeds. Each line holds the result of one part.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -37,7 +37,7 @@ struct ExploreSettings {
 pub(super) fn manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
     let ExploreScope { loaded, base, bounds, shard, .. } = scope;
     let about = tested_program::about_with_program(&base.about, loaded.named.protocol, base);
-    let json = |text: serde_json::Result<String>| {
+    let to_raw = |text: serde_json::Result<String>| {
         Raw(text.expect("the settings of an exploration can be written as JSON"))
     };
     let settings = ExploreSettings { seed: base.seed, bounds: bounds.clone() };
@@ -50,9 +50,9 @@ pub(super) fn manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
         seeds: 0..PARTS,
         vary: vec![Vary { key: "deviations".to_owned(), values }],
         shard: *shard,
-        explore: Some(json(serde_json::to_string(&settings))),
+        explore: Some(to_raw(serde_json::to_string(&settings))),
         protocol: Some(base.nodes_are().to_owned()),
-        scenario: json(serde_json::to_string(&Scenario { about, ..base.clone() })),
+        scenario: to_raw(serde_json::to_string(&Scenario { about, ..base.clone() })),
     };
     let points =
         manifest.points().expect("the numbers of deviations are all different, and there are at most 101");
@@ -129,7 +129,7 @@ pub(in crate::cli) struct Shards<'a> {
 pub(in crate::cli) fn merge_shards(
     shards: &Shards<'_>,
     base: &Loaded<'_>,
-    json: bool,
+    as_json: bool,
     html: &Html,
     out: &mut dyn Write,
 ) -> CliResult {
@@ -149,7 +149,8 @@ pub(in crate::cli) fn merge_shards(
     if let Merged::Stopped(_) = merged {
         return Err(Failure::interrupted("interrupted; the same command continues where it stopped"));
     }
-    let base_run = base.scenario.clone();
-    let scope = ExploreScope { loaded: base, base: base_run, bounds, shard: None, interrupt: &interrupt };
-    report::print_report(&scope, results.as_if_whole(), &BTreeMap::new(), (json, html), out)
+    let base_scenario = base.scenario.clone();
+    let scope =
+        ExploreScope { loaded: base, base: base_scenario, bounds, shard: None, interrupt: &interrupt };
+    report::print_report(&scope, results.as_if_whole(), &BTreeMap::new(), as_json, html, out)
 }

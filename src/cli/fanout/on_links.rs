@@ -65,6 +65,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
     Ok(0)
 }
 
+/// Simulates increasing fanouts, and returns the smallest ones that reach a given node, and all nodes, with the target probability.
 fn search_fanouts(
     args: &Args,
     mode: Mode,
@@ -91,7 +92,7 @@ fn search_fanouts(
             fanouts.messages = Some(stats.messages.mean);
             break;
         }
-        // With a fanout above the number of neighbours, nothing changes any more.
+        // Stop once the results no longer change: the fanout then exceeds the number of neighbours.
         let current = (stats.messages.mean, stats.delivery_rate.mean);
         if previous.replace(current) == Some(current) {
             break;
@@ -103,13 +104,13 @@ fn search_fanouts(
 impl TopologyFanoutReport {
     fn text(&self) -> String {
         let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
-        let (cluster, within) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
+        let (cluster, round_count) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
         let loss = match self.loss {
             Chance::NEVER => String::new(),
             loss => format!(", {} of all messages lost", loss.as_f64()),
         };
         let title = format!(
-            "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {within}{loss}"
+            "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {round_count}{loss}"
         );
         let mut text = format!(
             "{}\n\n{:<9}  {:>12}  {:>12}  {:>8}\n",

@@ -55,52 +55,12 @@ impl Example {
 }
 
 /// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the template.
+#[rustfmt::skip]
 const RESERVED_NAMES: [&str; 45] = [
-    "alloc",
-    "as",
-    "async",
-    "await",
-    "break",
-    "const",
-    "continue",
-    "core",
-    "crate",
-    "dyn",
-    "else",
-    "enum",
-    "extern",
-    "false",
-    "fn",
-    "for",
-    "if",
-    "impl",
-    "in",
-    "let",
-    "loop",
-    "match",
-    "mod",
-    "move",
-    "mut",
-    "proptest",
-    "pub",
-    "ref",
-    "return",
-    "rumormill",
-    "schemars",
-    "self",
-    "serde",
-    "static",
-    "std",
-    "struct",
-    "super",
-    "test",
-    "trait",
-    "true",
-    "type",
-    "unsafe",
-    "use",
-    "where",
-    "while",
+    "alloc", "as", "async", "await", "break", "const", "continue", "core", "crate", "dyn", "else", "enum",
+    "extern", "false", "fn", "for", "if", "impl", "in", "let", "loop", "match", "mod", "move", "mut",
+    "proptest", "pub", "ref", "return", "rumormill", "schemars", "self", "serde", "static", "std", "struct",
+    "super", "test", "trait", "true", "type", "unsafe", "use", "where", "while",
 ];
 
 /// Creates the crate in a new folder of its name.
@@ -131,7 +91,7 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         let path = folder.join(path);
         let text = rename_node_type(text, name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
-        let mut text = text.replace(PUBLISHED_SOURCE, &dependency());
+        let mut text = text.replace(PUBLISHED_SOURCE, &dependency_source());
         if path.ends_with("Cargo.toml") && is_nested {
             text.push_str(OWN_WORKSPACE);
         }
@@ -149,12 +109,13 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
 /// Lines for the crate's `Cargo.toml` that make it a workspace of its own.
 const OWN_WORKSPACE: &str = "\n# This crate is not part of the workspace in the folder above.\n[workspace]\n";
 
-/// Names the node's type after the crate. Tests derive the protocol name from the type, and it must match the name that the program registers.
+/// Renames the node's type after the crate, because tests derive the protocol's name from the type's name. If no such type name is
+/// possible, makes the tests set the protocol's name explicitly.
 fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     let capitalize = |part: &str| part[..1].to_uppercase() + &part[1..];
     let type_name: String = name.split(['-', '_']).filter(|part| !part.is_empty()).map(capitalize).collect();
-    let is_free = type_name == "MyNode" || !example.has_identifier(&type_name);
-    if kebab(&type_name) == name && is_free {
+    let is_unused_name = type_name == "MyNode" || !example.has_identifier(&type_name);
+    if kebab(&type_name) == name && is_unused_name {
         return text.replace("MyNode", &type_name);
     }
     let builder = match example {
@@ -164,14 +125,14 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))
 }
 
-/// The text in the template's manifest that says where cargo gets this library. The result of [`dependency`] replaces it.
+/// The text in the template's manifest that says where cargo gets this library. The result of [`dependency_source`] replaces it.
 const PUBLISHED_SOURCE: &str = r#"version = "0.1""#;
 
 /// Returns the source of this library for the manifest of the new crate:
 /// - the git repository and commit, if cargo installed the program from git,
 /// - the path of the checkout that the program was built from, if it still exists, as that version may not be published,
 /// - or else the published version.
-fn dependency() -> String {
+fn dependency_source() -> String {
     let source = Path::new(env!("CARGO_MANIFEST_DIR"));
     if let Some(repository) = git_repository(source) {
         return repository;

@@ -67,7 +67,7 @@ impl Bin {
         self.bin.is_some() && !self.in_virtual_time
     }
 
-    /// Returns the protocols. With `--virtual` the program replaces each of them.
+    /// Returns the registry of protocols. With `--virtual`, the program replaces each protocol.
     pub(super) fn apply_to<'a>(
         &self,
         protocols: &'a Protocols,
@@ -107,7 +107,7 @@ impl Bin {
         Ok(Program { path, args: self.args.clone(), logs, guard: Guard::ThisProgram, wire })
     }
 
-    /// Rejects options that need `--bin` if it is missing, and options that need real time with `--virtual`.
+    /// Rejects options that have no effect in virtual time, and logging options without `--bin`.
     pub(super) fn reject_unused_options(&self) -> Result<(), Failure> {
         let for_programs = [
             ("--log-stderr", self.log_stderr),
@@ -148,7 +148,7 @@ impl Bin {
         })
     }
 
-    /// Returns the nodes: `n0` and up if `--node-count` is given, as in Maelstrom, or else those in `--nodes`.
+    /// Returns the nodes. As in Maelstrom, `--node-count` numbers them from `n0`, and the default is `n1` to `n5`.
     pub(super) fn nodes(&self, count: Option<u32>) -> Vec<NodeId> {
         match (count, self.nodes.as_slice()) {
             (Some(count), _) => (0..count).map(NodeId).collect(),

@@ -10,7 +10,7 @@ use crate::base::text::{counted, printable, wrapped};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, Loaded};
 use crate::cli::page::RerunPage;
-use crate::cli::progress::Bar;
+use crate::cli::progress::ProgressBar;
 use crate::cli::{CliResult, Failure, determinism, print, save};
 use crate::protocol::Protocols;
 use crate::run::report::{Overridden, Report};
@@ -39,15 +39,17 @@ pub(super) fn test(
     };
     let requested = seeds.end - seeds.start;
     let counts = run_seeds(seeds.clone(), args.jobs, interrupt, run_seed)?;
-    let first = counts.first.as_ref().map(|(seed, _)| with_seed(*seed));
-    let saved =
-        first.as_ref().map(|failing| save::save_failing_scenario(named.protocol, failing)).transpose();
+    let first_failing = counts.first.as_ref().map(|(seed, _)| with_seed(*seed));
+    let saved = first_failing
+        .as_ref()
+        .map(|failing| save::save_failing_scenario(named.protocol, failing))
+        .transpose();
     let path = saved.as_ref().ok().and_then(Option::as_deref);
     print_summary(args.json, base, &counts, columns, requested, path, out)?;
     if let Err(interrupted) = check_complete(&counts, requested) {
         return saved.and(Err(interrupted));
     }
-    if let (Some(failing), Some(path)) = (&first, path) {
+    if let (Some(failing), Some(path)) = (&first_failing, path) {
         if !args.json {
             print(out, &determinism::determinism_report(named.protocol, failing, interrupt)?)?;
         }
@@ -55,7 +57,7 @@ pub(super) fn test(
     }
     // The page shows the first failure, or else the first unknown verdict, or else the first seed.
     let unknown = counts.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
-    let scenario = first.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
+    let scenario = first_failing.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
     RerunPage::new(named.protocol, &scenario, &replay_command(scenario.seed)).write(&args.html)?;
     saved.map(|_| counts.exit_code())
 }
@@ -74,7 +76,7 @@ pub(super) fn run_seeds(
     interrupt: &Interrupt,
     run_seed: impl Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync,
 ) -> Result<Tally, Failure> {
-    let (mut counts, mut bar) = (Tally::default(), Bar::new("seeds", seeds.end - seeds.start, 0));
+    let (mut counts, mut bar) = (Tally::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
     let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
     sweep(seeds, jobs, interrupt.flag(), run_seed, |outcome| {
         outcome.iter().for_each(|outcome| counts.add(outcome));
@@ -108,7 +110,7 @@ pub(super) fn check_complete(Tally { runs, failures, .. }: &Tally, requested: u6
 }
 
 /// Returns the result of all seeds in a sentence.
-fn sentence(counts: &Tally, requested: u64) -> String {
+fn conclusion(counts: &Tally, requested: u64) -> String {
     let Tally { runs, failures, unknown, .. } = counts;
     match &counts.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
@@ -135,7 +137,7 @@ fn format_summary(
     };
     let workload = &scenario.workload;
     let nodes = counted(scenario.members().present().into(), "node");
-    let subject = format!(
+    let counts_line = format!(
         "      {} under {}, {nodes}: {} of {} seeds failed{}",
         scenario.nodes_are(),
         workload.name,
@@ -143,8 +145,8 @@ fn format_summary(
         counts.runs,
         if counts.unknown > 0 { format!(", {} unknown", counts.unknown) } else { String::new() }
     );
-    let head = [format!("{verdict}  {}", sentence(counts, requested)), subject];
-    let mut text = head.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
+    let heading = [format!("{verdict}  {}", conclusion(counts, requested)), counts_line];
+    let mut text = heading.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
     if let (count, Some(warning)) = &counts.warned {
         let line = format!("WARN in {count} of {} seeds, first: {}", counts.runs, printable(warning));
         _ = writeln!(text, "{}\n", wrapped(&line, 5));
@@ -153,9 +155,9 @@ fn format_summary(
         _ = writeln!(text, "{}", wrapped(&format!("{label:<15} {value}"), 16));
     };
     row("failure rate", counts.failure_rate().to_string());
-    // The messages of a program do not show which of them are repairs.
-    let is_known = |figure: &str| scenario.program.is_none() || figure != "repaired";
-    let events = FAULT_EVENTS.iter().zip(counts.acted).filter(|((_, figure), _)| is_known(figure));
+    // Repairs cannot be counted for an external program, because its messages are opaque.
+    let is_measurable = |figure: &str| scenario.program.is_none() || figure != "repaired";
+    let events = FAULT_EVENTS.iter().zip(counts.acted).filter(|((_, figure), _)| is_measurable(figure));
     let events = events.map(|((name, _), count)| format!("{name}: {count}"));
     let reached = counts.reached.iter().map(|(name, count)| format!("{name}: {count}"));
     row("seeds in which", events.chain(reached).collect::<Vec<_>>().join("; "));

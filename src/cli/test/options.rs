@@ -62,19 +62,18 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
             format!("{{ \"exponential\": {{ \"mean\": {} }} }}", millis(args.latency))
         }
     };
-    let default = if args.runs_program() { ProfileName::Maelstrom } else { ProfileName::Ideal };
-    let chosen = args.profile.unwrap_or(default);
-    let profile = match chosen {
+    let chosen_profile = effective_profile(args);
+    let profile = match chosen_profile {
         ProfileName::Ideal => "ideal",
         ProfileName::Maelstrom => "maelstrom",
     };
     let workers = match args.workers {
-        None if chosen == ProfileName::Ideal => "in_turn",
+        None if chosen_profile == ProfileName::Ideal => "in_turn",
         Some(Workers::InTurn) => "in_turn",
         None | Some(Workers::Rotating) => "rotating",
         Some(Workers::Random) => "random",
     };
-    let concurrency = parse_concurrency(&args.concurrency, args.nodes())?;
+    let concurrency = parse_concurrency(&args.concurrency, args.cluster_size())?;
     let protocol = ShortForm::parse(args.protocol.as_deref().unwrap_or(default_protocol))
         .map_err(|error| Failure::usage(format!("--protocol {error}")))?;
     let mut json = String::new();
@@ -84,7 +83,7 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
          \"latency\": {latency}, \"loss\": {:?}, \"duplicate\": {:?} }}, \"profile\": \"{profile}\", \
          \"workload\": {{ {}: {{ \"rate\": {:?}, \"time_limit\": {}, \"workers\": \"{workers}\"{} }} }}, \"concurrency\": {concurrency}, \"timeout\": {}, \"settle\": {}",
         quote(&format!("{}-{}", args.workload, protocol.name)),
-        args.nodes(),
+        args.cluster_size(),
         protocol.to_json(),
         crate::cli::topology::json(&args.topology),
         args.loss,
@@ -108,17 +107,17 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
     json.push('}');
     let mut document =
         Document::parse("the command line", &json).map_err(|error| Failure::usage(error.to_string()))?;
-    let workload = |key: &str| format!("workload.{}.{key}", args.workload);
+    let workload_key = |key: &str| format!("workload.{}.{key}", args.workload);
     document.comes_from(&[
         ("protocol", if args.protocol.is_some() { "--protocol" } else { "--workload" }),
         ("workload", "--workload"),
-        (&workload("rate"), "--rate"),
-        (&workload("time_limit"), "--time-limit"),
-        (&workload("workers"), "--workers"),
-        (&workload("consistency_models"), "--consistency-models"),
-        (&workload("key_count"), "--key-count"),
-        (&workload("max_txn_length"), "--max-txn-length"),
-        (&workload("max_writes_per_key"), "--max-writes-per-key"),
+        (&workload_key("rate"), "--rate"),
+        (&workload_key("time_limit"), "--time-limit"),
+        (&workload_key("workers"), "--workers"),
+        (&workload_key("consistency_models"), "--consistency-models"),
+        (&workload_key("key_count"), "--key-count"),
+        (&workload_key("max_txn_length"), "--max-txn-length"),
+        (&workload_key("max_writes_per_key"), "--max-writes-per-key"),
         ("nodes", "--node-count"),
         ("topology", "--topology"),
         ("network.latency", "--latency"),
@@ -134,13 +133,18 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
     Ok(document)
 }
 
+/// Returns the profile of `--profile`. The default is "maelstrom" for external programs, and otherwise "ideal".
+fn effective_profile(args: &Args) -> ProfileName {
+    args.profile.unwrap_or(if args.runs_program() { ProfileName::Maelstrom } else { ProfileName::Ideal })
+}
+
 /// Returns how long Maelstrom's clients wait for a response, as JSON.
 fn default_timeout(args: &Args) -> String {
     let latency = Span::from_nanos((args.latency * 1e6).round() as u64);
     format!("\"{}ns\"", maelstrom_timeout(&args.workload, latency).as_nanos())
 }
 
-/// Returns the given settings that only transaction workloads have, as JSON members.
+/// Returns the transaction options that were given, as JSON members that each begin with a comma.
 fn transaction_settings(args: &Args) -> String {
     let models = (!args.consistency_models.is_empty()).then(|| format!("{:?}", args.consistency_models));
     let number = |number: Option<u32>| number.map(|number| number.to_string());
@@ -167,24 +171,18 @@ pub(super) fn parse_share(text: &str) -> Result<String, String> {
 /// Scenario files have two kinds of pauses: `suspend` is Maelstrom's `pause`, and `pause` is an older one. Programs and the profile
 /// "maelstrom" use `suspend`. The profile "ideal" keeps `pause`, so that a seed draws the same faults in every version.
 pub(super) fn nemesis_kinds(args: &Args) -> Vec<&str> {
-    let like_maelstrom = match args.profile {
-        Some(profile) => profile == ProfileName::Maelstrom,
-        None => args.runs_program(),
-    };
+    let like_maelstrom = effective_profile(args) == ProfileName::Maelstrom;
     let kind = |word| if like_maelstrom && word == "pause" { "suspend" } else { word };
     let words = args.nemesis.iter().flat_map(|words| words.split_whitespace());
     words.map(kind).collect()
 }
 
+/// Parses `--concurrency`: a number of clients, or a multiple of the number of nodes such as "4n".
 fn parse_concurrency(text: &str, nodes: u32) -> Result<u32, Failure> {
     let (number, factor) = text.strip_suffix('n').map_or((text, 1), |number| (number, nodes));
     let error = || {
         Failure::usage(format!("--concurrency {text}: write a number, or a multiple of the nodes such as 4n"))
     };
-    number
-        .parse::<u32>()
-        .ok()
-        .and_then(|number| number.checked_mul(factor))
-        .filter(|clients| *clients > 0)
-        .ok_or_else(error)
+    let clients = number.parse::<u32>().ok().and_then(|number| number.checked_mul(factor));
+    clients.filter(|clients| *clients > 0).ok_or_else(error)
 }

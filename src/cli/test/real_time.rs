@@ -10,7 +10,7 @@ use crate::base::time::Time;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, Loaded};
 use crate::cli::page::RunPage;
-use crate::cli::program::cannot_start;
+use crate::cli::program::spawn_failure;
 use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
 use crate::process::{
@@ -108,22 +108,20 @@ impl RealTimeTest<'_> {
         let setup = judge.setup(&Scenario { seed, ..self.loaded.scenario.clone() }).among(&self.nodes);
         let (storm_end, settled, members) = (setup.storm_end, setup.end, setup.members.clone());
         let mut recorder = Some(Recorder::new(Window::ALL));
-        let mut traffic = self
-            .loaded
-            .scenario
-            .measures_bytes()
+        let measures_bytes = self.loaded.scenario.measures_bytes();
+        let mut traffic = measures_bytes
             .then(|| Traffic::new(setup.members.id_count(), setup.network.regions.clone(), None));
         let mut observers = tracing::observers(tracer, &mut recorder);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let result = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())
-            .map_err(|error| cannot_start(&program.path, &error))?;
+            .map_err(|error| spawn_failure(&program.path, &error))?;
         let (Ended { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) = result;
         if interrupted {
             return Ok(None);
         }
         let recording = recorder.map(Recorder::finish).unwrap_or_default();
         seen.observations = Observations::of(&recording);
-        // An overloaded host turns a failure into an unknown verdict, but only if slowness explains every problem of the processes.
+        // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol violations.
         let is_caused_by_slowness = |problem: &Problem| ["does not read", "late"].contains(&&*problem.kind);
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
         let mut judged = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
@@ -176,7 +174,7 @@ impl RealTimeTest<'_> {
 
     /// Runs many seeds in parallel, and prints a summary.
     fn test_many_seeds(&self, seeds: Range<u64>, interrupt: &Interrupt, out: &mut dyn Write) -> CliResult {
-        let defaults = [
+        let default_figures = [
             "msgs_per_value",
             "time_to_all_p99",
             "time_to_all_max",
@@ -186,7 +184,7 @@ impl RealTimeTest<'_> {
         ];
         let has_figure = |name: &str| self.loaded.named.figures.iter().any(|figure| figure.name == name);
         let figures = match self.args.figures.is_empty() && has_figure("stable_latency_max") {
-            true => defaults.map(str::to_owned).to_vec(),
+            true => default_figures.map(str::to_owned).to_vec(),
             false => self.args.figures.clone(),
         };
         let columns = &load::columns(&figures, self.loaded)?;
@@ -199,11 +197,8 @@ impl RealTimeTest<'_> {
             Ok(Some(SeedOutcome::new(seed, &summary, report.unmet(), columns)))
         };
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
-        let jobs = self
-            .args
-            .jobs
-            .unwrap_or_else(crate::base::thread_pool::cores)
-            .min(max_parallel_runs(self.nodes.len()));
+        let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
+        let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
         let counts = many_seeds::run_seeds(seeds, Some(jobs), interrupt, run_seed)?;
         many_seeds::print_summary(self.args.json, &base, &counts, columns, requested, None, out)?;
         many_seeds::check_complete(&counts, requested).map(|()| counts.exit_code())
