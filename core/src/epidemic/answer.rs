@@ -13,14 +13,16 @@ pub struct Answer {
     pub mean_informed: f64,
     /// The variance of the number of informed nodes at the end.
     pub var_informed: f64,
-    /// The mean number of pushes and pull requests that are sent, including lost ones. Monte Carlo simulation counts the same messages. In
-    /// pull mode every node sends requests in every round, in push-pull mode only the uninformed nodes do.
+    /// The mean number of pushes and pull requests that are sent, including lost ones. Monte Carlo simulation counts the same messages.
+    ///
+    /// In pull mode every node sends requests in every round. In push-pull mode only the uninformed nodes do.
     pub expected_messages: f64,
-    /// The mean number of responses that are sent, including lost ones: an informed node responds to each pull request that reaches it. 0
-    /// in modes without pull.
+    /// The mean number of responses to pull requests, including lost ones. Only informed nodes respond. 0 in modes without pull.
     pub expected_answers: f64,
-    /// The state after round 0, 1, 2 and so on. The list ends early if nothing can change any more; [`Answer::after`] takes that into
-    /// account. The list is empty if only the end is known, which is the case for large clusters without a limit of rounds.
+    /// The state after round 0, 1, 2 and so on.
+    ///
+    /// The list ends early if nothing can change any more; [`Answer::after`] takes that into account. It is empty for large clusters
+    /// without a round limit, for which only the final state is known.
     pub rounds: Vec<Round>,
     /// The number of rounds until all nodes are informed, if rounds go on without a limit. `None` if this is not almost certain to happen,
     /// or if the tail of the distribution is too long to compute.

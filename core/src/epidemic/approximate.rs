@@ -1,18 +1,20 @@
 //! Approximate answers for push in clusters that are too large for the exact answer, and a lower bound for clusters of any size.
 //!
-//! While few nodes are informed, random effects are large, so the distribution is computed exactly. In the middle of the epidemic it is
-//! represented as a mixture of normal distributions. In each round, every normal distribution is replaced by the one that has the exact
-//! mean and variance of the result. When few nodes are still uninformed, their exact number is tracked again, and each of these nodes stays
-//! uninformed nearly independently of the others.
+//! The epidemic has three phases:
+//!
+//! 1. *Early*: few nodes are informed and random effects are large, so the distribution is computed exactly.
+//! 2. *Middle*: the distribution is a mixture of normal distributions. Each round maps a normal distribution to a new one with the exact
+//!    mean and variance.
+//! 3. *Late*: few nodes are uninformed, and their number is tracked exactly again. Each is missed nearly independently of the others.
 
-mod few;
-mod law;
+mod early_phase;
 mod mixture;
+mod push_model;
 mod spreading;
 
-use self::law::PushModel;
+use self::push_model::PushModel;
 use self::spreading::EpidemicState;
-use super::exact::course::rounds_to_all;
+use super::exact::trajectory::rounds_to_all;
 use super::exact::{AnswerDetail, Work};
 use super::{Answer, Method, Mode, NoAnswer, Round, Setting};
 
@@ -85,9 +87,10 @@ pub(super) fn answer_with_budget(
 
 /// Returns a lower bound on the probability that [`Mode::Push`] leaves a given node uninformed; `None` without a round limit.
 ///
-/// This is the mean-field approximation: every round starts from the mean number of uninformed nodes. The mean after a round is a convex
-/// function of the number of uninformed nodes before it, so the true mean is at least as large as the result. The mode of the setting is
-/// ignored. Costs O(1) per round. After a million rounds, the remaining rounds are computed as if all nodes pushed.
+/// This is the mean-field approximation: every round starts from the mean number of uninformed nodes. It is a lower bound by Jensen's
+/// inequality, because a round is a convex function of that number.
+///
+/// Ignores the mode of the setting. Costs O(1) per round. After a million rounds, the remaining rounds are computed as if all nodes pushed.
 pub fn mean_field(setting: &Setting) -> Option<f64> {
     let rounds = setting.rounds?;
     if setting.nodes <= 1 {
@@ -97,13 +100,14 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     let nodes = setting.nodes as f64;
     // Track both counts, because `nodes - missed` would lose precision: an `f64` cannot distinguish 2^60 from 2^60 - 1.
     let (mut informed, mut missed) = (1.0, nodes - 1.0);
-    let iterations = rounds.min(1_000_000);
-    for _ in 0..iterations {
+    let computed_rounds = rounds.min(1_000_000);
+    for _ in 0..computed_rounds {
         let after = model.after_round(informed, missed);
-        (informed, missed) = (informed + after.informed, after.missed);
+        (informed, missed) = (informed + after.newly_informed, after.missed);
     }
-    let p_missed_later = model.p_missed_by(nodes * f64::from(rounds - iterations));
-    missed *= if rounds > iterations { p_missed_later } else { 1.0 };
+    if rounds > computed_rounds {
+        missed *= model.p_missed_by(nodes * f64::from(rounds - computed_rounds));
+    }
     Some(missed / (nodes - 1.0))
 }
 

@@ -45,6 +45,7 @@ impl Moments {
         self.add_times(value, 1);
     }
 
+    /// Adds `value` to the sample `times` times.
     pub fn add_times(&mut self, value: u64, times: u64) {
         let (value, weight) = (u128::from(value), u128::from(times));
         self.count += times;
@@ -67,9 +68,8 @@ impl Moments {
 
     /// Computes the standard error of the mean.
     ///
-    /// The squares are first taken relative to the mean rounded down, which is exact in integers and avoids cancellation. With s = sum, q =
-    /// floor(s / n) and r = s - n q, their sum is squares - q s - q r. The sum of the squares relative to the exact mean is smaller by
-    /// r^2 / n.
+    /// Sums the squared deviations from the mean rounded down, which is exact in integers and avoids cancellation. Then subtracts
+    /// `remainder^2 / count` to get the squared deviations from the exact mean.
     fn standard_error(self) -> f64 {
         let count = u128::from(self.count);
         let (floor, remainder) = (self.sum / count, self.sum % count);

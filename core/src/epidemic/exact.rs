@@ -5,28 +5,28 @@
 
 mod ages;
 mod chain;
-pub(in crate::epidemic) mod course;
 pub(in crate::epidemic) mod kernel;
 pub(in crate::epidemic) mod mass;
 mod once;
-mod silence;
+mod quiescence;
+pub(in crate::epidemic) mod trajectory;
 mod work;
 
 pub use work::Work;
 
-use self::course::{SpreadState, Trajectory};
+use self::trajectory::{SpreadState, Trajectory};
 use super::{Answer, Mode, NoAnswer, Sender, Setting};
 
 /// Maximum number of nodes.
 const MAX_EXACT_NODES: u64 = 4_000_000;
 
-/// Budget, in multiply-adds, for the optional per-round states when the final state is already known.
+/// Maximum multiply-adds for computing the per-round states in addition to a final state that is already known.
 const MAX_WORK_FOR_ROUNDS: u64 = 300_000_000;
 
 /// Computes the exact answer, within [`Work::DEFAULT`].
 ///
-/// Push and push-pull cost up to about `nodes^2 * fanout` per round, pull `nodes^1.5`. Push-once and limited cost `nodes^1.5 * fanout` in
-/// total without a limit of rounds, and up to `nodes^3 * fanout` per round with one. The maximum is 4,000,000 nodes.
+/// The maximum is 4,000,000 nodes. A round of push or push-pull costs up to about `nodes^2 * fanout`, and a round of pull `nodes^1.5`.
+/// Push-once and limited cost `nodes^1.5 * fanout` in total without a round limit, and up to `nodes^3 * fanout` per round with a limit.
 ///
 /// # Errors
 /// [`NoAnswer::Endless`] for push, pull or push-pull without a number of rounds. [`NoAnswer::TooLarge`] if it takes too much work.
@@ -47,7 +47,7 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
 pub(super) enum AnswerDetail {
     /// All parts.
     All,
-    /// Omits [`Answer::rounds_to_all`], and also the per-round states unless the final state depends on them.
+    /// Only the final state. Omits [`Answer::rounds_to_all`], and has per-round states only if they had to be computed anyway.
     End,
 }
 
@@ -57,12 +57,12 @@ pub(super) fn answer_with_budget(
     detail: AnswerDetail,
     budget: &mut Work,
 ) -> Result<Answer, NoAnswer> {
-    let rounds = match (setting.mode, setting.rounds) {
-        (Mode::Push | Mode::Pull | Mode::PushPull, None) => return Err(NoAnswer::Endless),
-        (_, rounds) => rounds,
-    };
+    let rounds = setting.rounds;
+    if rounds.is_none() && matches!(setting.mode, Mode::Push | Mode::Pull | Mode::PushPull) {
+        return Err(NoAnswer::Endless);
+    }
     if setting.nodes <= 1 {
-        return Ok(course::answer_without_others(setting.nodes));
+        return Ok(trajectory::trivial_answer(setting.nodes));
     }
     if setting.nodes > MAX_EXACT_NODES {
         return Err(NoAnswer::TooLarge);
@@ -103,7 +103,7 @@ fn run_to_quiescence(
     detail: AnswerDetail,
     budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
-    let (end, relative_error) = silence::final_distribution(setting, budget)?;
+    let (end, relative_error) = quiescence::final_distribution(setting, budget)?;
     let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
         (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
         (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
@@ -118,7 +118,7 @@ fn run_to_quiescence(
     Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
 }
 
-/// Returns the mean number of messages in modes with a limited number of messages per node.
+/// Returns the mean total number of messages for push-once and limited, from the number of nodes informed in each round.
 fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadState]) -> f64 {
     let rounds_left =
         |informed_after: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(informed_after as u64));

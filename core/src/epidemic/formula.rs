@@ -1,7 +1,7 @@
 //! The textbook formula. It assumes that only the source pushes, in every round, and that no message is lost.
 //!
-//! P(miss) = ((N - 1 - K) / (N - 1))^R. For [`Mode::Push`](super::Mode::Push) without loss this is an upper bound of the per-node miss, but
-//! a loose one. For the other modes it is not a bound.
+//! P(miss) = ((N - 1 - K) / (N - 1))^R, for N nodes, fanout K and R rounds. For [`Mode::Push`](super::Mode::Push) without loss, this is a
+//! loose upper bound on the probability that a given node is missed. For the other modes it is not a bound.
 
 use super::answer::NoAnswer;
 use crate::base::ratio::Chance;
@@ -22,13 +22,13 @@ pub struct MinFanout {
 /// A fanout above `nodes - 1` has the same effect as `nodes - 1`. The result is 1 for 0 rounds, and 0 if there is no node but the source.
 pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
     let others = nodes.saturating_sub(1);
-    let skipped = others.saturating_sub(fanout);
-    match (others, rounds, skipped) {
+    let not_contacted = others.saturating_sub(fanout);
+    match (others, rounds, not_contacted) {
         (0, _, _) => 0.0,
         (_, 0, _) => 1.0,
         (_, _, 0) => 0.0,
         // With many rounds the rounding error of the quotient would grow with the exponent, so the logarithm is used.
-        (_, 1..1_000, _) => libm::pow(skipped as f64 / others as f64, f64::from(rounds)),
+        (_, 1..1_000, _) => libm::pow(not_contacted as f64 / others as f64, f64::from(rounds)),
         _ => libm::exp(f64::from(rounds) * libm::log1p(-(fanout as f64) / others as f64)),
     }
 }

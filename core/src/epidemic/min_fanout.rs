@@ -160,6 +160,7 @@ impl FanoutSearch {
             }
     }
 
+    /// Returns the answer for `fanout`, computing it only on first use.
     fn cached_answer(&mut self, fanout: u64) -> Result<&Answer, NoAnswer> {
         if let Some(index) = self.cache.iter().position(|&(key, _)| key == fanout) {
             return Ok(&self.cache[index].1);
@@ -172,6 +173,7 @@ impl FanoutSearch {
         Ok(&self.cache[self.cache.len() - 1].1)
     }
 
+    /// Returns the result of the search: `fanout` with its answer, and the answer for the next smaller fanout.
     fn finish(mut self, fanout: u64) -> Result<MinFanout, NoAnswer> {
         let at = self.cached_answer(fanout)?.clone();
         let below = fanout.checked_sub(1).and_then(|below| self.cached_answer(below).cloned().ok());

@@ -67,7 +67,7 @@ pub struct Setting {
 }
 
 impl Mode {
-    /// Returns memberlist's mode for a cluster of this size. The number of copies is `mult` times ceil(log10(nodes + 1)).
+    /// Returns memberlist's mode for a cluster of this size: `mult * ceil(log10(nodes + 1))` copies, with `mult` as its `RetransmitMult`.
     pub fn limited(mult: u32, nodes: u64) -> Mode {
         // This logarithm is the number of decimal digits of `nodes`: 1 for up to 9 nodes, 2 for up to 99.
         let digits = nodes.checked_ilog10().map_or(0, |log| log + 1);

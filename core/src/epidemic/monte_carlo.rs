@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use self::tally::TrialSums;
+use self::results::TrialSums;
 use self::trial::TrialRunner;
 use crate::base::rng::Key;
 use crate::base::thread_pool::{cores, run_scoped};
@@ -16,10 +16,10 @@ use crate::epidemic::{Mode, Setting};
 
 mod contacts;
 mod on_links;
-mod tally;
+mod results;
 mod trial;
 
-pub use tally::{RoundsToAll, Trials};
+pub use results::{RoundsToAll, Trials};
 
 /// Why trials cannot be run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -110,8 +110,9 @@ pub fn watched_on(
     if count == 0 {
         return Err(Refusal::NoTrials);
     }
-    let messages = max_messages(setting, count)?;
-    let threads = if messages.saturating_mul(count) < MIN_PARALLEL_MESSAGES { 1 } else { jobs.max(1) as u64 };
+    let messages_per_trial = max_messages(setting, count)?;
+    let threads =
+        if messages_per_trial.saturating_mul(count) < MIN_PARALLEL_MESSAGES { 1 } else { jobs.max(1) as u64 };
     let mut runners =
         (0..threads.min(count)).map(|_| TrialRunner::new(setting)).collect::<Result<Vec<_>, Refusal>>()?;
     if topology != Topology::Total {
@@ -119,12 +120,12 @@ pub fn watched_on(
         runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
     }
     let threads = runners.len() as u64;
-    let per_thread = (MESSAGES_PER_BATCH / messages.max(1)).clamp(1, 1 << 16);
+    let trials_per_thread = (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
     let key = Key::new(seed, "epidemic");
     let mut total = TrialSums::default();
     let mut done = 0;
     while done < count {
-        let batch = done..count.min(done.saturating_add(per_thread * threads));
+        let batch = done..count.min(done.saturating_add(trials_per_thread * threads));
         done = batch.end;
         run_batch(&mut runners, batch, key, stop);
         if runners.iter().any(TrialRunner::is_interrupted) {
@@ -139,7 +140,8 @@ pub fn watched_on(
 /// Runs a batch of trials. Each idle thread takes the next few trials.
 fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &AtomicBool) {
     let next = AtomicU64::new(batch.start);
-    let chunk_size = ((batch.end - batch.start) / (16 * runners.len() as u64)).max(1);
+    const CHUNKS_PER_THREAD: u64 = 16;
+    let chunk_size = ((batch.end - batch.start) / (CHUNKS_PER_THREAD * runners.len() as u64)).max(1);
     let run_chunks = |runner: &mut TrialRunner| {
         loop {
             let from = next.fetch_add(chunk_size, Ordering::Relaxed);
@@ -154,7 +156,7 @@ fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &At
     run_scoped(runners, run_chunks);
 }
 
-/// Returns the maximum number of messages in a trial, or why the trials cannot be run.
+/// Returns the maximum number of messages in one trial. Fails if a trial never ends, or if the sums over `count` trials could overflow.
 fn max_messages(setting: &Setting, count: u64) -> Result<u64, Refusal> {
     let &Setting { nodes, rounds, mode, .. } = setting;
     if nodes > u64::from(u32::MAX) {

@@ -1,8 +1,9 @@
 //! Simulation of rumour mongering from Demers et al., "Epidemic algorithms for replicated database maintenance" (1987).
 //!
-//! A site is susceptible, then infective (it spreads the rumour), then removed. These are the terms of the paper. Two details are necessary
-//! to reproduce its figures: whether a site needed the rumour depends on what it knew at the start of the cycle, and a counter counts
-//! consecutive unnecessary contacts.
+//! In the paper's terms, a site is first *susceptible*, then *infective* (it spreads the rumour), then *removed*.
+//!
+//! Two details are necessary to reproduce the paper's figures. Whether a site needed the rumour depends on what it knew at the start of the
+//! cycle. And only consecutive unnecessary contacts count towards removal.
 
 use std::num::NonZeroU16;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -70,10 +71,11 @@ impl Mongering {
     ///
     /// Uses all cores. The result depends only on the seed, not on the number of cores.
     pub fn trials(&self, count: u64, seed: u64) -> Option<Mongered> {
-        self.trials_on(count, seed, cores())
+        self.trials_on_threads(count, seed, cores())
     }
 
-    fn trials_on(&self, count: u64, seed: u64, jobs: usize) -> Option<Mongered> {
+    /// Runs `count` trials on `jobs` threads.
+    fn trials_on_threads(&self, count: u64, seed: u64, jobs: usize) -> Option<Mongered> {
         let key = Key::new(seed, "rumor");
         let next = AtomicU64::new(0);
         let thread_sums = run_scoped(0..jobs.max(1), |_| {
@@ -142,6 +144,7 @@ struct Sites {
 }
 
 impl Sites {
+    /// Simulates cycles until no site is infective, and adds the results to `sums`.
     fn run_trial(&mut self, mongering: &Mongering, stream: &mut Stream, sums: &mut MongeringSums) {
         let count = mongering.sites;
         self.sites.clear();
@@ -174,7 +177,7 @@ impl Sites {
     fn push(&mut self, stream: &mut Stream) -> u64 {
         for index in 0..self.infective.len() {
             let me = self.infective[index];
-            let partner = self.partner(me, stream);
+            let partner = self.draw_partner(me, stream);
             let result = self.deliver(partner);
             self.record_contact(me, result);
         }
@@ -185,7 +188,7 @@ impl Sites {
     fn pull(&mut self, stream: &mut Stream) -> u64 {
         let mut sent = 0;
         for me in 0..self.sites.len() as u32 {
-            let partner = self.partner(me, stream);
+            let partner = self.draw_partner(me, stream);
             if matches!(self.sites[partner as usize], Site::Infective { .. }) {
                 sent += 1;
                 let result = self.deliver(me);
@@ -196,7 +199,7 @@ impl Sites {
     }
 
     /// Returns a random site other than `me`, chosen uniformly.
-    fn partner(&self, me: u32, stream: &mut Stream) -> u32 {
+    fn draw_partner(&self, me: u32, stream: &mut Stream) -> u32 {
         let index = stream.below(self.sites.len() as u64 - 1) as u32;
         index + u32::from(index >= me)
     }
@@ -221,6 +224,7 @@ impl Sites {
         }
     }
 
+    /// Applies this cycle's contacts to each infective site, and removes the sites that stop spreading the rumour.
     fn lose_interest(&mut self, mongering: &Mongering, stream: &mut Stream) {
         let Sites { sites, infective, .. } = self;
         infective.retain(|site| {
@@ -239,7 +243,7 @@ impl Sites {
     }
 }
 
-/// Returns the state of a site after a cycle.
+/// Returns the state of a site after a cycle. An infective site resets or raises its contact counter, and may be removed.
 fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
     let Site::Infective { count, contact } = site else { return site };
     let count = match (contact, mongering.interest) {
@@ -348,7 +352,7 @@ mod tests {
 
     #[test]
     fn any_number_of_threads_gives_the_same_answer() {
-        let run = |jobs| mongering(100, Pull, Feedback, Coin, 2).trials_on(200, 4, jobs).unwrap();
+        let run = |jobs| mongering(100, Pull, Feedback, Coin, 2).trials_on_threads(200, 4, jobs).unwrap();
         assert_eq!(run(1), run(2));
         assert_eq!(run(1), run(7));
         let Mongered { residue, traffic, last: last_cycle } = run(1);

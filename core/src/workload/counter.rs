@@ -31,7 +31,7 @@ pub trait Deltas: Clone + Copy + fmt::Debug + PartialEq + Eq + 'static {
     /// Returns whether clients may add this number.
     fn allow(delta: i64) -> bool;
 
-    /// Returns an error text if clients may not add this number.
+    /// Returns the error message for an add of `delta`, or `None` if the counter allows that add.
     fn refusal(delta: i64) -> Option<String> {
         (!Self::allow(delta))
             .then(|| format!("a {} cannot add {delta}, because it only grows; add 0 or more", Self::NAME))
@@ -110,7 +110,7 @@ pub struct Slot {
     pub nonce: u64,
 }
 
-/// An event of a node. A slot's `extent` is the sum of `|delta|` over its adds. It only grows, so it serves as a version number.
+/// An event that a node emits. `extent` is the version number of a slot: the sum of `|delta|` over its adds, which only grows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Event {
@@ -150,8 +150,8 @@ impl<D: Deltas> Workload for Counter<D> {
     type Figures = Figures;
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-        // Maelstrom draws the same numbers for both counters, and skips those that a counter does not allow. So for the counter
-        // that only grows, one third of the requests are adds.
+        // Maelstrom draws a delta from -5 to 4 for both counters, and draws again if the counter does not allow it. So only one third of
+        // the g-counter's requests are adds.
         load.draw(members, clients, key, |stream| {
             loop {
                 if stream.below(2) != 0 {

@@ -3,10 +3,9 @@
 //! The workload knows no protocol. The judge compares each response with its own request. There is no final read, because a cluster
 //! keeps no state for an echo.
 //!
-//! Maelstrom checks every request that ended in ok or fail, and expects the value of the request in the result
-//! (maelstrom/src/maelstrom/workload/echo.clj, with `pair-index` of knossos/src/knossos/history.clj). So it counts a rejected
-//! request as wrong, because an error contains no echo. It skips requests without a response (info, or still open). The strict
-//! verdict depends on responses only: a rejection is not a wrong echo.
+//! Maelstrom expects an echo for every request that ended in ok or fail (maelstrom/src/maelstrom/workload/echo.clj, with `pair-index` of
+//! knossos/src/knossos/history.clj). So it counts a rejected request as a wrong echo, which the strict verdict does not. Both skip requests
+//! without a response.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +14,7 @@ use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
-use crate::workload::validity::Validity;
+use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{
     EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict, Workload,
 };
@@ -97,7 +96,7 @@ impl Workload for Echo {
             // The text that Maelstrom sends.
             let text = format!("\"Please echo {}\"", stream.below(128));
             let echo = Value::parse(&text).expect("a sentence in quotes is JSON");
-            // Not a read: as in Maelstrom, an echo that times out is `info`.
+            // An echo counts as a write, so that its outcome after a timeout is `info`, as in Maelstrom.
             (Request::Echo { echo }, ReadOrWrite::Changes)
         })
     }
@@ -109,16 +108,12 @@ impl Workload for Echo {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<Echo>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
-        let (answers, rejected) = (answers(history), rejected(history));
+        let (answers, rejected) = (answered_requests(history), rejected_requests(history));
         let wrong: Vec<&EchoExchange<'_>> =
             answers.iter().filter(|answer| answer.sent != answer.received).collect();
         let (attempts, acknowledged) = (history.len() as u64, answers.len() as u64);
         let maelstrom = if wrong.is_empty() && rejected.is_empty() { Verdict::Pass } else { Verdict::Fail };
-        let strict = match (wrong.is_empty(), acknowledged) {
-            (false, _) => Verdict::Fail,
-            (true, 0) => Verdict::Unknown,
-            (true, _) => Verdict::Pass,
-        };
+        let strict = strict_verdict(wrong.len(), acknowledged);
         let mut row = format!("{attempts} sent, {acknowledged} answered, {} wrong", wrong.len());
         if !rejected.is_empty() {
             row += &format!(", {} rejected (which Maelstrom counts as wrong)", rejected.len());
@@ -143,13 +138,14 @@ impl Workload for Echo {
     }
 }
 
+/// An answered request, with the value that the client sent and the value that came back.
 struct EchoExchange<'a> {
     entry: &'a EntryOf<Echo>,
     sent: &'a Value,
     received: &'a Value,
 }
 
-fn answers(history: &[EntryOf<Echo>]) -> Vec<EchoExchange<'_>> {
+fn answered_requests(history: &[EntryOf<Echo>]) -> Vec<EchoExchange<'_>> {
     let answers = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
         (Request::Echo { echo: sent }, Outcome::Ok(Response::EchoOk { echo: received })) => {
             Some(EchoExchange { entry, sent, received })
@@ -160,7 +156,7 @@ fn answers(history: &[EntryOf<Echo>]) -> Vec<EchoExchange<'_>> {
 }
 
 /// Returns the requests that certainly failed. Maelstrom counts them as errors.
-fn rejected(history: &[EntryOf<Echo>]) -> Vec<Mismatch> {
+fn rejected_requests(history: &[EntryOf<Echo>]) -> Vec<Mismatch> {
     let rejected = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
         (Request::Echo { echo }, Outcome::Fail(_)) => {
             Some(Mismatch { expected: echo.clone(), received: None, node: entry.node })

@@ -45,7 +45,7 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
     /// Returns all faults, in the order of the schedule.
     fn periods(&self) -> Vec<FaultPeriod>;
 
-    /// Returns the nodes that went down or hung, and never returned, each with the time.
+    /// Returns the nodes that went down or hung permanently, each with the time at which it stopped.
     fn gone(&self) -> Vec<(NodeId, Time)> {
         Vec::new()
     }

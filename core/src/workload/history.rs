@@ -9,14 +9,14 @@ use crate::node::{Interface, Rejection};
 pub struct Operation<Q> {
     /// When the client sends the request.
     pub at: Time,
-    /// The client that sends the request. If clients have [state](super::Workload::memory), a client may be replaced permanently. The
-    /// replacement's id is the original id plus a multiple of the number of workers.
+    /// The client that sends the request. If clients have [state](super::Workload::memory), a new client may replace this one permanently.
+    /// The new id is this id plus a multiple of the number of workers.
     pub client: ClientId,
     /// The node that receives the request.
     pub node: NodeId,
     /// The request.
     pub request: Q,
-    /// Whether the operation may have taken effect if no response arrives.
+    /// Whether the operation only reads. This decides its outcome if no response arrives.
     pub effect: ReadOrWrite,
     /// Whether the operation belongs to the load or to the final reads.
     pub phase: Phase,
@@ -76,7 +76,7 @@ pub enum Outcome<A> {
 /// One operation of the history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry<Q, A> {
-    /// The client that sent the request. This is the replacement if the planned client was still waiting for a response.
+    /// The client that sent the request. It differs from the planned client if that one was still waiting for an earlier response.
     pub client: ClientId,
     /// The node that received the request.
     pub node: NodeId,

@@ -1,7 +1,7 @@
 //! Kafka: clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).
 //!
-//! A client follows some keys. It polls the log of each from its next offset, and commits the offsets that it has reached after
-//! each response. Poll and commit are one operation. The workload knows no protocol.
+//! Each client subscribes to (*follows*) some keys, and polls their logs from its next offsets. After each response it commits the offsets
+//! that it has reached. The poll and the commit are one operation in the history. The workload knows no protocol.
 
 use std::collections::BTreeMap;
 
@@ -79,7 +79,7 @@ pub enum Response {
     /// Messages of the requested logs.
     PollOk {
         /// For each key some consecutive messages. Keys without messages may be missing.
-        #[serde(deserialize_with = "messages")]
+        #[serde(deserialize_with = "deserialize_messages")]
         msgs: BTreeMap<String, Entries>,
     },
     /// The offsets were committed.
@@ -92,7 +92,9 @@ pub enum Response {
 }
 
 /// Deserializes the messages of a poll. Accepts `null` for an empty list, as Maelstrom does, because Go writes a nil slice as `null`.
-fn messages<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, Entries>, D::Error> {
+fn deserialize_messages<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, Entries>, D::Error> {
     let nullable = BTreeMap::<String, Option<Entries>>::deserialize(deserializer)?;
     Ok(nullable.into_iter().map(|(key, entries)| (key, entries.unwrap_or_default())).collect())
 }
@@ -158,6 +160,11 @@ impl Workload for Kafka {
 
 fn effect(request: &Request) -> ReadOrWrite {
     if Kafka::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
+}
+
+/// Returns the highest offset among polled messages, or `None` if there are no messages.
+fn max_offset(entries: &Entries) -> Option<i64> {
+    entries.iter().map(|(offset, _)| *offset).max()
 }
 
 /// Returns the messages of a poll, if it was answered.

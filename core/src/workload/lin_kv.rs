@@ -13,11 +13,11 @@ use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::{EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
+mod counterexample;
 mod descriptions;
 mod figures;
 mod groups;
 mod keys;
-mod reasons;
 mod register;
 mod search_paths;
 
@@ -95,9 +95,8 @@ impl Workload for LinKv {
     const ABOUT: &'static str =
         "clients read, write, and compare-and-set keys; each key must behave like one shared register";
     const METRICS: &'static [Figure] = figures::METRICS;
-    /// All classes except lost disks. A node that has lost its disk has forgotten its votes, so it can vote for two conflicting
-    /// values. It also cannot tell its first start from a restart without a disk, unless it asks other nodes, and these may be
-    /// unreachable.
+    /// All classes except lost disks. A node without its disk has forgotten its votes, so it could vote for two conflicting values. To
+    /// notice the loss it would have to ask other nodes, which may be unreachable.
     const SURVIVES: &'static [FaultClass] = &[
         FaultClass::Partition,
         FaultClass::Crash,

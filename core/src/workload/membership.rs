@@ -1,7 +1,8 @@
-//! Workload `membership`: every node lists who is alive. It measures how soon nodes learn of failures, and how often they are wrong.
+//! Workload `membership`: every node keeps a list of the live nodes. The judge measures how soon nodes learn of failures, and how often
+//! their lists are wrong.
 //!
-//! Nodes report changes of their lists as [`Event`]s. The figures are computed from them, so they need no reads. A program in another
-//! language reports no events; then the lists that it returns to clients take their place.
+//! Nodes report changes of their lists as [`Event`]s, and the figures are computed from these events. An external program reports no
+//! events, so its changes are derived from the lists that clients read.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +18,7 @@ mod config;
 mod detection;
 mod listed;
 mod listing;
-mod lives;
+mod liveness;
 
 pub use beliefs::Log;
 pub use config::Config;
@@ -27,7 +28,7 @@ use agreement::Agreement;
 #[cfg(feature = "cli")]
 pub use detection::TERMS;
 use detection::{Detection, FIGURES};
-use lives::NodeLiveness;
+use liveness::NodeLiveness;
 
 /// The workload `membership`.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +56,7 @@ pub enum Response {
         #[serde(default)]
         suspect: Listed,
     },
-    /// The node has told others that it leaves.
+    /// The node has announced that it leaves.
     LeaveOk,
 }
 
@@ -63,12 +64,12 @@ pub enum Response {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Event {
-    /// The node starts with a new list: with all nodes that the cluster began with, or with none.
+    /// The node starts with a new list, which has either all initial nodes of the cluster or none.
     Began {
         /// Whether the list contains all nodes.
         everybody: bool,
     },
-    /// The list contains another node.
+    /// A node was added to the list.
     Joined {
         /// The new member.
         #[serde(with = "by_name")]
@@ -144,8 +145,8 @@ impl Workload for Membership {
 
     fn judge(history: &[EntryOf<Self>], log: &Log, context: &RunContext<'_>) -> Judged<Figures> {
         let faults = context.faults();
-        let sampled = log.is_empty().then(|| Log::from_reads(history));
-        let log = sampled.as_ref().unwrap_or(log);
+        let log_from_reads = log.is_empty().then(|| Log::from_reads(history));
+        let log = log_from_reads.as_ref().unwrap_or(log);
         let liveness = NodeLiveness::new(&faults, history, log, context.members);
         let agreement = agreement::check(history, &liveness, &faults);
         let detection = Detection::new(log, &liveness, &faults);

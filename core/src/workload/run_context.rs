@@ -14,8 +14,9 @@ pub struct RunContext<'a> {
     pub wipes: &'a [(NodeId, Time)],
     /// Nodes that went down and kept their disks, each with the time.
     pub crashes: &'a [(NodeId, Time)],
-    /// Grace period: a lost operation is forgiven if its node lost its disk at most this long after acknowledging it. `None` if nodes
-    /// emit events, which show exactly which nodes had the value.
+    /// A lost operation is forgiven if its node lost its disk at most this long after the acknowledgement.
+    ///
+    /// `None` if nodes emit events, because events show exactly which nodes had the value.
     pub grace: Option<Span>,
     /// The faults of the run. [`faults`](RunContext::faults) returns them.
     pub fault_log: &'a dyn FaultLog,
@@ -47,7 +48,7 @@ impl<'a> RunContext<'a> {
         self.fault_log.periods()
     }
 
-    /// Returns the nodes that went down and never returned, each with the time.
+    /// Returns the nodes that went down permanently, each with the time at which it went down.
     pub fn gone(&self) -> Vec<(NodeId, Time)> {
         self.fault_log.gone()
     }
@@ -57,7 +58,7 @@ impl<'a> RunContext<'a> {
         DowntimeIndex::of(&[self.wipes, &self.gone()].concat())
     }
 
-    /// Returns the members without the nodes that never returned. Only these must answer in the end.
+    /// Returns the members except the nodes that went down permanently. Only survivors must answer a final read.
     pub fn survivors(&self) -> Members {
         let gone = self.gone();
         match gone.is_empty() {
@@ -66,7 +67,7 @@ impl<'a> RunContext<'a> {
         }
     }
 
-    /// Returns whether the node lost its disk within the grace period after it acknowledged an operation at this time.
+    /// Returns whether `node` lost its disk within the grace period after `acknowledged`, the time of an acknowledgement.
     pub fn in_grace(&self, node: NodeId, acknowledged: Time) -> bool {
         self.is_in_grace(&DowntimeIndex::of(self.wipes), node, acknowledged)
     }
@@ -77,7 +78,9 @@ impl<'a> RunContext<'a> {
         self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged) <= grace)
     }
 
-    /// Explains in reports why lost operations were forgiven. `clause` completes "before any other node".
+    /// Returns the reason that reports give for forgiving lost operations.
+    ///
+    /// `clause` ends the sentence "a disk was wiped before any other node ...", for example with "had them".
     pub fn why_forgiven(&self, clause: &str) -> String {
         match self.grace {
             None => format!("a disk was wiped before any other node {clause}"),

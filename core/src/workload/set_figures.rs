@@ -1,5 +1,6 @@
-//! Judge and figures for workloads whose clients see a set of values. The JSON report has Maelstrom's names for the figures, the
-//! scenario key `expect` has our own names, and the text report has labels.
+//! Judge and figures for workloads whose clients see a set of values.
+//!
+//! The JSON report uses Maelstrom's names for the figures. The scenario key `expect` uses our own names.
 
 use std::collections::BTreeMap;
 
@@ -117,8 +118,8 @@ const SET_FULL_METRICS: [&str; 8] = [
     "stable_latency_max",
 ];
 
-/// Judges adds and reads by Jepsen's set-full checker and by the strict rules. Skips set-full if no `requested` figure needs it; `None` requests all
-/// figures.
+/// Judges adds and reads by the strict rules and by Jepsen's set-full checker.
+/// `requested` names the figures that the caller needs; `None` means all. The set-full checker is skipped if no requested figure needs it.
 pub(super) fn judge(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
@@ -136,10 +137,11 @@ pub(super) fn judge(
     let first_two = |value: &Value| log.first_two(value);
     let mut strict = set.strict(run_context, first_two);
     strict.kept = set.kept(&strict, run_context.crashes, first_two);
+    // `grace` is set exactly if the nodes are external programs.
     let evidence = match run_context.grace {
-        None if log.is_unknown() => HoldingEvidence::Unannounced(reads),
-        None => HoldingEvidence::Announced(log),
-        Some(_) => HoldingEvidence::Read(reads),
+        None if log.is_unknown() => HoldingEvidence::NativeReads(reads),
+        None => HoldingEvidence::Events(log),
+        Some(_) => HoldingEvidence::ExternalReads(reads),
     };
     let log = &*log.mark_revealed_by_reads(reads.iter().map(|read| (read.completed.at, read.node)));
     let acknowledged: Vec<(&Value, Time, Time)> =
@@ -152,6 +154,7 @@ pub(super) fn judge(
     build_report(&set_full, &strict, (log, &evidence), to_all, run_context)
 }
 
+/// Assembles the verdicts, problems, figures and report lines from the results of both checkers.
 pub(super) fn build_report(
     set_full: &SetFull,
     strict: &Strict,
@@ -176,21 +179,21 @@ pub(super) fn build_report(
     }
 }
 
-/// Figures that several reports show. They are computed once, because that needs sorting.
+/// Latency figures that several reports show. They need sorting, so they are computed only once.
 pub(super) struct LatencySummary {
     stable: Quantiles,
-    /// For each of the [`SHARES`] of the nodes.
+    /// How long values took to reach each of the [`SHARES`] of the nodes.
     shares: [ShareLatency; SHARES.len()],
 }
 
 /// The source of information about which nodes had a value.
 pub(super) enum HoldingEvidence<'a> {
     /// Events of nodes.
-    Announced(&'a PropagationLog),
+    Events(&'a PropagationLog),
     /// Client reads, used when nodes could have emitted events but did not.
-    Unannounced(&'a [Read<'a>]),
+    NativeReads(&'a [Read<'a>]),
     /// Client reads, used when nodes are external programs, which emit no events.
-    Read(&'a [Read<'a>]),
+    ExternalReads(&'a [Read<'a>]),
 }
 
 impl HoldingEvidence<'_> {
@@ -201,13 +204,13 @@ impl HoldingEvidence<'_> {
     ) -> IndexSet<(&'a Value, NodeId), BuildWordHasher> {
         let lacking = lost.iter().flat_map(|(value, nodes)| nodes.iter().map(move |node| (value, *node)));
         match self {
-            HoldingEvidence::Announced(log) => {
+            HoldingEvidence::Events(log) => {
                 let was_held = |(value, node): &(&Value, NodeId)| {
                     log.of(value).is_some_and(|track| track.held_by(*node))
                 };
                 lacking.filter(was_held).collect()
             }
-            HoldingEvidence::Unannounced(reads) | HoldingEvidence::Read(reads) => {
+            HoldingEvidence::NativeReads(reads) | HoldingEvidence::ExternalReads(reads) => {
                 let lacking: IndexSet<(&Value, NodeId), BuildWordHasher> = lacking.collect();
                 let mut last_reads: BTreeMap<NodeId, &ValueList> = BTreeMap::new();
                 let mut former_holders = IndexSet::default();
@@ -224,23 +227,22 @@ impl HoldingEvidence<'_> {
         }
     }
 
-    /// Returns the problem kind and an explanation for a value that is missing at `lacking` nodes, of which `never_held` never had it.
+    /// Returns the problem kind and an explanation for a lost value.
+    /// The value is missing at `lacking` nodes, and `never_held` of these nodes never had it.
     fn explain_loss(&self, never_held: usize, lacking: usize) -> (&'static str, String) {
         match (self, never_held) {
-            (HoldingEvidence::Announced(_), 0) => ("vanished", "it had arrived there earlier".to_owned()),
-            (HoldingEvidence::Announced(_), n) if n == lacking => {
+            (HoldingEvidence::Events(_), 0) => ("vanished", "it had arrived there earlier".to_owned()),
+            (HoldingEvidence::Events(_), n) if n == lacking => {
                 ("never arrived", "it never arrived there".to_owned())
             }
-            (HoldingEvidence::Announced(_), n) => {
-                ("never arrived", format!("it never arrived at {n} of them"))
-            }
-            (HoldingEvidence::Unannounced(_) | HoldingEvidence::Read(_), 0) => {
+            (HoldingEvidence::Events(_), n) => ("never arrived", format!("it never arrived at {n} of them")),
+            (HoldingEvidence::NativeReads(_) | HoldingEvidence::ExternalReads(_), 0) => {
                 ("vanished", "earlier reads there had shown it".to_owned())
             }
-            (HoldingEvidence::Unannounced(_) | HoldingEvidence::Read(_), n) => {
+            (HoldingEvidence::NativeReads(_) | HoldingEvidence::ExternalReads(_), n) => {
                 // The kind must stay the same when the run is shrunk, even if no node emits an event in the smaller run.
-                let kind =
-                    if matches!(self, HoldingEvidence::Read(_)) { "never shown" } else { "never arrived" };
+                let is_external = matches!(self, HoldingEvidence::ExternalReads(_));
+                let kind = if is_external { "never shown" } else { "never arrived" };
                 let scope = if n == lacking { "there".to_owned() } else { format!("of {n} of them") };
                 (kind, format!("no read {scope} ever showed it"))
             }
@@ -252,17 +254,18 @@ impl HoldingEvidence<'_> {
 fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     let former_holders = evidence.former_holders(&strict.lost);
-    let mut by_number: IndexMap<u64, Vec<&(Value, NodeId)>, BuildWordHasher> = IndexMap::default();
+    let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>, BuildWordHasher> = IndexMap::default();
     if !strict.lost.is_empty() {
-        let number = |entry: &&(Value, NodeId)| entry.0.number();
-        for (invented, number) in strict.invented.iter().filter_map(|entry| Some((entry, number(&entry)?))) {
-            by_number.entry(number).or_default().push(invented);
+        for invented @ (value, _) in &strict.invented {
+            if let Some(number) = value.number() {
+                invented_by_number.entry(number).or_default().push(invented);
+            }
         }
     }
     for (value, lacking) in &strict.lost {
         let never_held = lacking.iter().filter(|node| !former_holders.contains(&(value, **node))).count();
         let (kind, cause) = evidence.explain_loss(never_held, lacking.len());
-        let similar = value.number().and_then(|number| by_number.get(&number)).into_iter().flatten();
+        let similar = value.number().and_then(|number| invented_by_number.get(&number)).into_iter().flatten();
         let lookalike =
             similar.copied().find(|(other, node)| lacking.contains(node) && other.looks_like(value));
         let hint = lookalike.map_or(String::new(), |(other, node)| {
@@ -300,12 +303,12 @@ fn metrics(
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, Metric)> {
     // External programs (`grace` is set) emit no events, so figures that need events have no value.
-    let if_announced = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
-    let if_known = |metric| if log.is_unknown() { if_announced(metric) } else { metric };
+    let unless_external = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
+    let if_known = |metric| if log.is_unknown() { unless_external(metric) } else { metric };
     let count = |len: usize| Metric::Count(len as u64);
-    let latency =
-        |index: usize| summary.stable[index].map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms)));
-    let time = |share: usize| summary.shares[share].median;
+    let [p0, p50, p95, p99, max] =
+        summary.stable.map(|ms| ms.map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms))));
+    let [to_50, to_95, to_99, to_100] = summary.shares.map(|latency| latency.median);
     vec![
         ("attempts", Metric::Count(set_full.attempts)),
         ("acknowledged", Metric::Count(set_full.acknowledged)),
@@ -316,32 +319,33 @@ fn metrics(
         ("stale", count(set_full.stale().count())),
         ("never_read", count(set_full.never_read.len())),
         ("duplicated", count(strict.duplicated.len())),
-        ("stable_latency_p0", latency(0)),
-        ("stable_latency_p50", latency(1)),
-        ("stable_latency_p95", latency(2)),
-        ("stable_latency_p99", latency(3)),
-        ("stable_latency_max", latency(4)),
-        ("spread_to_50", time(0)),
-        ("spread_to_95", time(1)),
-        ("spread_to_99", time(2)),
-        ("spread_to_100", time(3)),
+        ("stable_latency_p0", p0),
+        ("stable_latency_p50", p50),
+        ("stable_latency_p95", p95),
+        ("stable_latency_p99", p99),
+        ("stable_latency_max", max),
+        ("spread_to_50", to_50),
+        ("spread_to_95", to_95),
+        ("spread_to_99", to_99),
+        ("spread_to_100", to_100),
         ("reached_all", if_known(Metric::Count(log.reached_all()))),
         ("reach", reach(set_full, strict, run_context)),
         ("last_hop", log.last_hop().map_or(Metric::None, Metric::Count)),
-        ("rmr", if_announced(Metric::Number(Quotient::of(log.redundant, log.deliveries()).as_f64()))),
-        ("repaired", if_announced(Metric::Count(log.repaired))),
-        ("redundant", if_announced(Metric::Count(log.redundant))),
+        ("rmr", unless_external(Metric::Number(Quotient::of(log.redundant, log.deliveries()).as_f64()))),
+        ("repaired", unless_external(Metric::Count(log.repaired))),
+        ("redundant", unless_external(Metric::Count(log.redundant))),
     ]
 }
 
 /// Returns the mean share of the live nodes that have an acknowledged value in the end.
 fn reach(set_full: &SetFull, strict: &Strict, run_context: &RunContext<'_>) -> Metric {
-    let live = run_context.survivors().present().saturating_sub(strict.silent.len() as u32);
-    let expected = set_full.acknowledged as f64 * f64::from(live);
+    let answering_nodes = run_context.survivors().present().saturating_sub(strict.silent.len() as u32);
+    let expected = set_full.acknowledged as f64 * f64::from(answering_nodes);
     let missing: usize = strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
     if expected > 0.0 { Metric::Number(1.0 - missing as f64 / expected) } else { Metric::None }
 }
 
+/// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and deliveries.
 fn rows(
     set_full: &SetFull,
     strict: &Strict,
@@ -384,7 +388,7 @@ fn rows(
     rows
 }
 
-/// Describes how long values took to reach a share of the nodes. These are medians, because the slowest values have their own row.
+/// Describes the median time that values took to reach each share of the nodes. The slowest values have their own row.
 fn describe_shares(summary: &LatencySummary) -> String {
     let shares = SHARES.into_iter().zip(summary.shares).map(|(share, latency)| match latency.median {
         Metric::Span(span) => format!("{share} % in {}", format_millis(span)),

@@ -11,12 +11,12 @@ use crate::base::time::{Span, Time};
 use crate::base::value::{Value, ValueList};
 use crate::workload::{HistoryIndex, Phase, Verdict};
 
-mod numbers;
+mod small_ints;
 mod strict;
 pub(crate) mod unacknowledged;
 mod visibility;
 
-use numbers::SmallIntIndex;
+use small_ints::SmallIntIndex;
 pub use strict::Strict;
 use visibility::{ElementCache, VisibilityMatrix};
 
@@ -48,7 +48,7 @@ pub struct Read<'a> {
     pub values: &'a ValueList,
 }
 
-/// One value, with the times that Jepsen's set-full checker uses.
+/// One value of the set, with the times that Jepsen's set-full checker uses.
 #[derive(Clone, Debug)]
 struct Element<'a> {
     value: &'a Value,
@@ -59,7 +59,7 @@ struct Element<'a> {
     known: Option<HistoryIndex>,
     /// Invocation of the latest-invoked read that shows the value.
     last_present: Option<HistoryIndex>,
-    /// Invocation of the latest-invoked read that lacks the value, among reads that completed after a client tried to add it.
+    /// Invocation of the latest-invoked read that lacks the value. Reads that completed before the first add was invoked do not count.
     last_absent: Option<HistoryIndex>,
 }
 
@@ -88,7 +88,8 @@ impl Acknowledgements {
 }
 
 impl Element<'_> {
-    /// Returns how long reads still missed the value after it became known. `None` unless the latest-invoked read shows it.
+    /// Returns how long reads still missed the value after it was first acknowledged or read.
+    /// Returns `None` if the value is not stable: the latest-invoked read does not show it.
     fn stable_latency(&self) -> Option<Span> {
         let (known, present) = (self.known?, self.last_present?);
         match self.last_absent {
@@ -104,11 +105,11 @@ impl Element<'_> {
         Some(Stale { value: self.value.clone(), latency, known, last_absent })
     }
 
-    /// Returns how long reads still showed the value after it became known. `None` unless the value is lost.
+    /// Returns how long reads still showed a lost value after it was first acknowledged or read. `None` if the value is not lost.
     fn lost_latency(&self) -> Option<Span> {
         let known = self.known.filter(|_| self.is_lost())?;
-        let present = |present: HistoryIndex| (present.at + Span::from_nanos(1)).since(known.at);
-        Some(self.last_present.map_or(Span::ZERO, present))
+        let shown_for = |present: HistoryIndex| (present.at + Span::from_nanos(1)).since(known.at);
+        Some(self.last_present.map_or(Span::ZERO, shown_for))
     }
 
     /// Returns whether the latest-invoked read lacks the value, although that read began after the value became known.
@@ -125,13 +126,13 @@ pub struct SetFull {
     pub attempts: u64,
     /// Number of distinct values that were acknowledged.
     pub acknowledged: u64,
-    /// Values that all reads show from some point on, in the order of the adds, each with its stable latency: the whole milliseconds
-    /// from when it became known until the last read that lacks it.
+    /// Values that all reads show from some point on, in the order of the adds. Each comes with its stable latency in whole milliseconds:
+    /// the time from its first acknowledgement or read until the last read that lacks it.
     pub stable: Vec<(Value, u64)>,
     /// The eight stable values with the greatest latency, greatest first.
     pub worst_stale: Vec<Stale>,
-    /// Values that were known, but are missing in the latest-invoked read. Each with the time until the last read that shows it, in
-    /// whole milliseconds.
+    /// Values that were acknowledged or read, but are missing in the latest-invoked read. Each comes with the whole milliseconds for which
+    /// reads still showed it.
     pub lost: Vec<(Value, u64)>,
     /// Values that are neither stable nor lost.
     pub never_read: Vec<Value>,
@@ -213,7 +214,7 @@ fn quantile(sorted: &[u64], percentile: usize) -> Option<u64> {
     sorted.get((sorted.len() * percentile / 100).min(sorted.len().saturating_sub(1))).copied()
 }
 
-/// When the first two nodes got a value. This decides whether its loss is forgiven.
+/// When a value reached its first and its second node. A loss is forgiven only if it happened before the second node got the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FirstTwo {
     /// The first node that had the value, and when.
@@ -239,16 +240,16 @@ pub struct SetHistory<'a> {
     elements: IndexMap<&'a Value, Element<'a>, BuildWordHasher>,
     small_ints: SmallIntIndex,
     duplicated: IndexMap<(Value, NodeId), DuplicateCount, BuildWordHasher>,
-    /// Values that a node returned although no client had tried to add them, each with the index of the last such read.
+    /// Values that a node returned although no client had tried to add them. Maps to the index of the last read that showed the value.
     invented: IndexMap<(Value, NodeId), usize, BuildWordHasher>,
 }
 
 /// How much of the reads [`SetHistory`] indexes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum IndexScope {
-    /// All that the figures of [`SetFull`] and the strict rules need.
+    /// Everything that the figures of [`SetFull`] and the strict rules need.
     Everything,
-    /// Only what the strict rules need. That takes about half of the time.
+    /// Only what the strict rules need, which takes about half of the time.
     StrictRules,
 }
 
@@ -293,7 +294,7 @@ impl<'a> SetHistory<'a> {
         let (duplicated, invented) = (IndexMap::default(), IndexMap::default());
         let mut history = SetHistory { scope, reads, elements, small_ints, duplicated, invented };
         for add in adds {
-            let new = || Element {
+            let new_element = || Element {
                 value: add.value,
                 invoked: add.invoked,
                 acknowledgements: Acknowledgements::default(),
@@ -301,7 +302,7 @@ impl<'a> SetHistory<'a> {
                 last_present: None,
                 last_absent: None,
             };
-            let element = history.elements.entry(add.value).or_insert_with(new);
+            let element = history.elements.entry(add.value).or_insert_with(new_element);
             if let Some(ack) = add.acknowledged {
                 element.acknowledgements.push((add.node, ack));
             }
@@ -311,19 +312,19 @@ impl<'a> SetHistory<'a> {
         history
     }
 
-    /// Finds duplicated and invented values and, for the full scope, sets each element's `known`, `last_present` and `last_absent`.
+    /// Finds duplicated and invented values, and records for each element the first and last reads that show or lack it.
     fn process_reads(&mut self, reads: &'a [Read<'a>], scan: ReadScan) {
         let invoked = self.elements.values().map(|element| element.invoked.index);
         let mut matrix = VisibilityMatrix::new(invoked.collect(), reads, self.scope);
         self.small_ints = SmallIntIndex::new(&self.elements);
-        let remaining = match scan {
+        let unscanned_reads = match scan {
             ReadScan::Incremental => visibility::scan_incrementally(reads, &mut matrix, |value| {
                 self.small_ints.find(&self.elements, value)
             }),
             ReadScan::Full => (0..reads.len()).collect(),
         };
         let mut cache = ElementCache::default();
-        for read_id in remaining {
+        for read_id in unscanned_reads {
             self.process_read(read_id, &reads[read_id], &mut cache, &mut matrix);
             matrix.record_missing(read_id, &reads[read_id]);
         }
@@ -353,6 +354,7 @@ impl<'a> SetHistory<'a> {
                 let added = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
                 let is_duplicate = match added {
                     Some(index) => matrix.record_present(index, read_id),
+                    // If the previous entry has the same read id, this read shows the invented value twice.
                     None => self.invented.insert((value.clone(), read.node), read_id) == Some(read_id),
                 };
                 if is_duplicate {
@@ -364,11 +366,11 @@ impl<'a> SetHistory<'a> {
 
     /// Counts a second or later occurrence of `value` within the read `read_id`.
     fn count_duplicate(&mut self, read_id: usize, node: NodeId, value: &Value) {
-        let new = DuplicateCount { last_read_id: read_id, in_last_read: 1, max: 1 };
-        let counts = self.duplicated.entry((value.clone(), node)).or_insert(new);
-        let count = if counts.last_read_id == read_id { counts.in_last_read } else { 1 };
-        (counts.last_read_id, counts.in_last_read) = (read_id, count + 1);
-        counts.max = counts.max.max(count + 1);
+        let first_occurrence = DuplicateCount { last_read_id: read_id, in_last_read: 1, max: 1 };
+        let counts = self.duplicated.entry((value.clone(), node)).or_insert(first_occurrence);
+        counts.in_last_read = if counts.last_read_id == read_id { counts.in_last_read + 1 } else { 2 };
+        counts.last_read_id = read_id;
+        counts.max = counts.max.max(counts.in_last_read);
     }
 
     /// Returns the figures of Jepsen's set-full checker.
@@ -396,12 +398,12 @@ impl<'a> SetHistory<'a> {
         figures.worst_stale.sort_by_key(|stale| stale.latency);
         figures.worst_stale.reverse();
         figures.worst_stale.truncate(MAX_WORST_STALE);
-        let mut distinct: IndexMap<&Value, u64, BuildWordHasher> = IndexMap::default();
+        let mut max_occurrences: IndexMap<&Value, u64, BuildWordHasher> = IndexMap::default();
         for ((value, _), counts) in &self.duplicated {
-            let max = distinct.entry(value).or_default();
+            let max = max_occurrences.entry(value).or_default();
             *max = counts.max.max(*max);
         }
-        figures.duplicated = distinct.into_iter().map(|(value, max)| (value.clone(), max)).collect();
+        figures.duplicated = max_occurrences.into_iter().map(|(value, max)| (value.clone(), max)).collect();
         figures
     }
 

@@ -1,9 +1,7 @@
-//! The time until every live node has what a client wrote, and the number of messages after that. Workloads that spread values
-//! share these figures.
+//! Figures for workloads that spread values: the time until every live node has a write, and the number of messages after that.
 //!
-//! Every acknowledged write counts, also one that never reaches all nodes. A node that is down or paused is not live: for this
-//! node, the time starts when it runs again. Only the `elapsed_to_all` figures include the time in which nodes are down or paused.
-//! This module does not know what spreads, or how.
+//! Every acknowledged write counts, even if it never reaches all nodes. For a node that was down or paused, the time starts when the node
+//! runs again; only the `elapsed_to_all` figures include downtime. This module does not know what spreads, or how.
 
 use crate::base::figure::{Figure, Metric, Times, joined};
 use crate::base::id::NodeId;
@@ -65,6 +63,7 @@ const IDLE: [Figure; 2] = [
 /// Names, units and meanings of the figures.
 pub const FIGURES: &[Figure] = &{
     let mut time_to_all = TIME_TO_ALL;
+    // The headline figures are p99 and max.
     time_to_all[2] = time_to_all[2].headline();
     time_to_all[4] = time_to_all[4].headline();
     joined::<20>(&joined::<12>(&time_to_all, &ASKED_TO_ALL), &joined::<8>(&ELAPSED_TO_ALL, &IDLE))
@@ -132,19 +131,20 @@ impl Arrivals {
         }
     }
 
-    /// Returns the longest delay from `from` until a node had the value, or `None` if fewer than `nodes` nodes got it. For a node that
-    /// resumed after `from`, the delay starts when it resumed.
+    /// Returns the longest time that any node waited for the value, counted from `from` or from the node's later restart.
+    ///
+    /// Returns `None` if the value reached fewer than `nodes` nodes.
     pub fn to_all(&self, from: Time, nodes: u32) -> Option<Span> {
-        let resumed_nodes =
+        let delays_after_resume =
             self.after_resume.iter().map(|(arrived, resumed)| arrived.since(from.max(*resumed)));
-        (self.nodes >= nodes).then(|| resumed_nodes.fold(self.last.since(from), Span::max))
+        (self.nodes >= nodes).then(|| delays_after_resume.fold(self.last.since(from), Span::max))
     }
 
     /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
     /// `None` if the value did not reach all `nodes`.
     pub fn elapsed(&self, from: Time, nodes: u32) -> Option<Span> {
-        let resumed_nodes = self.after_resume.iter().map(|(time, _)| *time);
-        (self.nodes >= nodes).then(|| resumed_nodes.fold(self.last, Time::max).since(from))
+        let arrivals_after_resume = self.after_resume.iter().map(|(time, _)| *time);
+        (self.nodes >= nodes).then(|| arrivals_after_resume.fold(self.last, Time::max).since(from))
     }
 }
 
@@ -159,8 +159,8 @@ pub struct ToAll {
     unknown: usize,
 }
 
-/// Sentinel for a finite but unknown duration: a read showed that a node has the value, but not when it arrived. It sorts after all
-/// known durations, so quantiles are never underestimated.
+/// Sentinel for a finite but unknown duration: a read showed the value at a node, but not when it arrived there.
+/// It sorts after all known durations, so quantiles are never underestimated.
 pub(crate) const UNKNOWN: Span = Span::EVER;
 
 /// Converts a duration to a metric, mapping [`UNKNOWN`] to `Metric::None`.

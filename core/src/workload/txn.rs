@@ -53,7 +53,7 @@ pub enum Request<S: Store> {
     /// Execute all steps atomically.
     Txn {
         /// The steps in order.
-        #[serde(deserialize_with = "steps")]
+        #[serde(deserialize_with = "deserialize_steps")]
         txn: Vec<Step<S>>,
     },
 }
@@ -65,13 +65,13 @@ pub enum Response<S: Store> {
     /// The transaction is committed.
     TxnOk {
         /// The steps of the request, with the results of the reads.
-        #[serde(deserialize_with = "steps")]
+        #[serde(deserialize_with = "deserialize_steps")]
         txn: Vec<Step<S>>,
     },
 }
 
 /// Deserializes a list of steps. Accepts `null` for an empty list, as Maelstrom does.
-fn steps<'de, S: Store, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Step<S>>, D::Error> {
+fn deserialize_steps<'de, S: Store, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Step<S>>, D::Error> {
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
@@ -100,7 +100,7 @@ impl<S: Store> Workload for Txn<S> {
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<S>>> {
         let mut keys = TxnKeyPool::new(config);
-        // No transaction counts as a read: as in Maelstrom, one without a response may or may not have happened.
+        // Even a read-only transaction counts as a write, so that its outcome after a timeout is unknown, as in Maelstrom.
         let draw_request =
             |stream: &mut _| (Request::Txn { txn: keys.draw_txn(stream) }, ReadOrWrite::Changes);
         config.load.draw(members, clients, key, draw_request)

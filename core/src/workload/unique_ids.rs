@@ -175,21 +175,22 @@ impl<'a> ReceivedIds<'a> {
         duplicates
     }
 
-    /// Returns the smallest and the greatest id, and whether Jepsen's checker can compare all ids with these.
+    /// Returns the smallest and the greatest id, and whether all ids are comparable in Jepsen's checker.
     fn range(&self) -> (Option<(Value, Value)>, bool) {
         let mut ids = self.0.keys().map(|id| (*id, id.read::<Json>().unwrap_or_default()));
         let Some(first) = ids.next() else { return (None, true) };
-        let (mut min, mut max, mut is_comparable) = (first.clone(), first, true);
-        for id in ids {
-            let orders = [compare(&id.1, &min.1), compare(&id.1, &max.1)];
-            is_comparable &= orders.iter().all(Option::is_some);
-            if orders[0].unwrap_or_else(|| compare_types(&id.1, &min.1)) == Ordering::Less {
-                min = id;
-            } else if orders[1].unwrap_or_else(|| compare_types(&id.1, &max.1)) == Ordering::Greater {
-                max = id;
+        let ((mut min, mut min_json), (mut max, mut max_json)) = (first.clone(), first);
+        let mut is_comparable = true;
+        for (id, json) in ids {
+            let (to_min, to_max) = (compare(&json, &min_json), compare(&json, &max_json));
+            is_comparable &= to_min.is_some() && to_max.is_some();
+            if to_min.unwrap_or_else(|| compare_types(&json, &min_json)).is_lt() {
+                (min, min_json) = (id, json);
+            } else if to_max.unwrap_or_else(|| compare_types(&json, &max_json)).is_gt() {
+                (max, max_json) = (id, json);
             }
         }
-        (Some((min.0.clone(), max.0.clone())), is_comparable)
+        (Some((min.clone(), max.clone())), is_comparable)
     }
 }
 
@@ -204,14 +205,15 @@ fn compare(a: &Json, b: &Json) -> Option<Ordering> {
         },
         (Json::String(a), Json::String(b)) => Some(a.cmp(b)),
         (Json::Array(a), Json::Array(b)) if a.len() == b.len() => {
-            let orders = a.iter().zip(b).map(|(a, b)| compare(a, b));
-            orders.into_iter().find(|order| *order != Some(Ordering::Equal)).unwrap_or(Some(Ordering::Equal))
+            let mut orders = a.iter().zip(b).map(|(a, b)| compare(a, b));
+            orders.find(|order| *order != Some(Ordering::Equal)).unwrap_or(Some(Ordering::Equal))
         }
         (Json::Array(a), Json::Array(b)) => Some(a.len().cmp(&b.len())),
         _ => None,
     }
 }
 
+/// Orders JSON values by their type alone, with null first.
 fn compare_types(a: &Json, b: &Json) -> Ordering {
     let rank = |value: &Json| match value {
         Json::Null => 0,

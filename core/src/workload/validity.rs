@@ -1,4 +1,4 @@
-//! Jepsen's three-valued `valid?` field of results.
+//! Jepsen's three-valued `valid?` field of results, and the rule for the strict verdict that several judges share.
 
 use serde::Serialize;
 
@@ -12,6 +12,15 @@ pub enum Validity {
     Known(bool),
     /// `"unknown"`.
     Unknown(&'static str),
+}
+
+/// Returns fail if there is a problem. Otherwise returns pass, or unknown if no operation was acknowledged.
+pub(super) fn strict_verdict(problem_count: usize, acknowledged: u64) -> Verdict {
+    match (problem_count, acknowledged) {
+        (1.., _) => Verdict::Fail,
+        (0, 0) => Verdict::Unknown,
+        (0, 1..) => Verdict::Pass,
+    }
 }
 
 impl From<Verdict> for Validity {

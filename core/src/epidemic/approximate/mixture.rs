@@ -51,7 +51,7 @@ impl Mixture {
         self.bins.fill(Normal::default());
     }
 
-    /// Adds a distribution of informed nodes with this mean, variance and mass.
+    /// Adds a normal distribution of the number of informed nodes, weighted by `mass`. Merges it with the distribution in its bin.
     pub(super) fn add(&mut self, mean: f64, variance: f64, mass: f64) {
         if mass <= 0.0 {
             return;
@@ -68,21 +68,22 @@ impl Mixture {
         merged.mass = total;
     }
 
-    /// Returns quadrature points that represent the mixture: numbers of informed nodes, each with its mass.
+    /// Returns the quadrature points that represent the mixture, as `(number of informed nodes, probability)`.
     pub(super) fn points(&self) -> impl Iterator<Item = (f64, f64)> {
         let nodes = self.nodes;
         self.normals().flat_map(move |normal| {
             let std_dev = libm::sqrt(normal.variance);
             let rescale = move |point: f64| (normal.mean + point * std_dev).clamp(1.0, nodes);
             // Without variance all points are equal, so one is enough.
-            let halves = if std_dev > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
-            halves.iter().flat_map(move |&(point, weight)| {
-                let mirror = (point > 0.0).then_some(-point);
-                std::iter::once(point).chain(mirror).map(move |point| (rescale(point), normal.mass * weight))
+            let half_points = if std_dev > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
+            half_points.iter().flat_map(move |&(point, weight)| {
+                let both_sides = std::iter::once(point).chain((point > 0.0).then_some(-point));
+                both_sides.map(move |point| (rescale(point), normal.mass * weight))
             })
         })
     }
 
+    /// Returns the total probability in this mixture. Adding 0.0, here and below, turns the -0.0 of an empty sum into 0.0.
     pub(super) fn mass(&self) -> f64 {
         self.normals().map(|normal| normal.mass).sum::<f64>() + 0.0
     }
@@ -97,13 +98,13 @@ impl Mixture {
         self.normals().map(|normal| normal.mass * normal.mean).sum::<f64>() + 0.0
     }
 
-    /// Returns this mixture's contribution to `E[(X - informed)^2]`, where X is the number of informed nodes.
-    pub(super) fn second_moment(&self, informed: f64) -> f64 {
-        let square = |normal: &Normal| {
-            let delta = normal.mean - informed;
+    /// Returns this mixture's contribution to `E[(X - centre)^2]`, where X is the number of informed nodes.
+    pub(super) fn second_moment(&self, centre: f64) -> f64 {
+        let contribution = |normal: &Normal| {
+            let delta = normal.mean - centre;
             normal.mass * (normal.variance + delta * delta)
         };
-        self.normals().map(square).sum::<f64>() + 0.0
+        self.normals().map(contribution).sum::<f64>() + 0.0
     }
 
     fn normals(&self) -> impl Iterator<Item = &Normal> {

@@ -1,15 +1,18 @@
-//! Exact answers for the limited mode, round by round. In this mode a node sends in several rounds. A state consists of the number of
-//! uninformed nodes and, for each number of rounds, the number of nodes that have been sending for that long.
+//! Exact answers for the limited mode, round by round.
 //!
-//! The number of states is large, so this works only for small clusters. For larger ones it returns an error. States with equal numbers of
-//! senders and of uninformed nodes are computed together.
+//! A node sends for several rounds, and its *age* is the number of rounds since it was informed. A state consists of the number of
+//! uninformed nodes and the number of senders of each age.
+//!
+//! The number of states is large, so only small clusters are supported. States with equal numbers of senders and of uninformed nodes are
+//! computed together.
 
-use super::course::{SpreadState, Trajectory};
 use super::mass::{MIN_MASS, Mass};
-use super::silence::Batches;
+use super::quiescence::Batches;
+use super::trajectory::{SpreadState, Trajectory};
 use super::work::Work;
 use crate::epidemic::{NoAnswer, Setting};
 
+/// Maximum number of states after a round.
 const MAX_AGE_STATES: usize = 2_000_000;
 
 /// Cost of merging a state, in multiply-adds.
@@ -22,11 +25,18 @@ struct StateEncoding {
     bits: u32,
     /// Number of rounds in which a node sends.
     ages: u32,
+    /// Whether a node's last round has fewer messages than the fanout.
     has_partial: bool,
 }
 
-/// The node counts that determine a round: (uninformed, senders of a final partial batch, senders with the full fanout).
-type Senders = (usize, usize, usize);
+/// The node counts that determine the outcome of a round.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct NodeCounts {
+    uninformed: usize,
+    /// Nodes that send their last messages, fewer than the fanout.
+    partial_senders: usize,
+    full_senders: usize,
+}
 
 /// Computes the given number of rounds. If it is `None`, continues until no node has anything left to send.
 pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> Result<Trajectory, NoAnswer> {
@@ -34,12 +44,12 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
     let mut batches = Batches::new(setting)?;
     let encoding = StateEncoding::new(setting, &batches)?;
     let mut mass = Mass::empty(nodes, batches.padding());
-    let mut current = encoding.start(nodes);
+    let mut current = encoding.initial_states(nodes);
     let mut states = vec![SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes)];
     while rounds.is_none_or(|rounds| states.len() <= rounds as usize)
         && current.iter().any(|&(state, _)| !encoding.is_absorbing(state))
     {
-        current = encoding.round(&current, &mut batches, &mut mass, budget)?;
+        current = encoding.step(&current, &mut batches, &mut mass, budget)?;
         states.push(SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes));
     }
     let mut end = encoding.marginal(&current, nodes);
@@ -50,6 +60,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
 }
 
 impl StateEncoding {
+    /// Chooses the width and the number of digits. Fails if a state does not fit into 128 bits.
     fn new(setting: &Setting, batches: &Batches) -> Result<StateEncoding, NoAnswer> {
         let bits = u64::BITS - setting.nodes.leading_zeros();
         let has_partial = batches.has_partial();
@@ -62,10 +73,22 @@ impl StateEncoding {
     }
 
     /// Returns the initial distribution as (packed state, probability): only the source is informed.
-    fn start(self, nodes: usize) -> Vec<(u128, f64)> {
-        vec![((nodes as u128 - 1) << (self.bits * self.ages) | u128::from(self.ages > 0), 1.0)]
+    fn initial_states(self, nodes: usize) -> Vec<(u128, f64)> {
+        let source_is_sending = self.ages > 0;
+        vec![(self.pack(nodes - 1, u128::from(source_is_sending)), 1.0)]
     }
 
+    /// Combines the number of uninformed nodes with the digits that count the senders.
+    fn pack(self, uninformed: usize, sender_digits: u128) -> u128 {
+        (uninformed as u128) << (self.bits * self.ages) | sender_digits
+    }
+
+    /// Returns `state` without the number of uninformed nodes.
+    fn sender_digits(self, state: u128) -> u128 {
+        state & ((1 << (self.bits * self.ages)) - 1)
+    }
+
+    /// Returns the digit at position `age` of a packed state: the number of senders of that age.
     fn digit(self, state: u128, age: u32) -> usize {
         (state >> (self.bits * age) & ((1 << self.bits) - 1)) as usize
     }
@@ -77,45 +100,49 @@ impl StateEncoding {
 
     /// Returns whether nothing can change any more: no node has copies to send, or all nodes are informed.
     fn is_absorbing(self, state: u128) -> bool {
-        self.uninformed(state) == 0 || state & ((1 << (self.bits * self.ages)) - 1) == 0
+        self.uninformed(state) == 0 || self.sender_digits(state) == 0
     }
 
-    /// Unpacks the numbers of (uninformed nodes, senders of a partial batch, senders of a full batch).
-    fn senders(self, state: u128) -> Senders {
-        let last = self.ages - u32::from(self.has_partial);
-        let full = (0..last).map(|age| self.digit(state, age)).sum();
-        (self.uninformed(state), if self.has_partial { self.digit(state, last) } else { 0 }, full)
+    /// Unpacks the numbers of uninformed nodes and of senders.
+    fn node_counts(self, state: u128) -> NodeCounts {
+        let full_rounds = self.ages - u32::from(self.has_partial);
+        NodeCounts {
+            uninformed: self.uninformed(state),
+            partial_senders: if self.has_partial { self.digit(state, full_rounds) } else { 0 },
+            full_senders: (0..full_rounds).map(|age| self.digit(state, age)).sum(),
+        }
     }
 
-    /// Returns the packed state one round later, with `still_uninformed` uninformed nodes. If that is 0, clears the sender counts.
-    fn next(self, state: u128, still_uninformed: usize) -> u128 {
-        let informed = (self.uninformed(state) - still_uninformed) as u128;
-        let older = state << self.bits & ((1 << (self.bits * self.ages)) - 1);
-        let ages = if still_uninformed == 0 { 0 } else { older | informed };
-        (still_uninformed as u128) << (self.bits * self.ages) | ages
+    /// Returns the packed state one round later, with `remaining` uninformed nodes. If that is 0, clears the sender counts.
+    fn successor(self, state: u128, remaining: usize) -> u128 {
+        let newly_informed = (self.uninformed(state) - remaining) as u128;
+        let aged_senders = self.sender_digits(state << self.bits);
+        self.pack(remaining, if remaining == 0 { 0 } else { aged_senders | newly_informed })
     }
 
     /// Advances a distribution of (packed state, probability) by one round. `mass` is a scratch buffer.
-    fn round(
+    fn step(
         self,
         current: &[(u128, f64)],
         batches: &mut Batches,
         mass: &mut Mass,
         budget: &mut Work,
     ) -> Result<Vec<(u128, f64)>, NoAnswer> {
-        let mut by_senders: Vec<(Senders, u128, f64)> =
-            current.iter().map(|&(state, p)| (self.senders(state), state, p)).collect();
-        by_senders.sort_unstable_by_key(|&(senders, state, _)| (senders, state));
+        let mut by_counts: Vec<(NodeCounts, u128, f64)> =
+            current.iter().map(|&(state, p)| (self.node_counts(state), state, p)).collect();
+        by_counts.sort_unstable_by_key(|&(counts, state, _)| (counts, state));
         let mut next = Vec::new();
-        for group in by_senders.chunk_by(|a, b| a.0 == b.0) {
-            let (uninformed, partial, full) = group[0].0;
+        for group in by_counts.chunk_by(|a, b| a.0 == b.0) {
+            let (NodeCounts { uninformed, partial_senders, full_senders }, ..) = group[0];
             mass.clear();
             mass.add(uninformed, 1.0);
-            (0..partial).try_for_each(|_| batches.apply_partial(mass, budget))?;
-            (0..full).try_for_each(|_| batches.apply_full(mass, budget))?;
+            (0..partial_senders).try_for_each(|_| batches.apply_partial(mass, budget))?;
+            (0..full_senders).try_for_each(|_| batches.apply_full(mass, budget))?;
             budget.spend((MERGE_COST * group.len() * mass.window().len()) as u64)?;
             for &(_, state, p) in group {
-                next.extend(mass.window().map(|left| (self.next(state, left), p * mass.at(left))));
+                next.extend(
+                    mass.window().map(|remaining| (self.successor(state, remaining), p * mass.at(remaining))),
+                );
             }
             if next.len() > 2 * MAX_AGE_STATES {
                 next = merge_states(next, mass)?;
@@ -132,7 +159,8 @@ impl StateEncoding {
     }
 }
 
-/// Merges equal states and drops those with very little mass. The sort is stable, so the order of the sums is deterministic.
+/// Merges equal states, and drops very unlikely ones, adding their probability to `mass.dropped`.
+/// The sort is stable, so the order of the sums is deterministic.
 fn merge_states(mut states: Vec<(u128, f64)>, mass: &mut Mass) -> Result<Vec<(u128, f64)>, NoAnswer> {
     states.sort_by_key(|&(state, _)| state);
     states.dedup_by(|(state, p), (kept_state, kept_p)| {

@@ -1,18 +1,22 @@
 //! Push, pull and push-pull, in which a round depends only on the number of informed nodes.
 //!
-//! In a state with u uninformed nodes, a round of pushes applies the kernel, the transition matrix for one sender, N - u times. All states
-//! share one loop over the senders: it starts with the largest number of senders, and a state with m senders is added when m steps are left.
-//! Pulls are computed first: nodes whose pull succeeds are removed from u, and the pushes then apply only to the remaining ones, because pushes do
-//! not depend on pulls.
+//! The *kernel* is the transition matrix for one sender. With u uninformed nodes, a round of pushes applies it N - u times. All states
+//! share one loop over the senders: a state with m senders joins the loop when m steps are left.
+//!
+//! Pushes do not depend on pulls. So in push-pull mode the pulls are computed first, and the pushes apply to the nodes that remain
+//! uninformed.
 
 use super::AnswerDetail;
-use super::course::{SpreadState, Trajectory, add_source_round, rounds_to_all};
 use super::kernel::{Kernel, hypergeometric};
 use super::mass::Mass;
+use super::trajectory::{SpreadState, Trajectory, add_source_round, rounds_to_all};
 use super::work::Work;
 use crate::epidemic::{Mode, NoAnswer, RoundsToAll, Setting};
 
-/// Fixed cost of a round in multiply-adds, so that the number of rounds is limited, too.
+/// Cost of one entry of a binomial or hypergeometric distribution, in multiply-adds.
+const ENTRY_COST: u64 = 8;
+
+/// Fixed cost of a round in multiply-adds, so that the budget also limits the number of cheap rounds.
 const ROUND_COST: u64 = 10_000;
 
 /// Maximum error of the mean number of rounds until all nodes are informed.
@@ -27,7 +31,7 @@ struct MarkovChain<'a> {
     current: Mass,
     next: Mass,
     /// Scratch buffer: entry h is the probability that h of a node's pull targets are informed.
-    hits: Vec<f64>,
+    hits_pmf: Vec<f64>,
     round: u32,
 }
 
@@ -49,18 +53,21 @@ pub(super) fn run(
 ) -> Result<Trajectory, NoAnswer> {
     let mut chain = MarkovChain::new(setting);
     let mut states = vec![chain.state()];
-    let mut per_round = vec![chain.traffic()];
+    let mut traffic_by_round = vec![chain.traffic()];
     let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
     while !cannot_spread && chain.round < rounds && chain.current.p_not_all() > 0.0 {
         chain.step(budget)?;
         states.push(chain.state());
-        per_round.push(chain.traffic());
+        traffic_by_round.push(chain.traffic());
     }
     let (end, relative_error) = (chain.current.clone(), chain.relative_error());
-    let computed_rounds = per_round.len().min(rounds as usize);
-    let (last, steady_rounds) = (per_round[per_round.len() - 1], f64::from(rounds - computed_rounds as u32));
+    // Rounds after the last computed one change nothing, and repeat its traffic.
+    let computed_rounds = traffic_by_round.len().min(rounds as usize);
+    let (final_traffic, steady_rounds) =
+        (traffic_by_round[traffic_by_round.len() - 1], f64::from(rounds - computed_rounds as u32));
     let total = |count: fn(&RoundTraffic) -> f64| {
-        per_round[..computed_rounds].iter().map(count).sum::<f64>() + steady_rounds * count(&last)
+        traffic_by_round[..computed_rounds].iter().map(count).sum::<f64>()
+            + steady_rounds * count(&final_traffic)
     };
     let (messages, answers) = (total(|traffic| traffic.messages), total(|traffic| traffic.answers));
     let rounds_to_all = match detail {
@@ -83,7 +90,7 @@ impl MarkovChain<'_> {
             kernel: None,
             current,
             next: Mass::empty(max_uninformed + 1, contacts),
-            hits: vec![0.0; contacts + 1],
+            hits_pmf: vec![0.0; contacts + 1],
             round: 0,
         }
     }
@@ -108,7 +115,7 @@ impl MarkovChain<'_> {
         Ok(())
     }
 
-    /// Computes `next` from `current` for a round of pushes, preceded by pulls in push-pull mode. `u` counts uninformed nodes.
+    /// Computes `next` from `current` for a round of pushes. In push-pull mode, the pulls are applied first.
     fn push(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         let (nodes, loss) = (self.setting.nodes, self.setting.loss.as_f64());
         let mut kernel = match self.kernel.take() {
@@ -117,13 +124,14 @@ impl MarkovChain<'_> {
         };
         let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
         let window = self.current.window();
-        kernel.apply_round(window.start, &mut next, budget, |u, next, budget| {
-            let mass = if u < window.end { self.current.at(u) } else { 0.0 };
+        kernel.apply_round(window.start, &mut next, budget, |uninformed, next, budget| {
+            let mass = if uninformed < window.end { self.current.at(uninformed) } else { 0.0 };
             if mass > 0.0 && self.pulls {
-                let entries_written = next.add_binomial(0, u as u64, self.p_pulls_fail(u), mass);
-                budget.spend(8 * entries_written as u64 + 8 * self.hits.len() as u64)?;
+                let entries_written =
+                    next.add_binomial(0, uninformed as u64, self.p_pulls_fail(uninformed), mass);
+                budget.spend(ENTRY_COST * (entries_written + self.hits_pmf.len()) as u64)?;
             } else {
-                next.add(u, mass);
+                next.add(uninformed, mass);
             }
             Ok(())
         })?;
@@ -132,30 +140,34 @@ impl MarkovChain<'_> {
         Ok(())
     }
 
-    /// Computes `next` from `current` for a round of pulls: of `u` uninformed nodes, a binomially distributed number stay uninformed.
+    /// Computes `next` from `current` for a round of pulls. Nodes pull independently, so the number that stay uninformed is binomial.
     fn pull(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
-        for u in self.current.window() {
-            let p_pulls_fail = self.p_pulls_fail(u);
-            let entries_written = self.next.add_binomial(0, u as u64, p_pulls_fail, self.current.at(u));
-            budget.spend(8 * entries_written as u64 + 8 * self.hits.len() as u64)?;
+        for uninformed in self.current.window() {
+            let p_pulls_fail = self.p_pulls_fail(uninformed);
+            let entries_written =
+                self.next.add_binomial(0, uninformed as u64, p_pulls_fail, self.current.at(uninformed));
+            budget.spend(ENTRY_COST * (entries_written + self.hits_pmf.len()) as u64)?;
         }
         self.next.trim();
         Ok(())
     }
 
-    /// Returns the probability that all pulls of an uninformed node fail, if u nodes are uninformed.
-    fn p_pulls_fail(&mut self, u: usize) -> f64 {
-        if u == 0 {
+    /// Returns the probability that all pulls of one uninformed node fail: each target is uninformed, or a message is lost.
+    fn p_pulls_fail(&mut self, uninformed: usize) -> f64 {
+        if uninformed == 0 {
             return 0.0;
         }
         let loss = self.setting.loss.as_f64();
         // A pull needs both request and response, so it fails with probability 1 - (1 - loss)^2.
         let p_fail = loss * (2.0 - loss);
-        let (min_hits, max_hits) =
-            hypergeometric(self.setting.nodes - 1, self.setting.nodes - u as u64, &mut self.hits);
+        let (min_hits, max_hits) = hypergeometric(
+            self.setting.nodes - 1,
+            self.setting.nodes - uninformed as u64,
+            &mut self.hits_pmf,
+        );
         let mut p_all_lost = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
         let mut sum = 0.0;
-        for p in &self.hits[min_hits..=max_hits] {
+        for p in &self.hits_pmf[min_hits..=max_hits] {
             sum += p * p_all_lost;
             p_all_lost *= p_fail;
         }
@@ -169,13 +181,14 @@ impl MarkovChain<'_> {
         let informed = nodes - self.current.mean();
         match (self.pushes, self.pulls) {
             (true, false) => RoundTraffic { messages: contacts * informed, answers: 0.0 },
-            // All nodes send pull requests, so an informed node receives K of them on average.
+            // All nodes send pull requests, so an informed node receives `contacts` of them on average.
             (false, _) => {
                 RoundTraffic { messages: contacts * nodes, answers: contacts * p_arrive * informed }
             }
             (true, true) => {
-                let mixed_pairs: f64 =
-                    self.current.window().map(|u| u as f64 * (nodes - u as f64) * self.current.at(u)).sum();
+                // The mean number of (uninformed, informed) pairs. Only a request within such a pair gets a response.
+                let pairs = |missed: usize| missed as f64 * (nodes - missed as f64) * self.current.at(missed);
+                let mixed_pairs: f64 = self.current.window().map(pairs).sum();
                 let answers = contacts * p_arrive * mixed_pairs / (nodes - 1.0);
                 RoundTraffic { messages: contacts * nodes, answers }
             }
@@ -197,24 +210,21 @@ impl MarkovChain<'_> {
         }
     }
 
-    /// Returns the probability that a given one of u uninformed nodes is still uninformed after the next round.
-    fn p_miss(&mut self, u: usize) -> f64 {
-        let (nodes, senders) = (self.setting.nodes as f64, (self.setting.nodes - u as u64) as f64);
+    /// Returns the probability that one given node out of `uninformed` is still uninformed after the next round.
+    fn p_miss(&mut self, uninformed: usize) -> f64 {
+        let (nodes, senders) = (self.setting.nodes as f64, (self.setting.nodes - uninformed as u64) as f64);
         let p_arrive = 1.0 - self.setting.loss.as_f64();
         let p_hit = self.setting.contacts() as f64 * p_arrive / (nodes - 1.0);
         let p_no_push = if self.pushes { libm::exp(senders * libm::log1p(-p_hit)) } else { 1.0 };
-        p_no_push * if self.pulls { self.p_pulls_fail(u) } else { 1.0 }
+        p_no_push * if self.pulls { self.p_pulls_fail(uninformed) } else { 1.0 }
     }
 
-    /// Bounds the relative rounding error so far. Each sender adds an error: up to N per round, but one in the first push-only round.
+    /// Returns a bound on the relative rounding error so far. Each application of a sender adds one error.
     fn relative_error(&self) -> f64 {
-        let per_sender = (8 * self.hits.len() + 16) as f64 * f64::EPSILON;
-        let (source_only_rounds, pull_factor) =
-            (f64::from(u8::from(!self.pulls)), f64::from(1 + 2 * u8::from(self.pulls)));
-        per_sender
-            * (source_only_rounds
-                + pull_factor
-                    * self.setting.nodes as f64
-                    * (f64::from(self.round) - source_only_rounds).max(0.0))
+        let per_sender = (8 * self.hits_pmf.len() + 16) as f64 * f64::EPSILON;
+        // Without pulls, the first round has only one sender, the source. Pulls triple the error of a round.
+        let (source_only_rounds, pull_factor) = if self.pulls { (0.0, 3.0) } else { (1.0, 1.0) };
+        let other_rounds = (f64::from(self.round) - source_only_rounds).max(0.0);
+        per_sender * (source_only_rounds + pull_factor * self.setting.nodes as f64 * other_rounds)
     }
 }

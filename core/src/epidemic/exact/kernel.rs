@@ -9,7 +9,7 @@ use super::work::Work;
 use crate::epidemic::NoAnswer;
 
 /// Number of entries that are computed as a block, which fits into the processor's cache.
-const BLOCK: usize = 128;
+const BLOCK_LEN: usize = 128;
 
 /// Maximum number of entries. They take 256 MB.
 const MAX_KERNEL_ENTRIES: usize = 32_000_000;
@@ -21,28 +21,30 @@ pub(in crate::epidemic) struct Kernel {
     fanout: usize,
     loss: f64,
     /// The smallest number of uninformed nodes. Row 0 stands for this number.
-    min_u: u64,
+    min_uninformed: u64,
     /// The matrix by diagonals. Diagonal d starts at `d * stride`. Its entry v is the probability of going from v + d to v.
     diagonals: Vec<f64>,
+    /// Length of a diagonal, which is the number of rows.
     stride: usize,
     /// Index of the first row that is already computed. The rows before it are computed on demand.
     first_built: usize,
+    /// Scratch buffer: entry h is the probability that the sender contacts h uninformed nodes.
     hits: Vec<f64>,
     /// A triangular matrix. Row h starts at `h (h + 1) / 2`. Its entry d is the probability that d of h pushes are delivered.
     delivered: Vec<f64>,
 }
 
 impl Kernel {
-    /// Creates the kernel for `min_u` to `candidates` uninformed nodes. Index 0 of a mass stands for `min_u` uninformed nodes.
+    /// Creates the kernel for `min_uninformed` to `candidates` uninformed nodes. Index 0 of a mass stands for `min_uninformed` uninformed nodes.
     pub(in crate::epidemic) fn new(
         candidates: u64,
         fanout: u64,
         loss: f64,
-        min_u: u64,
+        min_uninformed: u64,
     ) -> Result<Kernel, NoAnswer> {
         let too_large = |_| NoAnswer::TooLarge;
         let fanout = usize::try_from(fanout.min(candidates)).map_err(too_large)?;
-        let rows = usize::try_from(candidates + 1 - min_u).map_err(too_large)?;
+        let rows = usize::try_from(candidates + 1 - min_uninformed).map_err(too_large)?;
         let entries = (fanout + 1).checked_mul(rows).ok_or(NoAnswer::TooLarge)?;
         let loss_entries = if loss > 0.0 { (fanout + 1).saturating_mul(fanout + 2) / 2 } else { 0 };
         if entries.max(loss_entries) > MAX_KERNEL_ENTRIES {
@@ -52,7 +54,7 @@ impl Kernel {
             candidates,
             fanout,
             loss,
-            min_u,
+            min_uninformed,
             diagonals: vec![0.0; entries],
             stride: rows,
             first_built: rows,
@@ -61,12 +63,12 @@ impl Kernel {
         })
     }
 
-    /// Returns how many zero entries a [`Mass`] needs at its end, because `apply` reads beyond the window.
+    /// Returns how many zero entries a [`Mass`] needs at its end, because `apply` reads past the last non-zero entry.
     pub(in crate::epidemic) fn padding(&self) -> usize {
         self.fanout
     }
 
-    /// Returns a bound on the relative error that one sender adds to a mass. It covers the entries of the kernel and the sum.
+    /// Returns a bound on the relative rounding error that one call of `apply` adds.
     pub(in crate::epidemic) fn relative_error(&self) -> f64 {
         (8 * self.fanout + 16) as f64 * f64::EPSILON
     }
@@ -74,14 +76,14 @@ impl Kernel {
     /// Applies the pushes of one sender to a distribution of uninformed nodes.
     pub(in crate::epidemic) fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         let window = mass.window();
-        self.build(window.start, budget)?;
+        self.build_rows_from(window.start, budget)?;
         let low = window.start.saturating_sub(self.fanout);
         budget.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
-        let mut block = [0.0; BLOCK];
+        let mut block = [0.0; BLOCK_LEN];
         // The update is in place and goes upwards, because an entry depends only on itself and on higher entries.
-        for start in (low..window.end).step_by(BLOCK) {
-            let block = &mut block[..BLOCK.min(window.end - start)];
-            self.fill(block, &mass.entries, start);
+        for start in (low..window.end).step_by(BLOCK_LEN) {
+            let block = &mut block[..BLOCK_LEN.min(window.end - start)];
+            self.multiply_block(block, &mass.entries, start);
             mass.entries[start..start + block.len()].copy_from_slice(block);
         }
         mass.widen(low, window.end);
@@ -89,10 +91,9 @@ impl Kernel {
         Ok(())
     }
 
-    /// For each number u of uninformed nodes, applies the pushes of all informed nodes to the mass at u.
-    ///
-    /// States with fewer uninformed nodes have more senders. So the loop goes upwards in u and applies one sender in each step. `add_mass` adds
-    /// the mass at u when exactly as many steps remain as there are informed nodes. There is no mass below `first`.
+    /// Applies a whole round, in which every informed node pushes once.
+    /// A state with fewer uninformed nodes has more senders. So the loop goes through the states by ascending number of uninformed nodes,
+    /// starting at `first`. Each step calls `add_mass` to add one state to `mass`, and then applies one sender to all states added so far.
     pub(in crate::epidemic) fn apply_round(
         &mut self,
         first: usize,
@@ -100,8 +101,8 @@ impl Kernel {
         budget: &mut Work,
         mut add_mass: impl FnMut(usize, &mut Mass, &mut Work) -> Result<(), NoAnswer>,
     ) -> Result<(), NoAnswer> {
-        for u in first..self.stride {
-            add_mass(u, mass, budget)?;
+        for uninformed in first..self.stride {
+            add_mass(uninformed, mass, budget)?;
             if !mass.is_empty() {
                 self.apply(mass, budget)?;
             }
@@ -109,31 +110,32 @@ impl Kernel {
         Ok(())
     }
 
-    /// Computes the matrix-vector product of the kernel and `from`, for the entries from `start` on. Unrolled by four diagonals.
-    fn fill(&self, block: &mut [f64], from: &[f64], start: usize) {
-        let n = block.len();
+    /// Fills `block` with the product of the kernel and the vector `from`, for the entries from `start` on.
+    /// The loop handles four diagonals at a time, for speed.
+    fn multiply_block(&self, block: &mut [f64], from: &[f64], start: usize) {
+        let len = block.len();
         block.fill(0.0);
         // Entries after the last row are 0.
-        let diagonal = |d: usize| &self.diagonals[d * self.stride + start..][..n];
-        let source = |d: usize| &from[start + d..][..n];
+        let diagonal = |d: usize| &self.diagonals[d * self.stride + start..][..len];
+        let source = |d: usize| &from[start + d..][..len];
         let unrolled = (self.fanout + 1) / 4 * 4;
         for d in (0..unrolled).step_by(4) {
             let (d0, d1, d2, d3) = (diagonal(d), diagonal(d + 1), diagonal(d + 2), diagonal(d + 3));
             let (s0, s1, s2, s3) = (source(d), source(d + 1), source(d + 2), source(d + 3));
-            for j in 0..n {
+            for j in 0..len {
                 block[j] += (s0[j] * d0[j] + s1[j] * d1[j]) + (s2[j] * d2[j] + s3[j] * d3[j]);
             }
         }
         for d in unrolled..=self.fanout {
             let (diagonal, source) = (diagonal(d), source(d));
-            for j in 0..n {
+            for j in 0..len {
                 block[j] += source[j] * diagonal[j];
             }
         }
     }
 
     /// Computes the missing rows from `low` on.
-    fn build(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
+    fn build_rows_from(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
         if low < self.first_built {
             let row_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout } + 16;
             budget.spend(((self.first_built - low) * row_cost) as u64)?;
@@ -145,17 +147,22 @@ impl Kernel {
         Ok(())
     }
 
-    /// Computes the probabilities that one sender informs d of u uninformed nodes: it contacts h of them, and d of these pushes arrive.
+    /// Computes one row of the matrix: for each count of newly informed nodes, the probability that one sender informs that many.
     fn build_row(&mut self, row: usize) {
-        let u = self.min_u + row as u64;
-        let (min, max) = hypergeometric(self.candidates, u, &mut self.hits);
-        for d in 0..=max {
+        let uninformed = self.min_uninformed + row as u64;
+        let (min_hits, max_hits) = hypergeometric(self.candidates, uninformed, &mut self.hits);
+        for arrived in 0..=max_hits {
+            // Sum over how many uninformed nodes the sender contacts, times the probability that `arrived` of these pushes are not lost.
             let entry = match self.loss > 0.0 {
-                false => self.hits[d],
-                true => (min.max(d)..=max).map(|h| self.hits[h] * self.delivered[h * (h + 1) / 2 + d]).sum(),
+                false => self.hits[arrived],
+                true => (min_hits.max(arrived)..=max_hits)
+                    .map(|hit_count| {
+                        self.hits[hit_count] * self.delivered[hit_count * (hit_count + 1) / 2 + arrived]
+                    })
+                    .sum(),
             };
-            if d <= row {
-                self.diagonals[d * self.stride + row - d] = entry;
+            if arrived <= row {
+                self.diagonals[arrived * self.stride + row - arrived] = entry;
             }
         }
     }
@@ -165,21 +172,22 @@ impl Kernel {
 ///
 /// The draw has `pmf.len() - 1` distinct nodes. Returns the smallest and the largest possible h.
 pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (usize, usize) {
-    let fanout = pmf.len() as u64 - 1;
+    let draws = pmf.len() as u64 - 1;
     let unmarked = candidates - marked;
-    let (min, max) = (fanout.saturating_sub(unmarked), fanout.min(marked));
-    let peak = u128::from(fanout + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
+    let (min, max) = (draws.saturating_sub(unmarked), draws.min(marked));
+    // Start at the mode with weight 1, go outwards by the ratio of consecutive terms, and normalize. This avoids factorials.
+    let peak = u128::from(draws + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
     let peak = (peak as u64).clamp(min, max);
-    let ratio = |h: u64| {
-        ((marked - h) as f64 * (fanout - h) as f64) / ((h + 1) as f64 * (unmarked + h + 1 - fanout) as f64)
+    let next_term_ratio = |h: u64| {
+        ((marked - h) as f64 * (draws - h) as f64) / ((h + 1) as f64 * (unmarked + h + 1 - draws) as f64)
     };
     pmf.fill(0.0);
     pmf[peak as usize] = 1.0;
     for h in peak..max {
-        pmf[h as usize + 1] = pmf[h as usize] * ratio(h);
+        pmf[h as usize + 1] = pmf[h as usize] * next_term_ratio(h);
     }
     for h in (min..peak).rev() {
-        pmf[h as usize] = pmf[h as usize + 1] / ratio(h);
+        pmf[h as usize] = pmf[h as usize + 1] / next_term_ratio(h);
     }
     let (min, max) = (min as usize, max as usize);
     let sum: f64 = pmf[min..=max].iter().sum();
@@ -187,18 +195,19 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     (min, max)
 }
 
-/// Returns the triangular matrix whose row h has the probabilities that d of h pushes are delivered.
+/// Returns the binomial distributions of the number of pushes that arrive, for 0 to `fanout` pushes sent, as a flat triangular matrix.
 fn delivery_matrix(fanout: usize, loss: f64) -> Vec<f64> {
     let mut rows = vec![1.0];
-    let mut previous_row = 0;
-    for h in 1..=fanout {
-        let row = rows.len();
-        for d in 0..=h {
-            let lost = if d < h { rows[previous_row + d] * loss } else { 0.0 };
-            let delivered = if d > 0 { rows[previous_row + d - 1] * (1.0 - loss) } else { 0.0 };
-            rows.push(lost + delivered);
+    let mut previous_start = 0;
+    for sent in 1..=fanout {
+        let row_start = rows.len();
+        for arrived in 0..=sent {
+            let p_last_lost = if arrived < sent { rows[previous_start + arrived] * loss } else { 0.0 };
+            let p_last_arrives =
+                if arrived > 0 { rows[previous_start + arrived - 1] * (1.0 - loss) } else { 0.0 };
+            rows.push(p_last_lost + p_last_arrives);
         }
-        previous_row = row;
+        previous_start = row_start;
     }
     rows
 }

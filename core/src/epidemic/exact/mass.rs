@@ -1,17 +1,16 @@
 //! Probability mass over the number of uninformed nodes, stored in a window that is as narrow as possible.
 
-/// States, and entries at the edges of a window, with less mass than this are dropped. Their mass is added to the error bound.
+/// Minimum probability that is tracked. Less likely states are dropped, and their probability is added to the error bound.
 pub(super) const MIN_MASS: f64 = 1e-22;
 
-/// A binomial distribution is cut off where it falls below this share of its peak. For up to 10^7 nodes the tails that are cut off contain
-/// less than [`MIN_MASS`] of its mass.
+/// Share of its peak below which a binomial distribution is cut off. For up to 10^7 nodes, this loses less than [`MIN_MASS`].
 const TAIL_CUTOFF: f64 = 1e-27;
 
-/// Probability mass over u, the number of uninformed nodes. All entries outside of the window are 0.
+/// A probability mass function over the number of uninformed nodes. All entries outside of one range, the *window*, are 0.
 #[derive(Clone, Debug)]
 pub(in crate::epidemic) struct Mass {
     pub(super) entries: Vec<f64>,
-    /// The window: from `low` up to, but not including, `end`.
+    /// The window is `low..end`.
     low: usize,
     end: usize,
     /// The total mass that was dropped.
@@ -20,9 +19,10 @@ pub(in crate::epidemic) struct Mass {
 }
 
 impl Mass {
-    /// Creates an empty mass for 0 to `max_u` uninformed nodes. `padding` further entries can be read and are 0.
-    pub(in crate::epidemic) fn empty(max_u: usize, padding: usize) -> Mass {
-        Mass { entries: vec![0.0; max_u + 1 + padding], low: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
+    /// Creates an empty mass for 0 to `max_uninformed` uninformed nodes. `padding` further entries can be read and are 0.
+    pub(in crate::epidemic) fn empty(max_uninformed: usize, padding: usize) -> Mass {
+        let entries = vec![0.0; max_uninformed + 1 + padding];
+        Mass { entries, low: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
     }
 
     /// Returns the window of entries that may be positive.
@@ -30,9 +30,9 @@ impl Mass {
         self.low..self.end
     }
 
-    /// Returns the probability that `u` nodes are uninformed.
-    pub(in crate::epidemic) fn at(&self, u: usize) -> f64 {
-        self.entries[u]
+    /// Returns the probability that `uninformed` nodes are uninformed.
+    pub(in crate::epidemic) fn at(&self, uninformed: usize) -> f64 {
+        self.entries[uninformed]
     }
 
     pub(in crate::epidemic) fn is_empty(&self) -> bool {
@@ -47,17 +47,17 @@ impl Mass {
         }
     }
 
-    /// Adds `mass` to the probability that `u` nodes are uninformed.
-    pub(in crate::epidemic) fn add(&mut self, u: usize, mass: f64) {
+    /// Adds `mass` to the probability that `uninformed` nodes are uninformed.
+    pub(in crate::epidemic) fn add(&mut self, uninformed: usize, mass: f64) {
         if mass > 0.0 {
-            self.widen(u, u + 1);
-            self.entries[u] += mass;
+            self.widen(uninformed, uninformed + 1);
+            self.entries[uninformed] += mass;
         }
     }
 
-    /// Removes and returns the mass at `u`.
-    pub(in crate::epidemic) fn take(&mut self, u: usize) -> f64 {
-        std::mem::take(&mut self.entries[u])
+    /// Removes and returns the mass at `uninformed`.
+    pub(in crate::epidemic) fn take(&mut self, uninformed: usize) -> f64 {
+        std::mem::take(&mut self.entries[uninformed])
     }
 
     /// Spreads `mass` over the entries `base + k`, with k ~ Binomial(`n`, `chance`). Returns the number of entries written.
@@ -69,19 +69,19 @@ impl Mass {
             return 1;
         }
         let (odds, peak) = (chance / (1.0 - chance), (((n + 1) as f64 * chance) as u64).min(n));
-        let ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
+        let next_term_ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
         self.scratch.clear();
         let (mut term, mut low) = (1.0, peak);
         self.scratch.push(term);
         while low > 0 && term > TAIL_CUTOFF {
             low -= 1;
-            term /= ratio(low);
+            term /= next_term_ratio(low);
             self.scratch.push(term);
         }
         self.scratch.reverse();
         let (mut term, mut high) = (1.0, peak);
         while high < n && term > TAIL_CUTOFF {
-            term *= ratio(high);
+            term *= next_term_ratio(high);
             high += 1;
             self.scratch.push(term);
         }
@@ -94,7 +94,7 @@ impl Mass {
         end - low
     }
 
-    /// Drops entries with too little mass at both edges of the window.
+    /// Narrows the window by dropping negligible entries at both edges. Their probability is added to `dropped`.
     pub(in crate::epidemic) fn trim(&mut self) {
         while self.low < self.end && self.entries[self.end - 1] < MIN_MASS {
             self.end -= 1;
@@ -106,25 +106,28 @@ impl Mass {
         }
     }
 
-    /// Removes all mass. The total of the dropped mass stays.
+    /// Sets all entries to 0. Keeps the count in `dropped`.
     pub(in crate::epidemic) fn clear(&mut self) {
         self.entries[self.low..self.end].fill(0.0);
         (self.low, self.end) = (0, 0);
     }
 
-    /// Returns the expected number of uninformed nodes.
+    /// Returns the expected number of uninformed nodes. Adding 0.0, here and below, turns the -0.0 of an empty sum into 0.0.
     pub(in crate::epidemic) fn mean(&self) -> f64 {
-        self.window().map(|u| u as f64 * self.entries[u]).sum::<f64>() + 0.0
+        self.window().map(|uninformed| uninformed as f64 * self.entries[uninformed]).sum::<f64>() + 0.0
     }
 
-    /// Returns `E[(u - centre)^2]`, where u is the number of uninformed nodes. This is the variance if `centre` is the mean.
+    /// Returns `E[(X - centre)^2]`, where X is the number of uninformed nodes. This is the variance if `centre` is the mean.
     pub(in crate::epidemic) fn second_moment(&self, centre: f64) -> f64 {
-        self.window().map(|u| (u as f64 - centre) * (u as f64 - centre) * self.entries[u]).sum::<f64>() + 0.0
+        self.window()
+            .map(|count| (count as f64 - centre) * (count as f64 - centre) * self.entries[count])
+            .sum::<f64>()
+            + 0.0
     }
 
     /// Returns the total mass of the states with at least one uninformed node.
     pub(in crate::epidemic) fn p_not_all(&self) -> f64 {
-        self.window().filter(|&u| u > 0).map(|u| self.entries[u]).sum::<f64>() + 0.0
+        self.window().filter(|&count| count > 0).map(|count| self.entries[count]).sum::<f64>() + 0.0
     }
 }
 
@@ -136,8 +139,8 @@ mod tests {
     fn survivors_are_binomial() {
         let mut mass = Mass::empty(4, 0);
         mass.add_binomial(0, 4, 0.25, 256.0);
-        for (u, expected) in [81.0, 108.0, 54.0, 12.0, 1.0].into_iter().enumerate() {
-            assert!((mass.at(u) - expected).abs() < 1e-12, "{mass:?}");
+        for (uninformed, expected) in [81.0, 108.0, 54.0, 12.0, 1.0].into_iter().enumerate() {
+            assert!((mass.at(uninformed) - expected).abs() < 1e-12, "{mass:?}");
         }
         let mut mass = Mass::empty(100_000, 0);
         let width = mass.add_binomial(0, 100_000, 0.3, 1.0);
@@ -148,18 +151,18 @@ mod tests {
 
     #[test]
     fn a_degenerate_binomial_is_a_point_mass() {
-        for (n, chance, u) in [(3, 1.0, 3), (3, 0.0, 0), (0, 0.5, 0)] {
+        for (n, chance, uninformed) in [(3, 1.0, 3), (3, 0.0, 0), (0, 0.5, 0)] {
             let mut mass = Mass::empty(3, 0);
             mass.add_binomial(0, n, chance, 0.5);
-            assert_eq!((mass.window(), mass.at(u)), (u..u + 1, 0.5));
+            assert_eq!((mass.window(), mass.at(uninformed)), (uninformed..uninformed + 1, 0.5));
         }
     }
 
     #[test]
     fn dropped_mass_is_counted() {
         let mut mass = Mass::empty(5, 0);
-        for (u, m) in [(1, 1e-23), (2, 1e-30), (3, 0.5), (5, 2e-23)] {
-            mass.add(u, m);
+        for (uninformed, m) in [(1, 1e-23), (2, 1e-30), (3, 0.5), (5, 2e-23)] {
+            mass.add(uninformed, m);
         }
         mass.trim();
         assert_eq!((mass.window(), mass.p_not_all()), (3..4, 0.5));

@@ -8,7 +8,7 @@ use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
 
 /// Number of contacts that are drawn at a time.
-pub(super) const BLOCK: usize = 256;
+pub(super) const CONTACTS_PER_BLOCK: usize = 256;
 
 /// Maximum number of contacts of a node for which duplicates are found by comparing all pairs.
 const MAX_PAIRWISE_CONTACTS: usize = 16;
@@ -39,9 +39,9 @@ struct SplitChance {
 #[derive(Debug)]
 pub(super) struct ContactSampler {
     targets: Vec<u32>,
-    lost: [bool; BLOCK],
+    lost: [bool; CONTACTS_PER_BLOCK],
     /// A permutation of the peers. It is empty until a node with many contacts needs it.
-    order: Vec<u32>,
+    permutation: Vec<u32>,
 }
 
 impl SplitChance {
@@ -50,7 +50,7 @@ impl SplitChance {
         SplitChance { high: fixed_point >> 21, low: fixed_point & ((1 << 21) - 1) }
     }
 
-    /// Returns `true` with this probability. Compares the random `bits` with the high 32 bits, and draws 21 more only on a tie.
+    /// Returns `true` with this probability, using the 32 random `bits`. Draws 21 more bits only if `bits` equals the high part.
     fn happens(self, bits: u32, stream: &mut Stream) -> bool {
         let bits = u64::from(bits);
         bits < self.high || (bits == self.high && stream.word() >> 43 < self.low)
@@ -71,7 +71,7 @@ impl Contacts {
 
     /// Returns the number of nodes whose contacts are drawn as a block.
     pub(super) fn nodes_per_block(&self) -> usize {
-        if self.uses_rejection() { BLOCK / self.fanout.max(1) } else { 1 }
+        if self.uses_rejection() { CONTACTS_PER_BLOCK / self.fanout.max(1) } else { 1 }
     }
 
     /// Returns whether the fanout is small enough to draw distinct peers by rejection sampling instead of a shuffle.
@@ -104,16 +104,17 @@ impl ContactSampler {
     /// # Errors
     /// If there is not enough memory.
     pub(super) fn new(contacts: &Contacts) -> Result<ContactSampler, TryReserveError> {
-        let mut sampler = ContactSampler { targets: Vec::new(), lost: [false; BLOCK], order: Vec::new() };
-        let uses_rejection = contacts.uses_rejection();
-        sampler.targets.try_reserve_exact(contacts.fanout.max(BLOCK))?;
-        sampler.order.try_reserve_exact(if uses_rejection { 0 } else { contacts.candidates as usize })?;
+        let lost = [false; CONTACTS_PER_BLOCK];
+        let mut sampler = ContactSampler { targets: Vec::new(), lost, permutation: Vec::new() };
+        let permutation_len = if contacts.uses_rejection() { 0 } else { contacts.candidates as usize };
+        sampler.targets.try_reserve_exact(contacts.fanout.max(CONTACTS_PER_BLOCK))?;
+        sampler.permutation.try_reserve_exact(permutation_len)?;
         Ok(sampler)
     }
 
     /// Resets the permutation, so that the next draws do not depend on earlier ones.
     pub(super) fn reset(&mut self) {
-        self.order.clear();
+        self.permutation.clear();
     }
 
     /// Draws `fanout` distinct targets per node, as one flat list. Accepts at most [`Contacts::nodes_per_block`] nodes.
@@ -128,7 +129,7 @@ impl ContactSampler {
     ) -> &[u32] {
         self.targets.resize(nodes.len() * contacts.fanout, 0);
         if contacts.uses_rejection() {
-            // A constant number of contacts lets the compiler unroll the loops.
+            // Passing the fanout as a constant lets the compiler unroll the loops.
             match contacts.fanout {
                 1 => self.draw_by_rejection(contacts, 1, stream),
                 2 => self.draw_by_rejection(contacts, 2, stream),
@@ -149,8 +150,9 @@ impl ContactSampler {
         &self.targets
     }
 
-    /// Fills `targets` with `fanout` distinct candidate indices per node, and replaces lost contacts by [`LOST`]. Each 64-bit random word
-    /// yields two indices or, if loss is possible, one index and its loss decision.
+    /// Fills `targets` with `fanout` distinct candidate indices per node, and replaces lost contacts by [`LOST`].
+    ///
+    /// Without loss, each random 64-bit word yields two indices. With loss, it yields one index and whether that contact is lost.
     #[inline(always)]
     fn draw_by_rejection(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
         if contacts.loss.is_zero() {
@@ -186,24 +188,24 @@ impl ContactSampler {
         }
     }
 
-    /// Fills `targets` for one node by a partial Fisher-Yates shuffle of `order`, which may start as any permutation.
+    /// Fills `targets` for one node by a partial Fisher-Yates shuffle of `permutation`, which may start as any permutation.
     fn draw_by_shuffle(&mut self, contacts: &Contacts, stream: &mut Stream) {
-        if self.order.len() != contacts.candidates as usize {
-            self.order.clear();
-            self.order.extend(0..contacts.candidates);
+        if self.permutation.len() != contacts.candidates as usize {
+            self.permutation.clear();
+            self.permutation.extend(0..contacts.candidates);
         }
         for i in 0..contacts.fanout {
             let remaining = u64::from(contacts.candidates) - i as u64;
             let word = stream.word();
             let chosen = i + uniform_below(remaining, (word >> 32) as u32, stream);
-            self.order.swap(i, chosen);
+            self.permutation.swap(i, chosen);
             let lost = contacts.loss.happens(word as u32, stream);
-            self.targets[i] = if lost { LOST } else { self.order[i] };
+            self.targets[i] = if lost { LOST } else { self.permutation[i] };
         }
     }
 
-    /// Converts the candidate indices in `targets` to node ids. Indices skip the sender and its excluded node, so an index is incremented
-    /// past each of the two. [`LOST`] becomes the sender's own id.
+    /// Converts the candidate indices in `targets` to node ids, and [`LOST`] to the sender's own id.
+    /// The candidates are all nodes except the sender and its excluded node, so an index is shifted past these two ids.
     #[inline(always)]
     fn map_to_node_ids(&mut self, fanout: usize, nodes: &[u32], excluded: Option<&[u32]>) {
         let fanout = fanout.max(1);
@@ -230,6 +232,7 @@ impl ContactSampler {
     }
 }
 
+/// Draws each repeated target again, until all `targets` are distinct.
 #[cold]
 fn redraw_duplicates(contacts: &Contacts, targets: &mut [u32], stream: &mut Stream) {
     for i in 1..targets.len() {

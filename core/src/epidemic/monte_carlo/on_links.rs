@@ -4,7 +4,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use super::tally::Wave;
+use super::results::Wave;
 use super::trial::{Interrupted, TrialRunner, check_stop};
 use crate::base::id::NodeId;
 use crate::base::rng::Stream;
@@ -13,9 +13,16 @@ use crate::epidemic::{Mode, Sender};
 /// The neighbours of each node.
 pub(super) type Links = Vec<Vec<NodeId>>;
 
+/// In which round a node was informed, and by which node.
+#[derive(Clone, Copy)]
+struct Infection {
+    round: u32,
+    from: usize,
+}
+
 impl TrialRunner {
-    /// Simulates a trial on these links. Returns the number of messages.
-    pub(super) fn spread_on(
+    /// Simulates one trial in which nodes contact only their neighbours, and records it in `waves`. Returns the number of messages.
+    pub(super) fn spread_on_links(
         &mut self,
         links: &Links,
         stream: &mut Stream,
@@ -23,21 +30,20 @@ impl TrialRunner {
     ) -> Result<u64, Interrupted> {
         let nodes = links.len();
         let fanout = self.fanout;
-        // The round in which each node was informed, and by which node.
-        let mut informed: Vec<Option<(u32, usize)>> = vec![None; nodes];
-        let (mut count, mut messages, mut round) = (0, 0, 0);
+        let mut infections: Vec<Option<Infection>> = vec![None; nodes];
+        let (mut informed_count, mut messages, mut round) = (0, 0, 0);
         self.waves.clear();
         if nodes > 0 {
-            informed[0] = Some((0, 0));
-            count = 1;
-            self.waves.push(Wave { round: 0, count: 1, begin: 0 });
+            infections[0] = Some(Infection { round: 0, from: 0 });
+            informed_count = 1;
+            self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
         }
         while self.rounds != Some(round) {
             round += 1;
             check_stop(stop)?;
             let (mut deliveries, mut sent) = (Vec::new(), 0);
             for node in 0..nodes {
-                let infection = informed[node];
+                let infection = infections[node];
                 let copies = match (self.mode, infection) {
                     (Mode::Push | Mode::PushPull, Some(_)) | (Mode::Pull | Mode::PushPull, None) => fanout,
                     // Informed nodes pull, too, because they do not know that there is only one rumour. This has no effect.
@@ -45,20 +51,21 @@ impl TrialRunner {
                         sent += fanout.min(links[node].len()) as u64;
                         continue;
                     }
-                    (Mode::PushOnce(_), Some((informed_in, _))) if informed_in + 1 == round => fanout,
-                    (Mode::Limited { copies }, Some((informed_in, _))) => {
+                    (Mode::PushOnce(_), Some(infection)) if infection.round + 1 == round => fanout,
+                    (Mode::Limited { copies }, Some(infection)) => {
                         let per_round = fanout.min(links[node].len()) as u64;
-                        let already_sent = u64::from(round - informed_in - 1) * per_round;
+                        let already_sent = u64::from(round - infection.round - 1) * per_round;
                         u64::from(copies).saturating_sub(already_sent).min(per_round) as usize
                     }
                     (Mode::Push | Mode::PushOnce(_) | Mode::Limited { .. }, _) => 0,
                 };
                 let mut peers = links[node].clone();
-                if let (Mode::PushOnce(Sender::LeftOut), Some((informed_in, from))) = (self.mode, infection)
-                    && informed_in > 0
+                if let (Mode::PushOnce(Sender::LeftOut), Some(infection)) = (self.mode, infection)
+                    && infection.round > 0
                 {
-                    peers.retain(|peer| peer.index() != from);
+                    peers.retain(|peer| peer.index() != infection.from);
                 }
+                // A partial Fisher-Yates shuffle picks distinct peers.
                 for index in 0..copies.min(peers.len()) {
                     let chosen = index + stream.below((peers.len() - index) as u64) as usize;
                     peers.swap(index, chosen);
@@ -68,9 +75,9 @@ impl TrialRunner {
                         continue;
                     }
                     match infection {
-                        Some(_) if informed[peer].is_none() => deliveries.push((peer, node)),
+                        Some(_) if infections[peer].is_none() => deliveries.push((peer, node)),
                         // The response of a pull can be lost, too.
-                        None if informed[peer].is_some() && !stream.chance(self.loss) => {
+                        None if infections[peer].is_some() && !stream.chance(self.loss) => {
                             deliveries.push((node, peer))
                         }
                         _ => {}
@@ -78,15 +85,15 @@ impl TrialRunner {
                 }
             }
             messages += sent;
-            let begin = count;
+            let first_index = informed_count;
             for (node, from) in deliveries {
-                if informed[node].is_none() {
-                    informed[node] = Some((round, from));
-                    count += 1;
+                if infections[node].is_none() {
+                    infections[node] = Some(Infection { round, from });
+                    informed_count += 1;
                 }
             }
-            if count > begin {
-                self.waves.push(Wave { round, count: (count - begin) as u32, begin });
+            if informed_count > first_index {
+                self.waves.push(Wave { round, count: (informed_count - first_index) as u32, first_index });
             }
             // Without a number of rounds, the trial ends when no node has anything left to send.
             if sent == 0 {

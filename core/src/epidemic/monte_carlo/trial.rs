@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Refusal;
-use super::contacts::{BLOCK, ContactSampler, Contacts};
+use super::contacts::{CONTACTS_PER_BLOCK, ContactSampler, Contacts};
 use super::on_links::Links;
-use super::tally::{TrialSums, Wave};
+use super::results::{TrialSums, Wave};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
 use crate::epidemic::{Mode, Sender, Setting};
@@ -30,12 +30,12 @@ pub(super) struct TrialRunner {
     plan: ContactPlan,
     /// One bit for each node: whether it is informed. The unused bits of the last word are set.
     bitmap: Vec<u64>,
-    /// The informed nodes in the order in which they were informed. Entries from index `informed` on are unused.
-    order: Vec<u32>,
-    /// For each entry of `order`, the node that informed it. Used only if a node never pushes the rumour back to the node that informed it.
+    /// The informed nodes in the order in which they were informed. Entries from index `informed_count` on are unused.
+    informed_order: Vec<u32>,
+    /// For each entry of `informed_order`, the node that informed it. Filled only for [`Sender::LeftOut`].
     informed_by: Vec<u32>,
     /// Number of informed nodes.
-    informed: usize,
+    informed_count: usize,
     pub(super) waves: Vec<Wave>,
     /// Number of leading entries of `waves` whose nodes no longer push with the full fanout.
     finished_waves: usize,
@@ -56,7 +56,7 @@ struct ContactPlan {
     /// Number of rounds in which a node pushes with the full fanout.
     full_rounds: u64,
     /// The pushes of a node's final round, if its message limit is not a multiple of the fanout.
-    last: Contacts,
+    partial: Contacts,
     pull: Contacts,
 }
 
@@ -65,7 +65,7 @@ impl ContactPlan {
         let others = nodes.saturating_sub(1);
         let fanout = setting.contacts();
         let full = Contacts::new(fanout, others, setting.loss);
-        let (relay, rounds, copies) = match setting.mode {
+        let (relay, full_rounds, leftover_copies) = match setting.mode {
             Mode::Push | Mode::Pull | Mode::PushPull => (full, u64::MAX, 0),
             Mode::PushOnce(Sender::Drawn) => (full, 1, 0),
             Mode::PushOnce(Sender::LeftOut) => {
@@ -79,9 +79,9 @@ impl ContactPlan {
         // A pull fails if its request or its response is lost.
         let loss = setting.loss.as_f64();
         let pull_loss = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
-        let last = Contacts::new(copies, others, setting.loss);
+        let partial = Contacts::new(leftover_copies, others, setting.loss);
         let pull = Contacts::new(fanout, others, pull_loss);
-        ContactPlan { source: full, relay, full_rounds: rounds, last, pull }
+        ContactPlan { source: full, relay, full_rounds, partial, pull }
     }
 }
 
@@ -109,12 +109,12 @@ impl TrialRunner {
             links: None,
             plan,
             bitmap: Vec::new(),
-            order: Vec::new(),
+            informed_order: Vec::new(),
             informed_by: Vec::new(),
-            informed: 0,
+            informed_count: 0,
             waves: Vec::new(),
             finished_waves: 0,
-            pending_pulls: Vec::with_capacity(BLOCK),
+            pending_pulls: Vec::with_capacity(CONTACTS_PER_BLOCK),
             sampler: ContactSampler::new(&plan.source)?,
             sums: TrialSums::default(),
             is_interrupted: false,
@@ -122,7 +122,7 @@ impl TrialRunner {
         let words = (nodes as usize).div_ceil(64);
         runner.bitmap.try_reserve_exact(words)?;
         runner.bitmap.resize(words, 0);
-        runner.order.try_reserve_exact(nodes as usize + 1)?;
+        runner.informed_order.try_reserve_exact(nodes as usize + 1)?;
         if setting.mode == Mode::PushOnce(Sender::LeftOut) {
             runner.informed_by.try_reserve_exact(nodes as usize + 1)?;
         }
@@ -143,7 +143,7 @@ impl TrialRunner {
     pub(super) fn run_trial(&mut self, mut stream: Stream, stop: &AtomicBool) {
         let result = match self.links.clone() {
             None => self.spread(&mut stream, stop).map(|()| self.messages()),
-            Some(links) => self.spread_on(&links, &mut stream, stop),
+            Some(links) => self.spread_on_links(&links, &mut stream, stop),
         };
         match result {
             Ok(messages) => self.sums.add(self.nodes, &self.waves, messages),
@@ -157,19 +157,19 @@ impl TrialRunner {
         check_stop(stop)?;
         let can_spread = self.plan.source.fanout > 0 && self.loss != Chance::ALWAYS;
         let mut round = 0;
-        while can_spread && self.informed < self.nodes as usize && self.rounds != Some(round) {
+        while can_spread && self.informed_count < self.nodes as usize && self.rounds != Some(round) {
             round += 1;
-            let before = self.informed;
-            let (full, last) = self.senders(round);
+            let before = self.informed_count;
+            let (full, partial) = self.senders(round);
             match self.mode {
                 Mode::Push => self.push(full, self.plan.relay, stream, stop)?,
                 Mode::PushOnce(_) | Mode::Limited { .. } => {
-                    if full.is_empty() && last.is_empty() {
+                    if full.is_empty() && partial.is_empty() {
                         break;
                     }
                     let contacts = if full.start == 0 { self.plan.source } else { self.plan.relay };
                     self.push(full, contacts, stream, stop)?;
-                    self.push(last, self.plan.last, stream, stop)?;
+                    self.push(partial, self.plan.partial, stream, stop)?;
                 }
                 Mode::Pull => self.pull(stream, stop)?,
                 Mode::PushPull => {
@@ -177,9 +177,9 @@ impl TrialRunner {
                     self.push(full, self.plan.relay, stream, stop)?;
                 }
             }
-            if self.informed > before {
-                let count = (self.informed - before) as u32;
-                self.waves.push(Wave { round, count, begin: before });
+            if self.informed_count > before {
+                let count = (self.informed_count - before) as u32;
+                self.waves.push(Wave { round, count, first_index: before });
             }
         }
         Ok(())
@@ -193,39 +193,35 @@ impl TrialRunner {
             *word = u64::MAX << (self.nodes % 64);
         }
         self.waves.clear();
-        (self.informed, self.finished_waves) = (0, 0);
+        (self.informed_count, self.finished_waves) = (0, 0);
         if self.nodes > 0 {
-            self.make_room(1);
-            self.order[0] = 0;
+            self.grow_informed_order(1);
+            self.informed_order[0] = 0;
             self.bitmap[0] |= 1;
-            self.informed = 1;
-            self.waves.push(Wave { round: 0, count: 1, begin: 0 });
+            self.informed_count = 1;
+            self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
         }
     }
 
-    /// Returns the nodes that push with the full fanout in this round, and those that push their remaining copies, as ranges in `order`.
+    /// Returns this round's senders as ranges in `informed_order`: `(senders with the full fanout, senders of a smaller last batch)`.
     fn senders(&mut self, round: u32) -> (Range<usize>, Range<usize>) {
-        let sent_all =
+        let has_finished =
             |wave: &Wave| u64::from(wave.round).saturating_add(self.plan.full_rounds) < u64::from(round);
-        while self.waves.get(self.finished_waves).is_some_and(sent_all) {
+        while self.waves.get(self.finished_waves).is_some_and(has_finished) {
             self.finished_waves += 1;
         }
-        let full = self.waves.get(self.finished_waves).map_or(self.informed, |wave| wave.begin);
+        let full_start =
+            self.waves.get(self.finished_waves).map_or(self.informed_count, |wave| wave.first_index);
         let just_finished =
             |wave: &&Wave| u64::from(wave.round) + self.plan.full_rounds + 1 == u64::from(round);
-        let last = match self
-            .finished_waves
-            .checked_sub(1)
-            .and_then(|index| self.waves.get(index))
-            .filter(just_finished)
-        {
-            Some(wave) if self.plan.last.fanout > 0 => wave.begin..full,
-            Some(_) | None => full..full,
+        let partial_start = match self.waves[..self.finished_waves].last().filter(just_finished) {
+            Some(wave) if self.plan.partial.fanout > 0 => wave.first_index,
+            Some(_) | None => full_start,
         };
-        (full..self.informed, last)
+        (full_start..self.informed_count, partial_start..full_start)
     }
 
-    /// Simulates the pushes of these senders. Appends the nodes that they inform to `order`.
+    /// Simulates the pushes of these senders. Appends the nodes that they inform to `informed_order`.
     fn push(
         &mut self,
         senders: Range<usize>,
@@ -237,33 +233,36 @@ impl TrialRunner {
             return Ok(());
         }
         let mut from = senders.start;
-        while from < senders.end && self.informed < self.nodes as usize {
+        while from < senders.end && self.informed_count < self.nodes as usize {
             check_stop(stop)?;
             let to = senders.end.min(from + contacts.nodes_per_block());
-            self.make_room((to - from) * contacts.fanout);
+            self.grow_informed_order((to - from) * contacts.fanout);
+            // The source, at index 0, has no sender to exclude.
             let excluded = self.informed_by.get(from..to).filter(|_| from > 0);
-            let targets = self.sampler.draw(&contacts, &self.order[from..to], excluded, stream);
+            let targets = self.sampler.draw(&contacts, &self.informed_order[from..to], excluded, stream);
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
                 for (index, targets) in targets.chunks_exact(contacts.fanout).enumerate() {
-                    let before = self.informed;
-                    self.informed = inform(targets, &mut self.bitmap, &mut self.order, before);
-                    self.informed_by[before..self.informed].fill(self.order[from + index]);
+                    let before = self.informed_count;
+                    self.informed_count = inform(targets, &mut self.bitmap, &mut self.informed_order, before);
+                    self.informed_by[before..self.informed_count].fill(self.informed_order[from + index]);
                 }
             } else {
-                self.informed = inform(targets, &mut self.bitmap, &mut self.order, self.informed);
+                self.informed_count =
+                    inform(targets, &mut self.bitmap, &mut self.informed_order, self.informed_count);
             }
             from = to;
         }
         Ok(())
     }
 
-    /// Simulates the pulls of all uninformed nodes. The nodes that are informed by them cannot respond to pulls in the same round.
+    /// Simulates the pulls of all uninformed nodes. The bitmap is updated last, so newly informed nodes do not respond in the same round.
     fn pull(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
-        let before = self.informed;
+        let before = self.informed_count;
         for index in 0..self.bitmap.len() {
             let mut uninformed = !self.bitmap[index];
             while uninformed != 0 {
                 self.pending_pulls.push(index as u32 * 64 + uninformed.trailing_zeros());
+                // Clear the lowest set bit.
                 uninformed &= uninformed - 1;
                 if self.pending_pulls.len() == self.plan.pull.nodes_per_block() {
                     check_stop(stop)?;
@@ -272,37 +271,38 @@ impl TrialRunner {
             }
         }
         self.flush_pulls(stream);
-        for node in &self.order[before..self.informed] {
+        for node in &self.informed_order[before..self.informed_count] {
             self.bitmap[*node as usize / 64] |= 1 << (node % 64);
         }
         Ok(())
     }
 
-    /// Draws the targets of the pending pulls, and appends the nodes with an informed target to `order`.
+    /// Draws the targets of the pending pulls, and appends the nodes with an informed target to `informed_order`.
     fn flush_pulls(&mut self, stream: &mut Stream) {
         if self.pending_pulls.is_empty() {
             return;
         }
-        self.make_room(self.pending_pulls.len());
+        self.grow_informed_order(self.pending_pulls.len());
         let targets = self.sampler.draw(&self.plan.pull, &self.pending_pulls, None, stream);
         for (node, targets) in self.pending_pulls.iter().zip(targets.chunks_exact(self.plan.pull.fanout)) {
-            let answers = targets
+            // The lowest bit says whether any target is informed. Writing the node either way avoids an unpredictable branch.
+            let target_bits = targets
                 .iter()
                 .fold(0, |bits, target| bits | self.bitmap[*target as usize / 64] >> (target % 64));
-            self.order[self.informed] = *node;
-            self.informed += (answers & 1) as usize;
+            self.informed_order[self.informed_count] = *node;
+            self.informed_count += (target_bits & 1) as usize;
         }
         self.pending_pulls.clear();
     }
 
-    /// Grows `order` to fit `additional` more nodes, plus one spare slot for the unconditional write in [`inform`].
-    fn make_room(&mut self, additional: usize) {
+    /// Grows `informed_order` to fit `additional` more nodes, plus one spare slot for the unconditional write in [`inform`].
+    fn grow_informed_order(&mut self, additional: usize) {
         let max_len = self.nodes as usize + 1;
-        let needed = max_len.min(self.informed + additional + 1);
-        if self.order.len() < needed {
-            self.order.resize(max_len.min(needed * 2), 0);
+        let needed = max_len.min(self.informed_count + additional + 1);
+        if self.informed_order.len() < needed {
+            self.informed_order.resize(max_len.min(needed * 2), 0);
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
-                self.informed_by.resize(self.order.len(), 0);
+                self.informed_by.resize(self.informed_order.len(), 0);
             }
         }
     }
@@ -329,17 +329,16 @@ impl TrialRunner {
 }
 
 /// Informs the targets and appends those that were uninformed to `order`. Returns the new number of informed nodes.
-fn inform(targets: &[u32], bitmap: &mut [u64], order: &mut [u32], informed: usize) -> usize {
-    let mut informed = informed;
+fn inform(targets: &[u32], bitmap: &mut [u64], order: &mut [u32], mut informed_count: usize) -> usize {
     for target in targets {
         let word = &mut bitmap[*target as usize / 64];
         let bit = 1 << (target % 64);
         // The entry is always written, and counted only if the target was uninformed. This avoids a branch that cannot be predicted.
-        order[informed] = *target;
-        informed += usize::from(*word & bit == 0);
+        order[informed_count] = *target;
+        informed_count += usize::from(*word & bit == 0);
         *word |= bit;
     }
-    informed
+    informed_count
 }
 
 pub(super) fn check_stop(stop: &AtomicBool) -> Result<(), Interrupted> {

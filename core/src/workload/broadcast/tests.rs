@@ -20,8 +20,8 @@ use crate::workload::set_full::tests::{SetStory, story};
 use crate::workload::set_full::{SetFull, Strict};
 use crate::workload::time_to_all::ToAll;
 
-mod bad_day;
 mod drawn;
+mod faulty_run;
 
 /// Converts a story to the history of a broadcast workload.
 fn history(story: &SetStory) -> Vec<EntryOf<Broadcast>> {

@@ -1,9 +1,10 @@
 //! Judge for counters: checks whether the final reads are possible, and creates the figures and the report.
 //!
-//! A final read must show the sum of all acknowledged adds plus any subset of the indeterminate adds. Maelstrom requires no more
-//! (maelstrom/src/maelstrom/workload/pn_counter.clj). The strict verdict also requires that all final reads agree and that every
-//! node answers its final read. An add without a response is *indeterminate*. The strict verdict treats a *forgiven* add as
-//! indeterminate, too: a node acknowledged the add, but lost its disk before any other node knew the add.
+//! A final read must show the sum of all acknowledged adds plus any subset of the *indeterminate* adds, which got no response. Maelstrom
+//! requires no more (maelstrom/src/maelstrom/workload/pn_counter.clj).
+//!
+//! The strict verdict also requires that every node answers its final read, and that all final reads agree. It allows a *forgiven* add to
+//! be missing: an add whose node lost its disk before any other node knew the add.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::base::figure::joined;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::time::Span;
 use crate::workload::time_to_all::{self, ToAll, head};
-use crate::workload::validity::Validity;
+use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Verdict};
 
 /// Figures for which the scenario key `expect` may set bounds.
@@ -86,15 +87,15 @@ struct Adds {
     /// Adds that a node rejected with a definite error, which means that they had no effect.
     rejected: Vec<i64>,
     forgiven: Vec<ForgivenAdd>,
-    /// Time to reach all nodes, as `(since acknowledgement, since request)`, for each acknowledged add that is not forgiven. Excludes
-    /// adds of 0, which change nothing.
+    /// For each acknowledged add, the time to reach all nodes as `(since acknowledgement, since request)`. Excludes forgiven adds and adds
+    /// of 0.
     to_all: Vec<(Option<Span>, Option<Span>)>,
     /// Time from acknowledgement until all nodes had the add, including downtime, for the same adds as `to_all`.
     elapsed: Vec<Option<Span>>,
 }
 
 impl Adds {
-    /// Returns a hint for the error message if the final read `value` would be valid had rejected adds taken effect, or else "".
+    /// Returns a hint for the error message if rejected adds would explain the final read `value`. Otherwise returns "".
     fn rejected_adds_hint(&self, value: i64) -> &'static str {
         match !self.rejected.is_empty() && self.maelstrom_sums().contains(value) {
             true => {
@@ -105,6 +106,7 @@ impl Adds {
         }
     }
 
+    /// Sorts the adds by outcome, and looks up in `ledger` how long each acknowledged add took to reach all nodes.
     fn from_history(
         history: &[Entry<Request, Response>],
         ledger: &Ledger,
@@ -149,11 +151,13 @@ impl Adds {
     }
 }
 
+/// The sums that nodes returned at the end of the run.
 struct FinalReads {
     /// Values of the final reads, in the order of the requests.
     values: Vec<i64>,
     /// Each value with the nodes that showed it.
     by_value: BTreeMap<i64, Vec<NodeId>>,
+    /// Nodes that did not answer their final read.
     silent: Vec<NodeId>,
 }
 
@@ -175,6 +179,13 @@ impl FinalReads {
         finals
     }
 
+    /// Formats the values like "3 at n0, 5 at n1".
+    fn describe_values(&self) -> String {
+        let describe =
+            |(value, nodes): (&i64, &Vec<NodeId>)| format!("{value} at {}", abbreviate_nodes(nodes));
+        join_truncated(self.by_value.iter().map(describe))
+    }
+
     /// Returns the values of final reads that are not in `sums`, with the nodes that showed them.
     fn values_outside(&self, sums: &Sums) -> Vec<FinalValue> {
         let invalid = self.by_value.iter().filter(|(value, _)| !sums.contains(**value));
@@ -190,36 +201,33 @@ pub(super) fn judge(
 ) -> Judged<Figures> {
     let adds = Adds::from_history(history, ledger, run_context);
     let finals = FinalReads::from_history(history, &run_context.survivors());
-    let (acceptable, strict_sums) = (adds.maelstrom_sums(), adds.strict_sums());
-    let (errors, invalid) = (finals.values_outside(&acceptable), finals.values_outside(&strict_sums));
+    let (maelstrom_sums, strict_sums) = (adds.maelstrom_sums(), adds.strict_sums());
+    let (maelstrom_errors, strict_errors) =
+        (finals.values_outside(&maelstrom_sums), finals.values_outside(&strict_sums));
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
-    let maelstrom = if errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
-    let problems = problems(&adds, &finals, &invalid, &strict_sums);
+    let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
+    let problems = problems(&adds, &finals, &strict_errors, &strict_sums);
     let to_all = ToAll::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
-    let times = to_all.rows("add");
-    let times = (!times.is_empty()).then(head).into_iter().chain(times);
-    let strict = match (problems.is_empty(), adds.acknowledged) {
-        (false, _) => Verdict::Fail,
-        (true, 0) => Verdict::Unknown,
-        (true, _) => Verdict::Pass,
-    };
+    let latency_rows = to_all.rows("add");
+    let header = (!latency_rows.is_empty()).then(head);
+    let count_rows = rows(&adds, &finals, &strict_sums, run_context);
     Judged {
-        strict,
+        strict: strict_verdict(problems.len(), adds.acknowledged),
         maelstrom,
         problems,
-        metrics: to_all.metrics().into_iter().chain(metrics(&adds, &finals, &invalid)).collect(),
-        rows: times.chain(rows(&adds, &finals, &strict_sums, run_context)).collect(),
+        metrics: to_all.metrics().into_iter().chain(metrics(&adds, &finals, &strict_errors)).collect(),
+        rows: header.into_iter().chain(latency_rows).chain(count_rows).collect(),
         times: to_all.times(),
         figures: Figures {
             valid: maelstrom.into(),
-            errors: (!errors.is_empty()).then_some(errors),
+            errors: (!maelstrom_errors.is_empty()).then_some(maelstrom_errors),
             final_reads: finals.values,
-            acceptable: acceptable.clamped().collect(),
+            acceptable: maelstrom_sums.clamped().collect(),
             strict: StrictCounterFigures {
                 attempt_count: adds.attempts,
                 acknowledged_count: adds.acknowledged,
                 indeterminate_count: adds.indeterminate.len() as u64,
-                errors: invalid,
+                errors: strict_errors,
                 acceptable: strict_sums.clamped().collect(),
                 forgiven: adds.forgiven,
                 silent: finals.silent,
@@ -243,9 +251,7 @@ fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable
         report("unacceptable", text);
     }
     if finals.by_value.len() > 1 {
-        let values =
-            finals.by_value.iter().map(|(value, nodes)| format!("{value} at {}", abbreviate_nodes(nodes)));
-        report("disagree", format!("final reads disagree: {}", join_truncated(values)));
+        report("disagree", format!("final reads disagree: {}", finals.describe_values()));
     }
     for node in &finals.silent {
         report("silent", format!("{node} did not answer its final read"));
@@ -266,6 +272,7 @@ fn metrics(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'s
     ]
 }
 
+/// Returns the report lines about adds and final reads, each as `(label, text)`.
 fn rows(
     adds: &Adds,
     finals: &FinalReads,
@@ -279,9 +286,7 @@ fn rows(
         summary +=
             &format!(", {} forgiven ({})", adds.forgiven.len(), run_context.why_forgiven("knew of them"));
     }
-    let values =
-        finals.by_value.iter().map(|(value, nodes)| format!("{value} at {}", abbreviate_nodes(nodes)));
-    let values = if finals.by_value.is_empty() { "none".to_owned() } else { join_truncated(values) };
+    let values = if finals.by_value.is_empty() { "none".to_owned() } else { finals.describe_values() };
     let (sum, ranges) = (adds.sum, format_ranges(acceptable));
     let final_reads = format!("{values}; acknowledged adds sum up to {sum}, acceptable: {ranges}");
     vec![("adds", summary), ("final reads", final_reads)]
@@ -295,19 +300,19 @@ fn format_ranges(sums: &Sums) -> String {
     }))
 }
 
-/// Joins the first [`MAX_LISTED_SUMS`] items with commas, followed by "N more" for the rest.
+/// Joins the first [`MAX_LISTED_ITEMS`] items with commas, followed by "N more" for the rest.
 fn join_truncated(items: impl Iterator<Item = String>) -> String {
     let mut items: Vec<String> = items.collect();
-    if items.len() > MAX_LISTED_SUMS {
-        let count = items.len() - MAX_LISTED_SUMS;
-        items.truncate(MAX_LISTED_SUMS);
+    if items.len() > MAX_LISTED_ITEMS {
+        let count = items.len() - MAX_LISTED_ITEMS;
+        items.truncate(MAX_LISTED_ITEMS);
         items.push(format!("{count} more"));
     }
     items.join(", ")
 }
 
 /// Maximum number of items of a list that reports show.
-const MAX_LISTED_SUMS: usize = 8;
+const MAX_LISTED_ITEMS: usize = 8;
 
 #[cfg(test)]
 mod tests;

@@ -14,10 +14,10 @@ use crate::workload::{DowntimeIndex, EventCollector};
 #[derive(Clone, Debug)]
 pub struct Ledger {
     members: Members,
-    /// Number of nodes that an add must reach: all except those in `dead`.
-    nodes: u32,
+    /// Number of nodes that an add must reach: the members that are not in `gone`.
+    survivor_count: u32,
     /// Nodes that go down and never return.
-    dead: NodeSet,
+    gone: NodeSet,
     uptimes: Uptimes,
     slots: IndexMap<Slot, SlotLog, BuildWordHasher>,
     /// Time of the last event, and the number of messages that nodes had sent by then.
@@ -27,7 +27,7 @@ pub struct Ledger {
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
     adds: Vec<AcceptedAdd>,
-    /// High-water mark of replication: `(time, highest extent that any other node had learned)`, ascending in both.
+    /// How far the slot was replicated over time, as `(time, highest extent that any other node had learned)`. Both increase.
     replicated: Vec<(Time, u64)>,
     /// For each other node, the length of the prefix of `adds` that it has learned.
     learned_counts: IndexMap<NodeId, usize, BuildWordHasher>,
@@ -71,9 +71,9 @@ impl EventCollector<Event> for Ledger {
         self.last_update
     }
 
-    fn leave_out(&mut self, dead: &NodeSet) {
-        self.nodes = self.members.clone().without(dead).present();
-        self.dead = dead.clone();
+    fn leave_out(&mut self, gone: &NodeSet) {
+        self.survivor_count = self.members.clone().without(gone).present();
+        self.gone = gone.clone();
     }
 
     fn rise(&mut self, time: Time, node: NodeId) {
@@ -86,24 +86,24 @@ impl Ledger {
     pub fn new(members: &Members) -> Ledger {
         Ledger {
             members: members.clone(),
-            nodes: members.present(),
-            dead: NodeSet::default(),
+            survivor_count: members.present(),
+            gone: NodeSet::default(),
             uptimes: Uptimes::default(),
             slots: IndexMap::default(),
             last_update: None,
         }
     }
 
-    /// Records that the slot's owner accepted an add of `delta`, which raised the slot's running sum of `|delta|` to `extent`.
+    /// Records that the slot's owner accepted an add of `delta`. `extent` is the slot's new version: its running sum of `|delta|`.
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
         let mut arrivals = Arrivals::from(time);
-        if !self.dead.contains(slot.node) {
+        if !self.gone.contains(slot.node) {
             arrivals.reach(time, self.uptimes.of(slot.node));
         }
         self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
     }
 
-    /// Records that `node` has learned all adds of `slot` up to `extent`, the running sum of `|delta|`. Ignores the slot's owner.
+    /// Records that `node` has learned all adds of `slot` up to the version `extent`. Does nothing if `node` owns the slot.
     pub fn learn(&mut self, time: Time, node: NodeId, slot: Slot, extent: u64) {
         let SlotLog { adds, replicated, learned_counts } = self.slots.entry(slot).or_default();
         if node == slot.node {
@@ -112,7 +112,7 @@ impl Ledger {
         if replicated.last().is_none_or(|(_, max_extent)| *max_extent < extent) {
             replicated.push((time, extent));
         }
-        if self.dead.contains(node) {
+        if self.gone.contains(node) {
             return;
         }
         let learned = learned_counts.entry(node).or_default();
@@ -122,8 +122,10 @@ impl Ledger {
         }
     }
 
-    /// Returns the time that an add took to reach all nodes, as `(since acknowledged, since invoked)`; both are `None` if it never did.
-    /// The outer `None` means that `node` reported no add of `delta` in this interval.
+    /// Returns how long an add took to reach all nodes, as `(since acknowledged, since invoked)`.
+    ///
+    /// Both durations are `None` if the add never reached all nodes. Returns `None` if `node` reported no add of `delta` between the two
+    /// times.
     pub fn to_all(
         &self,
         node: NodeId,
@@ -131,11 +133,13 @@ impl Ledger {
         (invoked, acknowledged): (Time, Time),
     ) -> Option<(Option<Span>, Option<Span>)> {
         let arrivals = self.arrivals(node, delta, (invoked, acknowledged))?;
-        Some([acknowledged, invoked].map(|from| arrivals.to_all(from, self.nodes)).into())
+        let time_since = |start| arrivals.to_all(start, self.survivor_count);
+        Some((time_since(acknowledged), time_since(invoked)))
     }
 
-    /// Returns the time from an add's acknowledgement until all nodes had it, including downtime. `Some(None)` if it never reached all
-    /// nodes; `None` if `node` reported no such add.
+    /// Returns the time from an add's acknowledgement until all nodes had the add, including downtime.
+    ///
+    /// Returns `Some(None)` if the add never reached all nodes, and `None` if `node` reported no add of `delta` between the two times.
     pub fn elapsed_to_all(
         &self,
         node: NodeId,
@@ -143,7 +147,7 @@ impl Ledger {
         (invoked, acknowledged): (Time, Time),
     ) -> Option<Option<Span>> {
         let arrivals = self.arrivals(node, delta, (invoked, acknowledged))?;
-        Some(arrivals.elapsed(acknowledged, self.nodes))
+        Some(arrivals.elapsed(acknowledged, self.survivor_count))
     }
 
     /// Returns the arrival times of the first add of `delta` that `node` accepted in `from..=until`.
@@ -179,6 +183,7 @@ impl Ledger {
         self.slots.iter().filter(|(slot, _)| slot.node == node).any(|(_, log)| {
             let is_match = |add: &&AcceptedAdd| add.delta == delta && from <= add.time && add.time <= until;
             log.adds.iter().filter(is_match).any(|add| {
+                // A wipe at the same instant comes before the add, so search from one nanosecond later.
                 let wiped_at = wipes.next(node, add.time + Span::from_nanos(1));
                 wiped_at.is_some_and(|time| log.replicated_extent(time) < add.extent)
             })

@@ -6,12 +6,13 @@ pub struct Sums {
     ranges: Vec<(i128, i128)>,
 }
 
-/// Maximum number of separate ranges. If there are more, neighbouring ranges are merged together with the gap between them, so the
-/// set then also contains sums that are not possible. Numbers of the size that clients draw give one or two ranges.
+/// Maximum number of separate ranges. Above it, neighbouring ranges are merged, so the set also contains impossible sums. The small deltas
+/// that clients draw need only one or two ranges.
 const MAX_SUM_RANGES: usize = 1 << 14;
 
 impl Sums {
-    /// Returns all subset sums of `optional`, each plus `definite`. Takes time proportional to `optional` x ranges.
+    /// Returns every sum of `definite` and a subset of `optional`. Takes time proportional to the number of deltas times the number of
+    /// ranges.
     pub fn reachable(definite: i128, optional: impl IntoIterator<Item = i64>) -> Sums {
         let mut optional: Vec<i64> = optional.into_iter().collect();
         // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.

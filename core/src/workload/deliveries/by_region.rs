@@ -19,7 +19,7 @@ struct Region {
     name: String,
     nodes: u32,
     /// For each value, the number of nodes that have it.
-    counts: Vec<u32>,
+    holder_counts: Vec<u32>,
     to_majority: Vec<Span>,
     to_all: Vec<Span>,
 }
@@ -30,25 +30,25 @@ impl RegionLog {
         for (region, (_, nodes)) in (0..).zip(regions) {
             nodes.iter().for_each(|node| region_of[node.index()] = Some(region));
         }
-        let region = |(name, nodes): &(String, NodeSet)| Region {
+        let new_region = |(name, nodes): &(String, NodeSet)| Region {
             name: name.clone(),
             nodes: nodes.iter().count() as u32,
-            counts: Vec::new(),
+            holder_counts: Vec::new(),
             to_majority: Vec::new(),
             to_all: Vec::new(),
         };
-        RegionLog { regions: regions.iter().map(region).collect(), region_of }
+        RegionLog { regions: regions.iter().map(new_region).collect(), region_of }
     }
 
-    /// Records that a value reached `node`, `elapsed` after it reached its first node.
+    /// Records that a value reached `node`. `elapsed` is the time since the value reached its first node.
     pub(super) fn record_arrival(&mut self, value_index: usize, node: NodeId, elapsed: Span) {
         let Some(region) = self.region_of[node.index()] else { return };
         let region = &mut self.regions[usize::from(region)];
-        if region.counts.len() <= value_index {
-            region.counts.resize(value_index + 1, 0);
+        if region.holder_counts.len() <= value_index {
+            region.holder_counts.resize(value_index + 1, 0);
         }
-        region.counts[value_index] += 1;
-        let count = region.counts[value_index];
+        region.holder_counts[value_index] += 1;
+        let count = region.holder_counts[value_index];
         if count == (region.nodes * MAJORITY_PERCENT).div_ceil(100) {
             region.to_majority.push(elapsed);
         }
@@ -59,12 +59,13 @@ impl RegionLog {
 
     /// Returns one report line per region, with the median times to reach a majority and all of its nodes.
     pub(super) fn rows(&self) -> Vec<String> {
-        let values = self.regions.iter().map(|region| region.counts.len()).max().unwrap_or(0);
-        let median = |times: &[Span]| {
+        let value_count = self.regions.iter().map(|region| region.holder_counts.len()).max().unwrap_or(0);
+        // The median is over all values. Values that never got this far have no entry in `times`, and count as the slowest.
+        let format_median = |times: &[Span]| {
             let mut times = times.to_vec();
             times.sort_unstable();
             times
-                .get(values / 2)
+                .get(value_count / 2)
                 .map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
         };
         let row = |region: &Region| {
@@ -72,11 +73,11 @@ impl RegionLog {
             if *nodes == 0 {
                 return format!("{name}: none of its nodes is left");
             }
-            let missing = match values - to_all.len() {
+            let missing = match value_count - to_all.len() {
                 0 => String::new(),
-                count => format!("; {count} of {values} values never reached all"),
+                count => format!("; {count} of {value_count} values never reached all"),
             };
-            let (majority, all) = (median(to_majority), median(to_all));
+            let (majority, all) = (format_median(to_majority), format_median(to_all));
             format!(
                 "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){missing}"
             )

@@ -1,11 +1,11 @@
 //! State of the clients of logs: the keys that each client follows, and the next offset of each key.
 //!
-//! It copies the behaviour of Maelstrom's client, including its quirks: a client that starts to follow a key begins at offset 0,
-//! whatever was committed, and a client whose commit was rejected still continues from its new position.
+//! The clients copy two quirks of Maelstrom's client. A client that starts to follow a key begins at offset 0, not at the committed offset.
+//! A client whose commit was rejected still continues from its new position.
 
 use indexmap::IndexMap;
 
-use super::{Entries, Offsets, Request, Response};
+use super::{Offsets, Request, Response, max_offset};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
@@ -31,35 +31,37 @@ pub(super) struct Consumers {
 #[derive(Clone, Debug, Default)]
 struct Consumer {
     /// The next offset of each key that the client follows.
-    next: Offsets,
-    /// Response to the last poll, until the client has committed its offsets.
+    next_offsets: Offsets,
+    /// Response to the last poll. It is held back until the commit that follows the poll has succeeded.
     pending_poll: Option<Response>,
     /// Number of consecutive polls without messages.
     empty_polls: u32,
 }
 
-/// Raises the offset of `key` to at least `to`, inserting the key if it is missing.
-fn raise_offset(offsets: &mut Offsets, key: &str, to: i64) {
+/// Raises the offset of `key` to at least `min`, inserting the key if it is missing.
+fn raise_offset(offsets: &mut Offsets, key: &str, min: i64) {
     match offsets.get_mut(key) {
-        Some(offset) => *offset = to.max(*offset),
-        None => _ = offsets.insert(key.to_owned(), to),
+        Some(offset) => *offset = min.max(*offset),
+        None => _ = offsets.insert(key.to_owned(), min),
     }
 }
 
 impl ClientSession<Request, Response> for Consumers {
+    /// Fills in the offsets of a poll from the client's position. Other requests stay unchanged.
     fn complete(&mut self, client: ClientId, request: Request, phase: Phase) -> Request {
         let Request::Poll { offsets } = request else { return request };
         let consumer = self.clients.entry(client).or_default();
-        if consumer.next.is_empty() {
-            consumer.next = match phase {
+        if consumer.next_offsets.is_empty() {
+            consumer.next_offsets = match phase {
                 Phase::Storm => offsets,
                 // A client without keys reads all logs from the beginning in the final phase.
                 Phase::Final => self.max_offsets.keys().map(|key| (key.clone(), 0)).collect(),
             };
         }
-        Request::Poll { offsets: consumer.next.clone() }
+        Request::Poll { offsets: consumer.next_offsets.clone() }
     }
 
+    /// Updates the client's position from a response. A poll that returned messages continues with a commit of their offsets.
     fn hear(
         &mut self,
         client: ClientId,
@@ -72,19 +74,19 @@ impl ClientSession<Request, Response> for Consumers {
             }
             (Request::ListCommittedOffsets { keys }, Response::ListCommittedOffsetsOk { .. }) => {
                 let consumer = self.clients.entry(client).or_default();
-                let start_offset = |key: &String| (key.clone(), consumer.next.get(key).copied().unwrap_or(0));
-                consumer.next = keys.iter().map(start_offset).collect();
+                let start_offset =
+                    |key: &String| (key.clone(), consumer.next_offsets.get(key).copied().unwrap_or(0));
+                consumer.next_offsets = keys.iter().map(start_offset).collect();
             }
             (Request::Poll { .. }, Response::PollOk { msgs }) => {
-                let last_offset = |entries: &Entries| entries.iter().map(|(offset, _)| *offset).max();
                 let offsets: Offsets = msgs
                     .iter()
-                    .filter_map(|(key, entries)| Some((key.clone(), last_offset(entries)?)))
+                    .filter_map(|(key, entries)| Some((key.clone(), max_offset(entries)?)))
                     .collect();
                 let consumer = self.clients.entry(client).or_default();
                 for (key, offset) in &offsets {
                     raise_offset(&mut self.max_offsets, key, *offset);
-                    raise_offset(&mut consumer.next, key, offset.saturating_add(1));
+                    raise_offset(&mut consumer.next_offsets, key, offset.saturating_add(1));
                 }
                 consumer.empty_polls = if offsets.is_empty() { consumer.empty_polls + 1 } else { 0 };
                 if !offsets.is_empty() {
@@ -103,17 +105,20 @@ impl ClientSession<Request, Response> for Consumers {
         ResponseAction::Ends(response)
     }
 
+    /// Copies the position of a busy client to the client that replaces it.
     fn stand_in(&mut self, busy: ClientId, replacement: ClientId) {
         if let Some(consumer) = self.clients.get(&busy) {
-            let next = consumer.next.clone();
-            self.clients.insert(replacement, Consumer { next, ..Consumer::default() });
+            let next_offsets = consumer.next_offsets.clone();
+            self.clients.insert(replacement, Consumer { next_offsets, ..Consumer::default() });
         }
     }
 
+    /// Returns the delay until the client repeats its final poll, or `None` if it has read all logs to the end or gives up.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
         let start = *self.final_phase_start.get_or_insert(now);
         let consumer = self.clients.get(&client)?;
-        let is_behind = |(key, last): (&String, &i64)| consumer.next.get(key).is_none_or(|next| next <= last);
+        let is_behind =
+            |(key, last): (&String, &i64)| consumer.next_offsets.get(key).is_none_or(|next| next <= last);
         let should_retry = self.max_offsets.iter().any(is_behind)
             && consumer.empty_polls < MAX_EMPTY_POLLS
             && now.since(start) < FINAL_POLL_TIMEOUT;

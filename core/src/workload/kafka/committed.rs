@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::log::KeyLogs;
-use super::{Kafka, Offsets, Request, Response, polled_messages};
+use super::{Kafka, Offsets, Request, Response, max_offset, polled_messages};
 use crate::workload::{EntryOf, Outcome, Problem};
 
 type Entry = EntryOf<Kafka>;
@@ -14,7 +14,7 @@ type Entry = EntryOf<Kafka>;
 struct Commits {
     /// Maps each offset to the history index of the first attempt to commit it.
     offsets: BTreeMap<i64, u64>,
-    /// Polls without a result, as `(history index, start offset)`. Each may have committed any offset from its start offset on.
+    /// Polls without a result, as `(history index, start offset)`. The client may have committed the start offset or any later one.
     unanswered_polls: Vec<(u64, i64)>,
 }
 
@@ -24,7 +24,9 @@ impl Commits {
         *first = invoked.min(*first);
     }
 
-    /// Returns whether a client may have committed `offset` before the history index `before`. `is_in_log`: a message has this offset.
+    /// Returns whether a client may have committed `offset` before the history index `before`.
+    ///
+    /// `is_in_log` says whether a message has this offset. Only then can an unanswered poll have committed it.
     fn may_have_committed(&self, offset: i64, before: u64, is_in_log: bool) -> bool {
         let may_cover = |(invoked, start): &(u64, i64)| *invoked < before && *start <= offset;
         self.offsets.get(&offset).is_some_and(|invoked| *invoked < before)
@@ -46,10 +48,10 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
         return Vec::new();
     }
     let commits = commits_by_key(history);
-    let (empty, mut problems) = (Commits::default(), Vec::new());
+    let (no_commits, mut problems) = (Commits::default(), Vec::new());
     for (entry, offsets) in &answers {
         for (key, offset) in offsets {
-            let key_commits = commits.get(key.as_str()).unwrap_or(&empty);
+            let key_commits = commits.get(key.as_str()).unwrap_or(&no_commits);
             let (before, is_in_log) = (entry.completed.index, logs.has_offset(key, *offset));
             if !key_commits.may_have_committed(*offset, before, is_in_log) {
                 let text = format!(
@@ -73,22 +75,22 @@ fn commits_by_key(history: &[Entry]) -> BTreeMap<&str, Commits> {
         let invoked = entry.invoked.index;
         match (&entry.request, polled_messages(entry)) {
             (Request::CommitOffsets { offsets }, _) => {
-                offsets.iter().for_each(|(key, offset)| {
-                    commits.entry(key).or_default().record_attempt(invoked, *offset)
-                });
+                for (key, offset) in offsets {
+                    commits.entry(key).or_default().record_attempt(invoked, *offset);
+                }
             }
             // A client commits the last offsets of each poll, as a part of the same operation.
             (_, Some(msgs)) => {
-                let last = msgs.iter().filter_map(|(key, entries)| {
-                    Some((key, entries.iter().map(|(offset, _)| *offset).max()?))
-                });
-                last.for_each(|(key, offset)| {
-                    commits.entry(key).or_default().record_attempt(invoked, offset)
-                });
+                for (key, entries) in msgs {
+                    if let Some(offset) = max_offset(entries) {
+                        commits.entry(key).or_default().record_attempt(invoked, offset);
+                    }
+                }
             }
             (Request::Poll { offsets }, None) => {
-                let polls = offsets.iter().map(|(key, start)| (key, (invoked, *start)));
-                polls.for_each(|(key, poll)| commits.entry(key).or_default().unanswered_polls.push(poll));
+                for (key, start) in offsets {
+                    commits.entry(key).or_default().unanswered_polls.push((invoked, *start));
+                }
             }
             (Request::Send { .. } | Request::ListCommittedOffsets { .. }, None) => {}
         }

@@ -15,6 +15,7 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     let Finding { kind, key, indexes, operation, .. } = finding;
     let index = indexes[0];
     let message = |index: usize| log.payload(index);
+    let message_pair = || (format_with_offsets(log, index), format_with_offsets(log, indexes[1]));
     let of_key = format!("of key {key:?}");
     let poll = operation.map_or(String::new(), |poll| {
         format!("{}'s poll of {} at {}", poll.client, poll.node, poll.invoked.at)
@@ -47,7 +48,7 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             format!("message {} {of_key} was sent once, but has {location}: {send}", message(index))
         }
         LogAnomaly::LostWrite => {
-            let evidence = match log.message(index).ranks {
+            let evidence = match log.message(index).own_ranks {
                 Some(_) => "later messages were polled",
                 None => "another message with the same offset was polled",
             };
@@ -69,25 +70,28 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             format!("{client} sent message {first} {of_key} first and then {second}, but they have {offsets}")
         }
         LogAnomaly::IntPollSkip => {
-            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
+            let (from, to) = message_pair();
             format!("{poll} shows message {from} {of_key} and then {to}; {}", describe_skipped(log, indexes))
         }
         LogAnomaly::PollSkip => {
-            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
+            let (from, to) = message_pair();
             format!(
                 "{poll} continues with message {to} {of_key}, although the last one that the client saw was {from}; {}",
                 describe_skipped(log, indexes)
             )
         }
         LogAnomaly::IntNonmonotonicPoll => {
-            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
+            let (from, to) = message_pair();
             format!("{poll} shows message {from} {of_key} and then {to}, which comes before it in the log")
         }
         LogAnomaly::NonmonotonicPoll if index == indexes[1] => {
-            format!("{poll} shows message {} {of_key} to the same client again", format_entry(log, index))
+            format!(
+                "{poll} shows message {} {of_key} to the same client again",
+                format_with_offsets(log, index)
+            )
         }
         LogAnomaly::NonmonotonicPoll => {
-            let (from, to) = (format_entry(log, index), format_entry(log, indexes[1]));
+            let (from, to) = message_pair();
             format!(
                 "{poll} goes back to message {to} {of_key}, although the last one that the client saw was {from}"
             )
@@ -96,7 +100,7 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
 }
 
 /// Formats the message at `index` like "3 (offset 2)".
-fn format_entry(log: &KeyLog<'_>, index: usize) -> String {
+fn format_with_offsets(log: &KeyLog<'_>, index: usize) -> String {
     format!("{} ({})", log.payload(index), format_offsets(log, index))
 }
 
@@ -134,7 +138,7 @@ fn describe_skipped(log: &KeyLog<'_>, indexes: &[usize]) -> String {
     let skipped = log.between(indexes[0], indexes[1]);
     let listed = skipped.iter().take(MAX_LISTED_SKIPS).map(|index| {
         let send = describe_send(log, *index);
-        format!("{}: {send}", format_entry(log, *index))
+        format!("{}: {send}", format_with_offsets(log, *index))
     });
     let listed: Vec<String> = listed.collect();
     let more = match skipped.len().saturating_sub(MAX_LISTED_SKIPS) {

@@ -1,8 +1,8 @@
 //! Draws the requests of the kafka workload as Maelstrom does: half sends and half polls, sometimes a new choice of keys, and
 //! crashes of clients.
 //!
-//! Each key has a slot. The last slot is drawn half of the time, the one before it a quarter of the time, and so on. When a key has
-//! its maximum number of messages, a new key takes over its slot.
+//! Each key in use occupies a slot of a pool. The last slot is drawn half of the time, the one before it a quarter of the time, and so on.
+//! When a key has its maximum number of messages, a new key takes over its slot.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -104,6 +104,7 @@ impl Knobs {
     }
 }
 
+/// Draws the operations of a run, including the new client ids after crashes.
 pub(super) fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let mut keys = LogKeyPool::new(config);
     let mut operations = config.load.draw(members, clients, key, |stream| {
@@ -115,8 +116,9 @@ pub(super) fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) ->
     operations
 }
 
-/// Simulates client crashes at random times: the later operations of a crashed client get a fresh client id. Omits Maelstrom's crash at
-/// the start, which has no effect.
+/// Simulates client crashes at random times: the later operations of a crashed client get a fresh client id.
+///
+/// Maelstrom also crashes a client at the start of the run. That crash has no effect, so it is left out.
 fn crash_clients(operations: &mut [Operation<Request>], clients: u32, stream: &mut Stream) {
     let max_interval = MAX_CRASH_INTERVAL.as_nanos() / u64::from(clients);
     let mut incarnations = vec![0; clients as usize];
@@ -133,18 +135,22 @@ fn crash_clients(operations: &mut [Operation<Request>], clients: u32, stream: &m
 
 /// The keys that are in use.
 struct LogKeyPool {
-    /// `(key, number of messages sent to it)` for each slot.
-    slots: Vec<(u32, u32)>,
+    slots: Vec<ActiveLog>,
     next_key: u32,
     max_writes: u32,
     /// Keys that were written to since a client last chose its keys.
     recent_keys: Vec<u32>,
 }
 
+struct ActiveLog {
+    key: u32,
+    message_count: u32,
+}
+
 impl LogKeyPool {
     fn new(config: &Knobs) -> LogKeyPool {
         let next_key = config.key_count;
-        let slots = (0..next_key).map(|key| (key, 0)).collect();
+        let slots = (0..next_key).map(|key| ActiveLog { key, message_count: 0 }).collect();
         LogKeyPool { slots, next_key, max_writes: config.max_writes_per_key, recent_keys: Vec::new() }
     }
 
@@ -153,8 +159,8 @@ impl LogKeyPool {
         (stream.below((1 << self.slots.len()) - 1) + 1).ilog2() as usize
     }
 
-    fn draw_request(&mut self, assign: Chance, stream: &mut Stream) -> Request {
-        if stream.chance(assign) {
+    fn draw_request(&mut self, assign_chance: Chance, stream: &mut Stream) -> Request {
+        if stream.chance(assign_chance) {
             return self.draw_assign(stream);
         }
         match stream.below(2) {
@@ -163,10 +169,10 @@ impl LogKeyPool {
         }
     }
 
-    /// Draws the keys that a client follows next: one random key plus, with probability 1/3, all keys written since the last assign.
-    /// These approximate Maelstrom's keys with unseen messages, which are not known before the run.
+    /// Draws the keys that a client follows next: one random key and, with probability 1/3, all recently written keys.
+    /// Maelstrom adds the keys with unseen messages instead, but those keys are not known before the run.
     fn draw_assign(&mut self, stream: &mut Stream) -> Request {
-        let mut keys = vec![self.slots[self.draw_slot(stream)].0];
+        let mut keys = vec![self.slots[self.draw_slot(stream)].key];
         let recent_keys = std::mem::take(&mut self.recent_keys);
         if stream.below(3) == 0 {
             keys.extend(recent_keys);
@@ -180,17 +186,17 @@ impl LogKeyPool {
     fn draw_send(&mut self, stream: &mut Stream) -> Request {
         let slot = loop {
             let slot = self.draw_slot(stream);
-            if self.slots[slot].1 < self.max_writes {
+            if self.slots[slot].message_count < self.max_writes {
                 break slot;
             }
-            self.slots[slot] = (self.next_key, 0);
+            self.slots[slot] = ActiveLog { key: self.next_key, message_count: 0 };
             self.next_key += 1;
         };
-        let (key, count) = &mut self.slots[slot];
-        *count += 1;
+        let ActiveLog { key, message_count } = &mut self.slots[slot];
+        *message_count += 1;
         if !self.recent_keys.contains(key) {
             self.recent_keys.push(*key);
         }
-        Request::Send { key: key.to_string(), msg: Value::from(i64::from(*count)) }
+        Request::Send { key: key.to_string(), msg: Value::from(i64::from(*message_count)) }
     }
 }

@@ -1,8 +1,8 @@
 //! Judge for logs: collects the problems of a run, and creates the figures and the report.
 //!
-//! In addition to Maelstrom's rules, the strict verdict requires that no node invents a message or a committed offset, and that every
-//! node shows all acknowledged messages in the end. In one point it is less strict: if a poll failed, the client may have seen messages that its
-//! next poll leaves out.
+//! The strict verdict adds two rules to Maelstrom's: no node may invent a message or a committed offset, and every node must show all
+//! acknowledged messages in the end. It relaxes one rule: after a failed poll, the client's next poll may skip messages, because the failed
+//! poll may have returned them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,8 @@ use super::rules::{Finding, LogAnomaly, findings, missing_from_final_polls};
 use super::{Kafka, Request, committed};
 use crate::base::id::NodeId;
 use crate::base::sort;
-use crate::workload::{EntryOf, Figure, Judged, Metric, Outcome, Problem, RunContext, Times, Verdict};
+use crate::workload::validity::strict_verdict;
+use crate::workload::{EntryOf, Figure, Judged, Metric, Outcome, Problem, RunContext, Times};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] = &[
@@ -56,7 +57,7 @@ pub(super) const METRICS: &[Figure] = &[
 ];
 
 /// Number of messages that clients sent, and how many of them nodes acknowledged.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 struct SendCounts {
     attempts: u64,
     acknowledged: u64,
@@ -65,10 +66,8 @@ struct SendCounts {
 impl SendCounts {
     fn from_history(history: &[EntryOf<Kafka>]) -> SendCounts {
         let sends = history.iter().filter(|entry| matches!(entry.request, Request::Send { .. }));
-        sends.fold(SendCounts::default(), |sends, entry| SendCounts {
-            attempts: sends.attempts + 1,
-            acknowledged: sends.acknowledged + u64::from(matches!(entry.outcome, Outcome::Ok(_))),
-        })
+        let acknowledged = sends.clone().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+        SendCounts { attempts: sends.count() as u64, acknowledged: acknowledged.count() as u64 }
     }
 }
 
@@ -79,6 +78,7 @@ struct StrictFindings<'a> {
 }
 
 impl<'a> StrictFindings<'a> {
+    /// Keeps the findings that count in the strict verdict. Forgives a lost message if its node was killed just after acknowledging it.
     fn new(
         findings: &'a [Finding<'a>],
         logs: &KeyLogs<'_>,
@@ -91,7 +91,7 @@ impl<'a> StrictFindings<'a> {
                 && send.is_some_and(|send| run_context.is_in_grace(&wipes, send.node, send.completed.at))
         };
         let (forgiven, findings): (Vec<&Finding<'_>>, Vec<&Finding<'_>>) =
-            findings.iter().filter(|finding| finding.counts_in.strict()).partition(is_forgiven);
+            findings.iter().filter(|finding| finding.counts_in.includes_strict()).partition(is_forgiven);
         let forgiven = forgiven.iter().filter(|finding| finding.kind == LogAnomaly::Unseen).count() as u64;
         StrictFindings { findings, forgiven }
     }
@@ -104,15 +104,14 @@ impl<'a> StrictFindings<'a> {
     fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
         let lost = self.findings.iter().filter(|finding| finding.kind == LogAnomaly::LostWrite);
         let lost: BTreeSet<(&str, usize)> = lost.map(|finding| (finding.key, finding.indexes[0])).collect();
-        let is_distinct = |finding: &&&Finding<'_>| {
-            finding.kind != LogAnomaly::Unseen || !lost.contains(&(finding.key, finding.indexes[0]))
+        let repeats_lost_write = |finding: &Finding<'_>| {
+            finding.kind == LogAnomaly::Unseen && lost.contains(&(finding.key, finding.indexes[0]))
         };
-        let mut reported: Vec<&&Finding<'_>> = self.findings.iter().filter(is_distinct).collect();
+        let mut reported = self.findings.clone();
+        reported.retain(|finding| !repeats_lost_write(finding));
         sort::by_key(&mut reported, |finding| finding.kind);
-        let problem = |finding: &&Finding<'_>| Problem {
-            kind: finding.kind.name().into(),
-            text: describe(finding, logs.log(finding.key)),
-            value: None,
+        let problem = |finding: &Finding<'_>| {
+            Problem::new(finding.kind.name(), describe(finding, logs.log(finding.key)))
         };
         reported.into_iter().map(problem).collect()
     }
@@ -120,12 +119,14 @@ impl<'a> StrictFindings<'a> {
 
 /// What the final polls show about the nodes.
 struct FinalPolls<'a> {
-    /// For each node, the messages missing from its final polls, as `(key, message index)`.
+    /// For each node whose final polls lack messages, those messages as `(key, message index)`.
     behind: BTreeMap<NodeId, Vec<(&'a str, usize)>>,
+    /// Surviving nodes that did not answer their final poll.
     silent: Vec<NodeId>,
 }
 
 impl<'a> FinalPolls<'a> {
+    /// Finds the surviving nodes whose final polls lack messages, and the nodes that did not answer.
     fn new(
         history: &'a [EntryOf<Kafka>],
         logs: &KeyLogs<'a>,
@@ -156,43 +157,40 @@ impl<'a> FinalPolls<'a> {
     }
 }
 
+/// Judges the history of a kafka run by Maelstrom's rules and by the strict rules.
 pub(super) fn judge(history: &[EntryOf<Kafka>], run_context: &RunContext<'_>) -> Judged<Figures> {
     let (logs, sends, lags) =
         (KeyLogs::from_history(history), SendCounts::from_history(history), lags(history));
     let all_findings = findings(history, &logs);
     let violations = StrictFindings::new(&all_findings, &logs, run_context);
-    let nodes = FinalPolls::new(history, &logs, run_context);
+    let final_polls = FinalPolls::new(history, &logs, run_context);
     let lag_times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
     let problems = violations.problems(&logs).into_iter().chain(committed::problems(history, &logs));
-    let problems: Vec<Problem> = problems.chain(nodes.problems(&logs)).collect();
-    let strict = match (problems.is_empty(), sends.acknowledged) {
-        (false, _) => Verdict::Fail,
-        (true, 0) => Verdict::Unknown,
-        (true, _) => Verdict::Pass,
-    };
-    let figures = StrictKafkaFigures {
+    let problems: Vec<Problem> = problems.chain(final_polls.problems(&logs)).collect();
+    let strict = strict_verdict(problems.len(), sends.acknowledged);
+    let strict_figures = StrictKafkaFigures {
         attempt_count: sends.attempts,
         acknowledged_count: sends.acknowledged,
         invented_count: violations.count(&[LogAnomaly::Invented]),
         forgiven_count: violations.forgiven,
-        behind: nodes.behind.iter().map(|(node, missing)| (*node, missing.len() as u64)).collect(),
-        silent: nodes.silent.clone(),
+        behind: final_polls.behind.iter().map(|(node, missing)| (*node, missing.len() as u64)).collect(),
+        silent: final_polls.silent.clone(),
     };
     Judged {
         strict,
         maelstrom: verdict(&all_findings, &logs),
         problems,
-        metrics: metrics(sends, &violations, &nodes, &lag_times),
+        metrics: metrics(sends, &violations, &final_polls, &lag_times),
         rows: rows(sends, &violations, &lag_times, run_context),
         times: vec![lag_times],
-        figures: Figures::new(&all_findings, &logs, &lags, history, figures),
+        figures: Figures::new(&all_findings, &logs, &lags, history, strict_figures),
     }
 }
 
 fn metrics(
     sends: SendCounts,
     violations: &StrictFindings<'_>,
-    nodes: &FinalPolls<'_>,
+    final_polls: &FinalPolls<'_>,
     lag_times: &Times,
 ) -> Vec<(&'static str, Metric)> {
     let count = |kinds: &[LogAnomaly]| Metric::Count(violations.count(kinds));
@@ -208,14 +206,15 @@ fn metrics(
         ("reused_offsets", count(&[LogAnomaly::InconsistentOffsets])),
         ("skips", count(&[LogAnomaly::IntPollSkip, LogAnomaly::PollSkip])),
         ("steps_back", count(&nonmonotonic)),
-        ("behind", Metric::Count(nodes.behind.len() as u64)),
-        ("silent", Metric::Count(nodes.silent.len() as u64)),
+        ("behind", Metric::Count(final_polls.behind.len() as u64)),
+        ("silent", Metric::Count(final_polls.silent.len() as u64)),
         ("lag_p50", lag_times.quantile(500)),
         ("lag_p99", lag_times.quantile(990)),
         ("lag_max", lag_times.quantile(1_000)),
     ]
 }
 
+/// Returns the report lines about messages and consumer lag, each as `(label, text)`.
 fn rows(
     sends: SendCounts,
     violations: &StrictFindings<'_>,

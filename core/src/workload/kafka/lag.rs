@@ -1,11 +1,11 @@
-//! Consumer lag: how long the first message missing from a poll had been known to any client when the poll began.
+//! Consumer lag: the age, at the start of a poll, of the first message that the poll did not return.
 //!
-//! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). An offset is known as soon as any client receives a response
-//! with this offset or a later one of the same log.
+//! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). The age of a message counts from the first response, to any client,
+//! with the message's offset or a later offset of the same log.
 
 use std::collections::BTreeMap;
 
-use super::{Kafka, Request, Response, polled_messages};
+use super::{Kafka, Request, Response, max_offset, polled_messages};
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 use crate::workload::{EntryOf, Outcome};
@@ -33,10 +33,11 @@ impl<'a> HighWatermarks<'a> {
                 watermarks.entry(key).or_default().push((entry.completed.at, *offset));
             }
             for (key, entries) in polled_messages(entry).into_iter().flatten() {
-                let last = entries.iter().map(|(offset, _)| *offset).max();
+                let last = max_offset(entries);
                 watermarks.entry(key).or_default().extend(last.map(|last| (entry.completed.at, last)));
             }
         }
+        // Keep only the observations that raise the watermark.
         for steps in watermarks.values_mut() {
             steps.sort_unstable();
             let mut max = None;
@@ -64,12 +65,13 @@ pub(super) fn lags(history: &[EntryOf<Kafka>]) -> Vec<Lag<'_>> {
         let (Request::Poll { offsets }, Some(msgs)) = (&entry.request, polled_messages(entry)) else {
             continue;
         };
-        for (key, next) in offsets {
-            let max_polled = msgs.get(key).into_iter().flatten().map(|(offset, _)| *offset).max();
-            let last = max_polled.unwrap_or(next.saturating_sub(1));
+        for (key, start_offset) in offsets {
+            let max_polled = msgs.get(key).and_then(max_offset);
+            let last_seen = max_polled.unwrap_or(start_offset.saturating_sub(1));
             let time = entry.invoked.at;
-            let since = watermarks.time_exceeded(key, last).filter(|since| *since < time);
-            let lag = since.map_or(Span::ZERO, |since| time.since(since));
+            let stale_since =
+                watermarks.time_exceeded(key, last_seen).filter(|exceeded_at| *exceeded_at < time);
+            let lag = stale_since.map_or(Span::ZERO, |stale_since| time.since(stale_since));
             lags.push(Lag { time, client: entry.client, key, lag });
         }
     }

@@ -40,13 +40,14 @@ pub(super) struct LogMessage<'a> {
     pub(super) poll: Option<&'a Entry>,
     /// Offsets at which clients saw the message. In a correct log there is only one.
     pub(super) offsets: Vec<i64>,
-    /// Lowest and highest rank (log position, ignoring gaps) among the offsets where this message was the first one seen, if any.
-    pub(super) ranks: Option<(usize, usize)>,
-    /// Lowest and highest rank among all offsets of the message, including offsets where another message was seen first.
-    pub(super) shared_ranks: Option<(usize, usize)>,
+    /// Lowest and highest rank of the offsets that this message owns. An offset belongs to the first message that was seen there.
+    pub(super) own_ranks: Option<(usize, usize)>,
+    /// Lowest and highest rank of all offsets of the message, including offsets that another message owns.
+    pub(super) all_ranks: Option<(usize, usize)>,
 }
 
 impl<'a> KeyLogs<'a> {
+    /// Collects the messages and offsets of each key from all sends and polls.
     pub(super) fn from_history(history: &'a [Entry]) -> KeyLogs<'a> {
         let mut logs = KeyLogs::default();
         for entry in history {
@@ -64,9 +65,9 @@ impl<'a> KeyLogs<'a> {
                 for (offset, message) in entries {
                     let index = log.intern(message);
                     log.add_offset(index, *offset);
-                    let first = log.messages[index].poll.get_or_insert(entry);
-                    if entry.completed < first.completed {
-                        *first = entry;
+                    let earliest_poll = log.messages[index].poll.get_or_insert(entry);
+                    if entry.completed < earliest_poll.completed {
+                        *earliest_poll = entry;
                     }
                 }
             }
@@ -110,13 +111,13 @@ impl<'a> KeyLog<'a> {
 
     /// Numbers the used offsets 0, 1, 2, ... (their ranks), and records the lowest and highest rank of each message.
     fn assign_ranks(&mut self) {
-        let widen_range = |ranks: &mut Option<(usize, usize)>, rank| {
-            *ranks = Some((ranks.map_or(rank, |(first, _)| first), rank));
+        let widen_range = |range: &mut Option<(usize, usize)>, rank| {
+            *range = Some((range.map_or(rank, |(first, _)| first), rank));
         };
         self.ranked = self.offsets.values().map(|indexes| indexes[0]).collect();
         for (rank, indexes) in self.offsets.values().enumerate() {
-            widen_range(&mut self.messages[indexes[0]].ranks, rank);
-            indexes.iter().for_each(|index| widen_range(&mut self.messages[*index].shared_ranks, rank));
+            widen_range(&mut self.messages[indexes[0]].own_ranks, rank);
+            indexes.iter().for_each(|index| widen_range(&mut self.messages[*index].all_ranks, rank));
         }
     }
 
@@ -144,9 +145,10 @@ impl<'a> KeyLog<'a> {
         value
     }
 
-    /// Returns the rank (log position, ignoring gaps) of message `to` minus that of message `from`, or 1 (adjacent) if either has none.
+    /// Returns how many log positions the message `to` is after the message `from`, ignoring gaps between offsets.
+    /// Returns 1, as for adjacent messages, if the position of either message is unknown.
     pub(super) fn distance(&self, from: usize, to: usize) -> i64 {
-        match (self.messages[from].ranks, self.messages[to].ranks) {
+        match (self.messages[from].own_ranks, self.messages[to].own_ranks) {
             (Some((_, from)), Some((_, to))) => to as i64 - from as i64,
             (None, _) | (_, None) => 1,
         }
@@ -154,15 +156,15 @@ impl<'a> KeyLog<'a> {
 
     /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log order.
     pub(super) fn between(&self, from: usize, to: usize) -> &[usize] {
-        match (self.messages[from].ranks, self.messages[to].ranks) {
+        match (self.messages[from].own_ranks, self.messages[to].own_ranks) {
             (Some((_, from)), Some((_, to))) if from < to => &self.ranked[from + 1..to],
             _ => &[],
         }
     }
 
-    /// Returns the highest rank (log position, ignoring gaps) of any polled message. A duplicated message counts at its lowest rank.
+    /// Returns the furthest log position of any polled message, ignoring gaps. A duplicated message counts at its first position.
     pub(super) fn max_polled_rank(&self) -> Option<usize> {
         let polled = self.messages.values().filter(|message| message.poll.is_some());
-        polled.filter_map(|message| message.shared_ranks.map(|(first, _)| first)).max()
+        polled.filter_map(|message| message.all_ranks.map(|(first, _)| first)).max()
     }
 }

@@ -35,7 +35,7 @@ pub struct Figures {
     #[serde(skip_serializing_if = "Option::is_none")]
     unseen: Option<Unseen>,
     #[serde(flatten)]
-    kinds: BTreeMap<String, Errors>,
+    kinds: BTreeMap<String, ErrorsOfKind>,
     strict: StrictKafkaFigures,
 }
 
@@ -61,7 +61,7 @@ struct WorstLag {
 
 /// Findings of one kind.
 #[derive(Clone, Debug, Serialize)]
-struct Errors {
+struct ErrorsOfKind {
     count: u64,
     errs: Vec<Example>,
 }
@@ -72,6 +72,7 @@ struct Example {
     messages: Vec<Value>,
 }
 
+/// Acknowledged messages that no client polled, with their number and some examples for each key.
 #[derive(Clone, Debug, Serialize)]
 struct Unseen {
     at_ns: u64,
@@ -79,28 +80,28 @@ struct Unseen {
     messages: BTreeMap<String, Vec<Value>>,
 }
 
-/// Returns Maelstrom's verdict: fail if there is any finding, but unknown if Maelstrom's checker crashes.
+/// Returns Maelstrom's verdict: unknown if Maelstrom's checker would crash, otherwise fail if it has any finding.
 pub(super) fn verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Verdict {
-    match findings.iter().any(|finding| finding.counts_in.maelstrom()) {
-        _ if checker_crash(findings, logs).is_some() => Verdict::Unknown,
-        true => Verdict::Fail,
-        false => Verdict::Pass,
+    if checker_crash_reason(findings, logs).is_some() {
+        return Verdict::Unknown;
     }
+    let has_finding = findings.iter().any(|finding| finding.counts_in.includes_maelstrom());
+    if has_finding { Verdict::Fail } else { Verdict::Pass }
 }
 
 /// Returns why Maelstrom's checker would crash, if it would: an invented message, or a key whose polls were all empty.
-fn checker_crash(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<String> {
-    let invented = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented);
-    let is_empty =
-        |log: &KeyLog<'_>| log.is_polled && log.messages().all(|(_, message)| message.poll.is_none());
-    let empty = || logs.iter().find(|(_, log)| is_empty(log));
-    match invented {
-        Some(finding) => Some(describe(finding, logs.log(finding.key))),
-        None => empty().map(|(key, _)| format!("polls show only empty lists of key {key:?}")),
+fn checker_crash_reason(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<String> {
+    if let Some(invented) = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented) {
+        return Some(describe(invented, logs.log(invented.key)));
     }
+    let has_only_empty_polls =
+        |log: &KeyLog<'_>| log.is_polled && log.messages().all(|(_, message)| message.poll.is_none());
+    let (key, _) = logs.iter().find(|(_, log)| has_only_empty_polls(log))?;
+    Some(format!("polls show only empty lists of key {key:?}"))
 }
 
 impl Figures {
+    /// Arranges the findings that Maelstrom would report in the format of Maelstrom's results.
     pub(super) fn new(
         findings: &[Finding<'_>],
         logs: &KeyLogs<'_>,
@@ -108,20 +109,21 @@ impl Figures {
         history: &[EntryOf<Kafka>],
         strict: StrictKafkaFigures,
     ) -> Figures {
-        let (valid, error) = (verdict(findings, logs).into(), checker_crash(findings, logs));
+        let (valid, error) = (verdict(findings, logs).into(), checker_crash_reason(findings, logs));
         let findings: Vec<&Finding<'_>> =
-            findings.iter().filter(|finding| finding.counts_in.maelstrom()).collect();
+            findings.iter().filter(|finding| finding.counts_in.includes_maelstrom()).collect();
         let mut kinds: Vec<LogAnomaly> = findings.iter().map(|finding| finding.kind).collect();
         kinds.sort_unstable();
         kinds.dedup();
         let maelstrom_kinds = kinds.iter().filter(|kind| **kind != LogAnomaly::Invented);
         let mut names: Vec<&'static str> = maelstrom_kinds.map(|kind| kind.name()).collect();
         if kinds.contains(&LogAnomaly::G1cRealtime) {
+            // Maelstrom reports a real-time G1c cycle under this second name, too.
             names.push("strong-PL-2-cycle-exists");
         }
         names.sort_unstable();
         let of_kind = |kind: LogAnomaly| findings.iter().copied().filter(move |finding| finding.kind == kind);
-        let with_errors =
+        let kinds_with_examples =
             kinds.iter().filter(|kind| ![LogAnomaly::Invented, LogAnomaly::Unseen].contains(kind));
         let end = history.iter().map(|entry| entry.completed.at).max().unwrap_or(Time::ZERO);
         Figures {
@@ -134,8 +136,8 @@ impl Figures {
             unseen: kinds
                 .contains(&LogAnomaly::Unseen)
                 .then(|| Unseen::new(of_kind(LogAnomaly::Unseen), logs, end)),
-            kinds: with_errors
-                .map(|kind| (kind.name().replace('-', "_"), Errors::new(of_kind(*kind), logs)))
+            kinds: kinds_with_examples
+                .map(|kind| (kind.name().replace('-', "_"), ErrorsOfKind::new(of_kind(*kind), logs)))
                 .collect(),
             strict,
         }
@@ -161,22 +163,22 @@ fn info_causes(history: &[EntryOf<Kafka>]) -> Vec<String> {
 
 impl WorstLag {
     fn from_lags(lags: &[Lag<'_>]) -> Option<WorstLag> {
-        // If several lags are equal, the first one counts.
+        // `max_by_key` returns the last of equal maxima, so reverse the list to get the first.
         let worst = lags.iter().rev().max_by_key(|lag| lag.lag)?;
-        let Lag { time: at, client: ClientId(process), key, lag } = *worst;
-        Some(WorstLag { at_ns: at.as_nanos(), process, key: key.to_owned(), lag_ns: lag.as_nanos() })
+        let Lag { time, client: ClientId(process), key, lag } = *worst;
+        Some(WorstLag { at_ns: time.as_nanos(), process, key: key.to_owned(), lag_ns: lag.as_nanos() })
     }
 }
 
-impl Errors {
-    fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>> + Clone, logs: &KeyLogs<'_>) -> Errors {
+impl ErrorsOfKind {
+    fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>> + Clone, logs: &KeyLogs<'_>) -> ErrorsOfKind {
         let example = |finding: &Finding<'_>| {
             let log = logs.log(finding.key);
             let messages = finding.indexes.iter().map(|index| log.payload(*index).clone());
             Example { key: finding.key.to_owned(), messages: messages.collect() }
         };
         let count = findings.clone().count() as u64;
-        Errors { count, errs: findings.take(MAX_ERROR_EXAMPLES).map(example).collect() }
+        ErrorsOfKind { count, errs: findings.take(MAX_ERROR_EXAMPLES).map(example).collect() }
     }
 }
 

@@ -1,8 +1,9 @@
-//! Rules for logs: those of Maelstrom under its names, and two more.
+//! Rules for logs: Maelstrom's rules under Maelstrom's names, and two of our own.
 //!
-//! Rules for several sends in one operation are left out, because this workload has no such operations. Maelstrom's dependency
-//! graph has only two kinds of edges: from a send to the polls that show the message, and from an operation to those that began
-//! after its end. So every cycle contains a message that was polled before it was sent, and the rule looks for these messages.
+//! Rules about several sends in one operation are left out, because this workload has no such operations.
+//!
+//! No dependency graph is needed. Maelstrom's graph has only two kinds of edges: from a send to the polls that show its message, and
+//! real-time order. So every cycle contains a message that was polled before it was sent, and it suffices to look for such a message.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use indexmap::IndexMap;
 use super::log::{KeyLog, KeyLogs, LogMessage};
 use super::{Kafka, Request, polled_messages};
 use crate::base::hash::BuildWordHasher;
-use crate::base::id::ClientId;
+use crate::base::id::{ClientId, NodeId};
 use crate::workload::{EntryOf, Outcome, Phase};
 
 type Entry = EntryOf<Kafka>;
@@ -88,11 +89,11 @@ pub(super) enum CountsIn {
 }
 
 impl CountsIn {
-    pub(super) fn maelstrom(self) -> bool {
+    pub(super) fn includes_maelstrom(self) -> bool {
         self != CountsIn::Strict
     }
 
-    pub(super) fn strict(self) -> bool {
+    pub(super) fn includes_strict(self) -> bool {
         self != CountsIn::Maelstrom
     }
 }
@@ -104,13 +105,13 @@ pub(super) fn findings<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> Vec<Find
         check_log(key, log, &mut findings);
     }
     check_clients(history, logs, &mut findings);
-    check_last_poll(history, logs, &mut findings);
+    mimic_false_unseen(history, logs, &mut findings);
     findings
 }
 
-/// Reproduces a false positive of Maelstrom's checker: if the last successful operation is a poll and no earlier one mentions a key,
-/// the polled messages of that key count as unseen.
-fn check_last_poll<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
+/// Reproduces a false positive of Maelstrom's checker.
+/// If a key first appears in the last successful operation, and that operation is a poll, Maelstrom reports its messages as unseen.
+fn mimic_false_unseen<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
     let is_acknowledged = |entry: &&Entry| {
         matches!(entry.request, Request::Send { .. } | Request::Poll { .. })
             && matches!(entry.outcome, Outcome::Ok(_))
@@ -118,11 +119,11 @@ fn check_last_poll<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut 
     let operations = || history.iter().filter(is_acknowledged);
     let Some(last) = operations().max_by_key(|entry| entry.completed) else { return };
     for (key, entries) in polled_messages(last).into_iter().flatten() {
-        let mentions = |entry: &Entry| match &entry.request {
+        let mentions_key = |entry: &Entry| match &entry.request {
             Request::Send { key: other, .. } => other == key,
             _ => polled_messages(entry).is_some_and(|msgs| msgs.contains_key(key)),
         };
-        if operations().all(|entry| entry.completed == last.completed || !mentions(entry)) {
+        if operations().all(|entry| entry.completed == last.completed || !mentions_key(entry)) {
             findings.extend(entries.iter().map(|(_, message)| Finding {
                 kind: LogAnomaly::Unseen,
                 key,
@@ -142,7 +143,7 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
     for (_, indexes) in log.offsets().filter(|(_, indexes)| indexes.len() > 1) {
         report(LogAnomaly::InconsistentOffsets, indexes.to_vec(), None);
     }
-    let max_polled = log.max_polled_rank();
+    let max_polled_rank = log.max_polled_rank();
     for (index, message) in log.messages() {
         if message.offsets.len() > 1 {
             report(LogAnomaly::Duplicate, vec![index], None);
@@ -157,10 +158,10 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
                     report(LogAnomaly::G1cRealtime, vec![index], Some(poll));
                 }
             }
-            LogMessage { send: Some(send), poll: None, shared_ranks, .. } => {
+            LogMessage { send: Some(send), poll: None, all_ranks, .. } => {
                 if matches!(send.outcome, Outcome::Ok(_)) {
-                    let last = shared_ranks.map(|(_, last)| last);
-                    if last.is_some() && last <= max_polled {
+                    let last_rank = all_ranks.map(|(_, last_rank)| last_rank);
+                    if last_rank.is_some() && last_rank <= max_polled_rank {
                         report(LogAnomaly::LostWrite, vec![index], None);
                     }
                     report(LogAnomaly::Unseen, vec![index], None);
@@ -175,10 +176,10 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
 struct ClientCursors<'a> {
     polled: BTreeMap<&'a str, usize>,
     sent: BTreeMap<&'a str, usize>,
-    /// Keys whose cursor may have advanced unnoticed: a poll failed, but perhaps only in its commit step.
-    uncertain: Vec<&'a str>,
-    /// Keys for which the last poll returned an empty list. Maelstrom's checker does not compare the next poll with an earlier one.
-    empty: Vec<&'a str>,
+    /// Keys whose cursor may be out of date. A failed poll may have returned messages and failed only in its commit.
+    uncertain_keys: Vec<&'a str>,
+    /// Keys for which the last poll returned an empty list. Maelstrom's checker misses a skip or rewind in the poll after that.
+    empty_keys: Vec<&'a str>,
 }
 
 /// Checks the order in which each client saw and sent messages.
@@ -205,7 +206,7 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
             }
             (Request::Poll { .. }, Outcome::Ok(_)) => client.check_poll(entry, logs, findings),
             (Request::Poll { .. }, Outcome::Fail(_)) => {
-                client.uncertain = client.polled.keys().copied().collect()
+                client.uncertain_keys = client.polled.keys().copied().collect()
             }
             _ => {}
         }
@@ -213,29 +214,29 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
 }
 
 impl<'a> ClientCursors<'a> {
-    /// Reports messages that a poll skips or goes back to, within the poll or since the client's previous poll, and advances the cursors.
+    /// Reports where a poll skips messages or goes backwards, and advances the cursors.
+    /// Each message is compared with the one before it. For the first message, that is the last message of the client's previous poll.
     fn check_poll(&mut self, entry: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
         for (key, entries) in polled_messages(entry).into_iter().flatten() {
             let log = logs.log(key);
-            let last_polled = self.polled.get(key.as_str());
-            let mut previous =
-                last_polled.map(|index| (*index, LogAnomaly::PollSkip, LogAnomaly::NonmonotonicPoll));
-            let is_uncertain = self.uncertain.contains(&key.as_str());
-            let was_empty = self.empty.contains(&key.as_str());
-            self.empty.retain(|empty| empty != key);
+            let mut previous = self.polled.get(key.as_str()).copied();
+            let is_uncertain = self.uncertain_keys.contains(&key.as_str());
+            let was_empty = self.empty_keys.contains(&key.as_str());
+            self.empty_keys.retain(|other| other != key);
             if entries.is_empty() {
-                self.empty.push(key);
+                self.empty_keys.push(key);
             }
-            for (_, message) in entries {
+            for (position, (_, message)) in entries.iter().enumerate() {
                 let index = log.index_of(message);
-                if let Some((from, skip_kind, rewind_kind)) = previous {
+                if let Some(from) = previous {
+                    let spans_polls = position == 0;
                     let kind = match log.distance(from, index) {
                         1 => None,
-                        2.. => Some(skip_kind),
-                        _ => Some(rewind_kind),
+                        2.. if spans_polls => Some(LogAnomaly::PollSkip),
+                        2.. => Some(LogAnomaly::IntPollSkip),
+                        _ if spans_polls => Some(LogAnomaly::NonmonotonicPoll),
+                        _ => Some(LogAnomaly::IntNonmonotonicPoll),
                     };
-                    let spans_polls =
-                        matches!(kind, Some(LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll));
                     let strict_excuses = is_uncertain && kind == Some(LogAnomaly::PollSkip);
                     let maelstrom_misses = was_empty && spans_polls;
                     let counts_in = match (strict_excuses, maelstrom_misses) {
@@ -252,22 +253,22 @@ impl<'a> ClientCursors<'a> {
                         counts_in,
                     }));
                 }
-                previous = Some((index, LogAnomaly::IntPollSkip, LogAnomaly::IntNonmonotonicPoll));
+                previous = Some(index);
             }
-            if let Some((last, ..)) = previous {
+            if let Some(last) = previous {
                 self.polled.insert(key, last);
-                self.uncertain.retain(|uncertain| uncertain != key);
+                self.uncertain_keys.retain(|other| other != key);
             }
         }
     }
 }
 
-/// Returns, for each node that answered a final poll, the messages missing there that another poll returned, as `(key, message index)`.
-/// Ignores rejected and invented messages.
+/// Returns the messages that each node's final polls lack although another poll returned them, as `(key, message index)`.
+/// Nodes that answered no final poll have no entry. Rejected and invented messages are ignored.
 pub(super) fn missing_from_final_polls<'a>(
     history: &'a [Entry],
     logs: &KeyLogs<'a>,
-) -> BTreeMap<crate::base::id::NodeId, Vec<(&'a str, usize)>> {
+) -> BTreeMap<NodeId, Vec<(&'a str, usize)>> {
     let mut seen_by_node: BTreeMap<_, IndexMap<&str, Vec<bool>, BuildWordHasher>> = BTreeMap::new();
     for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
         let Some(polled) = polled_messages(entry) else { continue };
@@ -278,14 +279,18 @@ pub(super) fn missing_from_final_polls<'a>(
             entries.iter().for_each(|(_, message)| seen[log.index_of(message)] = true);
         }
     }
-    let missing = |seen: IndexMap<&str, Vec<bool>, BuildWordHasher>| {
-        let all = logs.iter().flat_map(|(key, log)| log.messages().map(move |message| (key, message)));
-        let required = all.filter(|(_, (_, message))| {
-            message.poll.is_some()
-                && message.send.is_some_and(|send| !matches!(send.outcome, Outcome::Fail(_)))
-        });
-        let missing = required.filter(|(key, (index, _))| !seen.get(key).is_some_and(|seen| seen[*index]));
-        missing.map(|(key, (index, _))| (key, index)).collect()
+    let missing_from = |seen_by_key: IndexMap<&str, Vec<bool>, BuildWordHasher>| {
+        let mut missing = Vec::new();
+        for (key, log) in logs.iter() {
+            for (index, message) in log.messages() {
+                let was_sent = message.send.is_some_and(|send| !matches!(send.outcome, Outcome::Fail(_)));
+                let is_seen = || seen_by_key.get(key).is_some_and(|seen| seen[index]);
+                if was_sent && message.poll.is_some() && !is_seen() {
+                    missing.push((key, index));
+                }
+            }
+        }
+        missing
     };
-    seen_by_node.into_iter().map(|(node, seen)| (node, missing(seen))).collect()
+    seen_by_node.into_iter().map(|(node, seen_by_key)| (node, missing_from(seen_by_key))).collect()
 }

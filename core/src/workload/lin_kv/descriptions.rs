@@ -1,7 +1,7 @@
 //! Describes why a key is not linearizable: the impossible response, and the few operations that contradict it.
 
+use super::counterexample::{minimal_conflict, was_ever_written};
 use super::keys::{KeyHistory, is_missing_key_error};
-use super::reasons::{minimal_conflict, was_ever_written};
 use super::register::{NULL, RegisterAction};
 use super::{Request, Response};
 use crate::workload::default_value::is_default;

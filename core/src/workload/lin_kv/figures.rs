@@ -1,8 +1,7 @@
 //! Judge for the key-value store: checks whether each key was a linearizable register, and creates the figures and the report.
 //!
-//! Maelstrom's judge (maelstrom/src/maelstrom/workload/lin_kv.clj, with Knossos) accepts a read of null at any time. The strict
-//! verdict accepts null only for a key that was not written yet, or that holds a written null. The error that a key does not exist
-//! counts as a read of null.
+//! Maelstrom's judge (maelstrom/src/maelstrom/workload/lin_kv.clj, with Knossos) accepts a read of null at any time. The strict verdict
+//! accepts null only if the key was not written yet, or if a client wrote null. A key-does-not-exist error counts as a read of null.
 
 use indexmap::IndexMap;
 use serde::Serialize;
@@ -99,6 +98,7 @@ struct StrictLinKvFigures {
     undecided: Vec<Value>,
 }
 
+/// The outcome of the linearizability check for one key.
 struct KeyVerdict {
     key: Value,
     strict: Verdict,
@@ -108,12 +108,13 @@ struct KeyVerdict {
 }
 
 impl KeyVerdict {
+    /// Searches for a linearization of the key's history, and describes the problem if there is none.
     fn judge_key(history: &KeyHistory<'_>) -> KeyVerdict {
         let result = search(&history.ops, MAX_SEARCH_STEPS);
         let (strict, maelstrom, problem) = match &result {
             Linearization::Valid(_) => (Verdict::Pass, Verdict::Pass, None),
-            Linearization::Invalid(last) => {
-                (Verdict::Fail, maelstrom_verdict(history), Some(describe_violation(history, *last)))
+            Linearization::Invalid(failing_op) => {
+                (Verdict::Fail, maelstrom_verdict(history), Some(describe_violation(history, *failing_op)))
             }
             Linearization::GaveUp(_) => {
                 (Verdict::Unknown, Verdict::Unknown, Some(undecided_problem(history.key)))
@@ -126,7 +127,7 @@ impl KeyVerdict {
         KeyVerdict { key: history.key.clone(), strict, maelstrom, final_value, problem }
     }
 
-    fn result(&self) -> KeyResult {
+    fn to_result(&self) -> KeyResult {
         let configs = self.final_value.iter().map(|value| KnossosConfig { value: value.clone() }).collect();
         let linearizable = Linearizable { valid: self.maelstrom.into(), configs };
         let timeline = Timeline { valid: Verdict::Pass.into() };
@@ -134,7 +135,8 @@ impl KeyVerdict {
     }
 }
 
-/// Returns Maelstrom's verdict on a key that failed the strict check: rechecks it without reads of null, which Maelstrom always accepts.
+/// Returns Maelstrom's verdict on a key that failed the strict check.
+/// Maelstrom accepts a read of null at any time, so the search is repeated without those reads.
 fn maelstrom_verdict(history: &KeyHistory<'_>) -> Verdict {
     let lenient = history.without_null_reads();
     if lenient.len() == history.ops.len() {
@@ -155,6 +157,7 @@ fn undecided_problem(key: &Value) -> Problem {
     Problem::new("undecided", text)
 }
 
+/// Checks each key for linearizability. The verdict of the run is the worst verdict of any key.
 pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
     let keys = KeyHistory::split_by_key(history);
     let mut verdicts: Vec<KeyVerdict> = keys.iter().map(KeyVerdict::judge_key).collect();
@@ -173,22 +176,23 @@ pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
             .count() as u64,
         latencies: Times::new("time_to_answer", latencies),
         keys: verdicts.len() as u64,
-        impossible: keys_with_verdict(&verdicts, Verdict::Fail, |key| key.strict),
-        undecided: keys_with_verdict(&verdicts, Verdict::Unknown, |key| key.strict),
+        impossible: keys_with_strict_verdict(&verdicts, Verdict::Fail),
+        undecided: keys_with_strict_verdict(&verdicts, Verdict::Unknown),
     };
     let worst =
         |verdict: fn(&KeyVerdict) -> Verdict| verdicts.iter().map(verdict).max().unwrap_or(Verdict::Pass);
     let maelstrom = worst(|key| key.maelstrom);
-    let baseline = if stats.latencies.count() == 0 { Verdict::Unknown } else { Verdict::Pass };
+    // A run in which no operation was acknowledged proves nothing.
+    let best_possible = if stats.latencies.count() == 0 { Verdict::Unknown } else { Verdict::Pass };
     Judged {
-        strict: worst(|key| key.strict).max(baseline),
+        strict: worst(|key| key.strict).max(best_possible),
         maelstrom,
         problems: problems.into_iter().map(|(_, problem)| problem).collect(),
         metrics: stats.metrics(),
         rows: stats.rows(),
         figures: Figures {
             valid: maelstrom.into(),
-            results: verdicts.iter().map(|key| (field_name(&key.key), key.result())).collect(),
+            results: verdicts.iter().map(|key| (field_name(&key.key), key.to_result())).collect(),
             failures: verdicts
                 .iter()
                 .filter(|key| key.maelstrom != Verdict::Pass)
@@ -206,12 +210,8 @@ pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
     }
 }
 
-fn keys_with_verdict(
-    verdicts: &[KeyVerdict],
-    wanted: Verdict,
-    verdict: fn(&KeyVerdict) -> Verdict,
-) -> Vec<Value> {
-    verdicts.iter().filter(|key| verdict(key) == wanted).map(|key| key.key.clone()).collect()
+fn keys_with_strict_verdict(verdicts: &[KeyVerdict], strict: Verdict) -> Vec<Value> {
+    verdicts.iter().filter(|verdict| verdict.strict == strict).map(|verdict| verdict.key.clone()).collect()
 }
 
 /// Formats a key as the name of a JSON field.
@@ -225,6 +225,7 @@ struct LinKvStats {
     indeterminate: u64,
     latencies: Times,
     keys: u64,
+    /// Keys that are not linearizable.
     impossible: Vec<Value>,
     undecided: Vec<Value>,
 }

@@ -1,9 +1,10 @@
 //! Draws the requests of the lin-kv workload. Clients form groups, and all clients of a group use the same key at different nodes.
 //!
-//! As in Maelstrom, a group has two clients for each node: one that only reads, and one that writes and compares-and-sets.
-//! Maelstrom gives a group a new key when too many of its requests got no response. Here all requests are drawn before the run, so
-//! a group gets a new key after a fixed number of requests. Clients that do not fill a group send all kinds of requests, in the
-//! same proportions as a full group.
+//! As in Maelstrom, a group has two clients for each node: a reader, and a writer that also sends compare-and-sets. Clients that do not
+//! fill a group send all kinds of requests, in the same proportions as a full group.
+//!
+//! Maelstrom gives a group a new key when too many of its requests got no response. Here all requests are drawn before the run, so a group
+//! gets a new key after a fixed number of requests.
 
 use super::{Request, effect};
 use crate::base::id::Members;
@@ -30,14 +31,15 @@ enum Role {
 /// Draws the operations of a run. Each group of clients shares a key, which is replaced after [`REQUESTS_PER_KEY`] requests.
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let group_size = 2 * members.id_count();
-    let groups = (clients / group_size).max(1);
+    let group_count = (clients / group_size).max(1);
     // Every operation takes three random draws, so that later draws do not depend on the role of the client.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
-    let mut key_uses = vec![0; groups as usize];
-    let mut keys: Vec<i64> = (0..i64::from(groups)).collect();
-    let mut next_key = i64::from(groups);
-    let operation = |op: Operation<RequestDraws>| {
-        let group = (op.client.0 / group_size).min(groups - 1);
+    let mut key_uses = vec![0; group_count as usize];
+    let mut keys: Vec<i64> = (0..i64::from(group_count)).collect();
+    let mut next_key = i64::from(group_count);
+    let assign_key_and_request = |op: Operation<RequestDraws>| {
+        let group = (op.client.0 / group_size).min(group_count - 1);
+        // The first half of a group reads, and the second half writes. Left-over clients join the last group.
         let role = match (op.client.0 - group * group_size) / members.id_count() {
             _ if clients < group_size => Role::Any,
             0 => Role::Reader,
@@ -54,10 +56,10 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
         let effect = effect(&request);
         Operation { at: op.at, client: op.client, node: op.node, effect, request, phase: op.phase }
     };
-    drafts.into_iter().map(operation).collect()
+    drafts.into_iter().map(assign_key_and_request).collect()
 }
 
-/// Random draws for one operation. The client of the operation is not known yet.
+/// The random numbers for one request. They become a request once the role of its client is known.
 struct RequestDraws {
     /// Selects the request type: 0 to 2 read, 3 write, 4 and 5 compare-and-set.
     kind: u64,

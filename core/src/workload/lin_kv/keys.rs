@@ -12,6 +12,7 @@ use crate::base::value::Value;
 use crate::node::ErrorCode;
 use crate::workload::{Entry, Outcome, Reason};
 
+/// The operations on one key, in the form that the linearizability checker takes.
 pub(super) struct KeyHistory<'a> {
     pub(super) key: &'a Value,
     /// Operations on the key, in the order of invocation.
@@ -38,7 +39,7 @@ impl<'a> KeyHistory<'a> {
         KeyHistory { key, ops: Vec::new(), entries: Vec::new(), values }
     }
 
-    /// Appends the entry as a register operation, unless it neither observed the register nor may have changed it.
+    /// Appends the entry as a register operation. Skips operations that neither read a value nor may have changed the register.
     fn add(&mut self, entry: &'a Entry<Request, Response>) {
         let action = match (&entry.request, &entry.outcome) {
             (Request::Read { .. }, Outcome::Ok(Response::ReadOk { value })) => {
@@ -66,7 +67,7 @@ impl<'a> KeyHistory<'a> {
         &self.values[id as usize]
     }
 
-    /// Returns the operations without reads of null, because Maelstrom's model accepts these at any time.
+    /// Returns the operations without reads of null, which Maelstrom's model accepts at any time.
     pub(super) fn without_null_reads(&self) -> Vec<Op> {
         self.ops.iter().filter(|op| op.action != RegisterAction::Read(NULL)).copied().collect()
     }

@@ -92,32 +92,34 @@ pub(super) enum Linearization {
 }
 
 /// Searches depth-first for a linearization, in at most `max_steps` steps. Memory grows by a few hundred bytes per step.
+///
+/// The search visits the ends of the operations in time order. To pass an end, it must have placed that operation in the order.
 pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
-    let (ends, slots) = op_ends(ops);
+    let (ends, slot_count) = op_ends(ops);
     let unended = unended_ops(ops);
-    let start = RegisterState { value: NULL, placed_updates: SlotSet::empty(slots) };
+    let no_slots = SlotSet::empty(slot_count);
+    let start = RegisterState { value: NULL, placed_updates: no_slots.clone() };
     let used_unended = vec![0; unended.len()].into();
-    let path =
-        SearchPath { placed_reads: SlotSet::empty(slots), used_updates: SlotSet::empty(slots), used_unended };
-    let mut stack = vec![SearchNode { end: 0, state: start, path }];
+    let path = SearchPath { placed_reads: no_slots.clone(), used_updates: no_slots, used_unended };
+    let mut stack = vec![SearchNode { next_end: 0, state: start, path }];
     let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier, BuildWordHasher> = IndexMap::default();
-    let (mut steps, mut furthest) = (0, 0);
+    let (mut steps, mut furthest_end) = (0, 0);
     while let Some(mut node) = stack.pop() {
-        let Some(end) = ends.get(node.end) else { return Linearization::Valid(node.state.value) };
-        furthest = furthest.max(node.end);
+        let Some(end) = ends.get(node.next_end) else { return Linearization::Valid(node.state.value) };
+        furthest_end = furthest_end.max(node.next_end);
         // Linearize matching reads at once: they change nothing, so this never rules out a solution.
-        let satisfied = end.pending_reads.iter().filter(|(_, value)| *value == node.state.value);
-        satisfied.for_each(|(slot, _)| node.path.placed_reads.set(*slot));
-        let insertion = visited.entry((node.end, node.state.clone())).or_default().add(&node.path);
+        let matching_reads = end.pending_reads.iter().filter(|(_, value)| *value == node.state.value);
+        matching_reads.for_each(|(slot, _)| node.path.placed_reads.insert(*slot));
+        let insertion = visited.entry((node.next_end, node.state.clone())).or_default().add(&node.path);
         steps += 1 + insertion.comparisons;
         if steps > max_steps {
-            return Linearization::GaveUp(ends[furthest].op);
+            return Linearization::GaveUp(ends[furthest_end].op);
         }
         if insertion.is_new {
             end.push_successors(&unended, node, &mut stack);
         }
     }
-    Linearization::Invalid(ends[furthest].op)
+    Linearization::Invalid(ends[furthest_end].op)
 }
 
 /// The register's value, and the slots of the pending definite updates that are already linearized.
@@ -127,10 +129,11 @@ struct RegisterState {
     placed_updates: SlotSet,
 }
 
-/// A search state, and the path that led to it. `end` is the index of the next [`OpEnd`] to process.
+/// A search state, and the path that led to it.
 #[derive(Clone, Debug)]
 struct SearchNode {
-    end: usize,
+    /// Index of the next [`OpEnd`] to process.
+    next_end: usize,
     state: RegisterState,
     path: SearchPath,
 }
@@ -138,7 +141,7 @@ struct SearchNode {
 impl SearchNode {
     /// Returns whether the pending update in `slot` is already linearized.
     fn has_placed_update(&self, slot: usize) -> bool {
-        self.state.placed_updates.has(slot) || self.path.used_updates.has(slot)
+        self.state.placed_updates.contains(slot) || self.path.used_updates.contains(slot)
     }
 
     fn with_value(&self, value: u32) -> SearchNode {
@@ -168,6 +171,7 @@ struct PendingUpdate {
 
 /// The completion of an operation: the last point at which it can be linearized.
 struct OpEnd {
+    /// Index of the operation that ends.
     op: usize,
     time: u64,
     slot: usize,
@@ -176,10 +180,12 @@ struct OpEnd {
     required_value: Option<u32>,
     /// Pending read-only operations, as `(slot, value read)`.
     pending_reads: Vec<(usize, u32)>,
+    /// Pending operations that change the register.
     updates: Vec<PendingUpdate>,
 }
 
-/// Returns the ends of all operations in order, each with the operations that are pending at that time, and the number of slots.
+/// Returns the completions of all operations in time order, and the number of slots.
+/// Each operation takes a free slot when it is invoked, and releases the slot when it ends.
 fn op_ends(ops: &[Op]) -> (Vec<OpEnd>, usize) {
     let mut events = Vec::with_capacity(2 * ops.len());
     for (index, op) in ops.iter().enumerate() {
@@ -226,24 +232,27 @@ impl OpEnd {
 
     /// Pushes the successors of `node` onto the depth-first `stack`, the most promising on top.
     fn push_successors(&self, unended: &[UnendedOps], node: SearchNode, stack: &mut Vec<SearchNode>) {
-        let is_placed = node.has_placed_update(self.slot) || node.path.placed_reads.has(self.slot);
+        let is_placed = node.has_placed_update(self.slot) || node.path.placed_reads.contains(self.slot);
         if !is_placed {
             let first_new = stack.len();
             self.push_placements(unended, &node, stack);
-            // Try first the states that hold the value this operation must read; among those, definite operations first.
+            // The stack is popped from the end. Try first the states that hold the value which this operation must read, and definite
+            // updates before indeterminate ones.
             stack[first_new..].reverse();
             stack[first_new..].sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
+        // Move on to the next end and free the slot. An indeterminate operation may end without having taken effect.
         if is_placed || self.certainty == Certainty::Indeterminate {
-            let mut next = SearchNode { end: node.end + 1, ..node };
-            next.state.placed_updates.clear(self.slot);
-            next.path.placed_reads.clear(self.slot);
-            next.path.used_updates.clear(self.slot);
+            let mut next = SearchNode { next_end: node.next_end + 1, ..node };
+            next.state.placed_updates.remove(self.slot);
+            next.path.placed_reads.remove(self.slot);
+            next.path.used_updates.remove(self.slot);
             stack.push(next);
         }
     }
 
-    /// Pushes one successor of `node` for each update that can be linearized next, skipping optional updates whose value no operation needs.
+    /// Pushes one successor of `node` for each update that can be linearized next.
+    /// An update that need not take effect is skipped unless some operation needs its value.
     fn push_placements(&self, unended: &[UnendedOps], node: &SearchNode, stack: &mut Vec<SearchNode>) {
         let current = node.state.value;
         let unplaced: Vec<_> =
@@ -261,8 +270,8 @@ impl OpEnd {
             if self.is_always_tried(update) || is_useful(value) {
                 let mut next = node.with_value(value);
                 match certainty {
-                    Certainty::Definite => next.state.placed_updates.set(slot),
-                    Certainty::Indeterminate => next.path.used_updates.set(slot),
+                    Certainty::Definite => next.state.placed_updates.insert(slot),
+                    Certainty::Indeterminate => next.path.used_updates.insert(slot),
                 }
                 stack.push(next);
             }
@@ -278,12 +287,14 @@ impl OpEnd {
         }
     }
 
-    /// Returns whether to try `update` even if no operation needs its value: it is definite, or it is the operation that ends here.
+    /// Returns whether `update` is tried even if no operation needs its value. This holds for definite updates and for the one that ends
+    /// here.
     fn is_always_tried(&self, update: &PendingUpdate) -> bool {
         update.certainty == Certainty::Definite || update.slot == self.slot
     }
 
-    /// Returns the index and the action of each group whose next unused operation has been invoked by now.
+    /// Returns `(group index, action)` for each group of never-completed operations that has an invoked operation which `path` has not
+    /// used.
     fn available_unended(&self, groups: &[UnendedOps], path: &SearchPath) -> Vec<(usize, RegisterAction)> {
         let available = groups.iter().enumerate().filter_map(|(index, group)| {
             let invoked = *group.invoked.get(path.used_unended[index] as usize)?;
@@ -292,14 +303,14 @@ impl OpEnd {
         available.collect()
     }
 
-    /// Returns the values that pending operations must still read, plus all values that a chain of compare-and-sets can turn into one of them.
+    /// Returns the values that pending operations must still read, and the values that lead to them through compare-and-sets.
     fn needed_values(
         &self,
         unplaced: &[&PendingUpdate],
         unended: &[(usize, RegisterAction)],
         path: &SearchPath,
     ) -> Vec<u32> {
-        let reads = self.pending_reads.iter().filter(|(slot, _)| !path.placed_reads.has(*slot));
+        let reads = self.pending_reads.iter().filter(|(slot, _)| !path.placed_reads.contains(*slot));
         let updates = unplaced.iter().filter(|update| self.is_always_tried(update));
         let mut needed: Vec<u32> = reads.map(|(_, value)| *value).collect();
         needed.extend(updates.filter_map(|update| update.action.required_value()));
@@ -310,7 +321,7 @@ impl OpEnd {
     }
 }
 
-/// Groups by action the updates that never completed. Drops those that cannot lead to a value that a completed operation read.
+/// Groups the updates that never completed by their action. Drops the groups that cannot lead to any value that was read.
 fn unended_ops(ops: &[Op]) -> Vec<UnendedOps> {
     let mut updates: Vec<&Op> =
         ops.iter().filter(|op| op.ended.is_none() && !op.action.is_read_only()).collect();

@@ -13,15 +13,15 @@ impl SlotSet {
         SlotSet(vec![0; slots.div_ceil(64)].into())
     }
 
-    pub(super) fn has(&self, slot: usize) -> bool {
+    pub(super) fn contains(&self, slot: usize) -> bool {
         self.0[slot / 64] >> (slot % 64) & 1 == 1
     }
 
-    pub(super) fn set(&mut self, slot: usize) {
+    pub(super) fn insert(&mut self, slot: usize) {
         self.0[slot / 64] |= 1 << (slot % 64);
     }
 
-    pub(super) fn clear(&mut self, slot: usize) {
+    pub(super) fn remove(&mut self, slot: usize) {
         self.0[slot / 64] &= !(1 << (slot % 64));
     }
 
@@ -42,7 +42,8 @@ pub(super) struct SearchPath {
 }
 
 impl SearchPath {
-    /// Returns whether this path has satisfied every read that `other` has, while using up no optional update that `other` still has.
+    /// Returns whether this path is at least as good as `other`: it has placed the same reads or more, and used the same optional updates
+    /// or fewer.
     fn dominates(&self, other: &SearchPath) -> bool {
         self.used_unended.iter().zip(&*other.used_unended).all(|(ours, theirs)| ours <= theirs)
             && self.placed_reads.is_superset(&other.placed_reads)

@@ -1,6 +1,6 @@
 //! The strict verdict: in the end, every live node lists exactly the live nodes that it can reach.
 
-use super::lives::NodeLiveness;
+use super::liveness::NodeLiveness;
 use super::{Listed, Membership, Response};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::time::Time;
@@ -22,16 +22,17 @@ pub(super) struct Agreement {
 /// Maximum number of problems of each kind that are reported.
 const MAX_PROBLEMS_PER_KIND: usize = 100;
 
-/// Checks that the final member list of each live node has all live nodes that it reaches directly, and none that it cannot reach.
+/// Checks the final member list of each live node.
+/// The list must have every live node that the node reaches directly. It must not have a *ghost*: a dead or unreachable node.
 pub(super) fn check(
     history: &[EntryOf<Membership>],
     liveness: &NodeLiveness<'_>,
     faults: &[FaultPeriod],
 ) -> Agreement {
     let live: Listed = liveness.survivors().collect();
-    let cuts: Vec<&FaultPeriod> =
+    let permanent_cuts: Vec<&FaultPeriod> =
         faults.iter().filter(|fault| fault.to == Time::MAX && fault.nodes.is_empty()).collect();
-    let groups = ConnectedGroups::new(&live, &cuts);
+    let components = ConnectedComponents::new(&live, &permanent_cuts);
     let mut agreement = Agreement::default();
     let (mut missing, mut ghosts, mut silent) = (Vec::new(), Vec::new(), Vec::new());
     for entry in history.iter().filter(|entry| entry.phase == Phase::Final && live.contains(entry.node)) {
@@ -41,25 +42,26 @@ pub(super) fn check(
             continue;
         };
         agreement.answers += 1;
-        if cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
+        // Fast path for a correct list.
+        if permanent_cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
             continue;
         }
         let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
         let unlisted: Vec<NodeId> =
-            live.iter().filter(|peer| !is_listed(*peer) && groups.must_list(node, *peer)).collect();
+            live.iter().filter(|peer| !is_listed(*peer) && components.must_list(node, *peer)).collect();
         let listed = alive.iter().chain(suspect.iter()).filter(|peer| !liveness.may_have_left(*peer));
-        let extra = listed.filter(|peer| !live.contains(*peer) || !groups.may_list(node, *peer));
-        let extra: Vec<NodeId> = extra.collect();
-        (agreement.missing, agreement.ghosts) =
-            (agreement.missing + unlisted.len() as u64, agreement.ghosts + extra.len() as u64);
+        let stale = listed.filter(|peer| !live.contains(*peer) || !components.may_list(node, *peer));
+        let stale: Vec<NodeId> = stale.collect();
+        agreement.missing += unlisted.len() as u64;
+        agreement.ghosts += stale.len() as u64;
         if !unlisted.is_empty() {
             let text =
                 format!("{node} does not list {}, although it can reach them", abbreviate_nodes(&unlisted));
             missing.push(Problem::new("live node missing", text));
         }
-        if !extra.is_empty() {
+        if !stale.is_empty() {
             let text =
-                format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&extra));
+                format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&stale));
             ghosts.push(Problem::new("ghost listed", text));
         }
     }
@@ -70,41 +72,42 @@ pub(super) fn check(
 }
 
 /// Connected components of the live nodes at the end of the run.
-struct ConnectedGroups<'a> {
-    cuts: &'a [&'a FaultPeriod],
-    /// The group of each node, indexed by node. Empty if no links are cut.
-    group_of: Vec<u32>,
+struct ConnectedComponents<'a> {
+    permanent_cuts: &'a [&'a FaultPeriod],
+    /// The component of each node, indexed by node. Empty if no links are cut.
+    component_of: Vec<u32>,
 }
 
-impl ConnectedGroups<'_> {
+impl ConnectedComponents<'_> {
     /// Labels the components by depth-first search. `u32::MAX` marks unvisited nodes.
-    fn new<'a>(live: &Listed, cuts: &'a [&'a FaultPeriod]) -> ConnectedGroups<'a> {
-        if cuts.is_empty() {
-            return ConnectedGroups { cuts, group_of: Vec::new() };
+    fn new<'a>(live: &Listed, permanent_cuts: &'a [&'a FaultPeriod]) -> ConnectedComponents<'a> {
+        if permanent_cuts.is_empty() {
+            return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
         let nodes: Vec<NodeId> = live.iter().collect();
         let count = nodes.last().map_or(0, |last| last.index() + 1);
-        let mut groups = ConnectedGroups { cuts, group_of: vec![u32::MAX; count] };
-        for (group, start) in (0..).zip(&nodes) {
-            if groups.group_of[start.index()] != u32::MAX {
+        let mut components = ConnectedComponents { permanent_cuts, component_of: vec![u32::MAX; count] };
+        for (component, start) in (0..).zip(&nodes) {
+            if components.component_of[start.index()] != u32::MAX {
                 continue;
             }
-            groups.group_of[start.index()] = group;
+            components.component_of[start.index()] = component;
             let mut stack = vec![*start];
             while let Some(node) = stack.pop() {
                 for peer in &nodes {
-                    if groups.group_of[peer.index()] == u32::MAX && groups.is_linked(node, *peer) {
-                        groups.group_of[peer.index()] = group;
+                    if components.component_of[peer.index()] == u32::MAX && components.is_linked(node, *peer)
+                    {
+                        components.component_of[peer.index()] = component;
                         stack.push(*peer);
                     }
                 }
             }
         }
-        groups
+        components
     }
 
     fn is_linked(&self, a: NodeId, b: NodeId) -> bool {
-        !self.cuts.iter().any(|fault| fault.cuts(a, b) || fault.cuts(b, a))
+        !self.permanent_cuts.iter().any(|fault| fault.cuts(a, b) || fault.cuts(b, a))
     }
 
     /// Returns whether the node must list the peer: it reaches the peer directly.
@@ -114,6 +117,6 @@ impl ConnectedGroups<'_> {
 
     /// Returns whether the node may list the peer: it reaches the peer, possibly through others.
     fn may_list(&self, node: NodeId, peer: NodeId) -> bool {
-        self.group_of.is_empty() || self.group_of[node.index()] == self.group_of[peer.index()]
+        self.component_of.is_empty() || self.component_of[node.index()] == self.component_of[peer.index()]
     }
 }

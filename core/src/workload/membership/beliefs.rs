@@ -1,6 +1,6 @@
 //! What each node believed about each other node, and when: an index of the events of a run.
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use super::{Event, Listed, Membership, Response};
 use crate::base::hash::BuildWordHasher;
@@ -15,20 +15,20 @@ pub struct Log {
     events: Vec<(Time, NodeId, Event)>,
     /// For each node, the times at which it ran again after it was down or paused.
     resumes: IndexMap<NodeId, Vec<Time>, BuildWordHasher>,
-    /// Read times, if the events were derived from lists that clients read.
-    sampling: Option<Sampling>,
+    /// `Some` if the events were derived from the lists that clients read.
+    read_times: Option<ReadTimes>,
 }
 
 /// When clients read the lists of nodes that report no events.
 #[derive(Clone, Debug)]
-pub(super) struct Sampling {
+pub(super) struct ReadTimes {
     /// The first read of each node.
     first_reads: IndexMap<NodeId, Time, BuildWordHasher>,
     /// Time of the first final read. A change that only final reads show may have happened long before.
-    final_reads: Time,
+    first_final_read: Time,
 }
 
-impl Sampling {
+impl ReadTimes {
     /// Returns whether a client had read the node's list by this time.
     pub(super) fn has_read(&self, node: NodeId, time: Time) -> bool {
         self.first_reads.get(&node).is_some_and(|first| *first <= time)
@@ -36,7 +36,7 @@ impl Sampling {
 
     /// Returns whether `time` is in the phase of final reads. A change first seen then may have happened much earlier.
     pub(super) fn is_final(&self, time: Time) -> bool {
-        time >= self.final_reads
+        time >= self.first_final_read
     }
 }
 
@@ -59,29 +59,30 @@ impl Log {
         self.events.is_empty()
     }
 
-    pub(super) fn sampling(&self) -> Option<&Sampling> {
-        self.sampling.as_ref()
+    pub(super) fn read_times(&self) -> Option<&ReadTimes> {
+        self.read_times.as_ref()
     }
 
-    /// Returns when `node` first resumed at or after `end`, or [`Time::MAX`] if never. A log derived from reads has no resumes and returns `end`.
-    pub(super) fn next_resume(&self, node: NodeId, end: Time) -> Time {
-        if self.sampling.is_some() {
-            return end;
+    /// Returns the first time at or after `from` at which `node` resumed, or [`Time::MAX`] if it never did.
+    /// A log that was derived from reads knows no resume times, and returns `from`.
+    pub(super) fn next_resume(&self, node: NodeId, from: Time) -> Time {
+        if self.read_times.is_some() {
+            return from;
         }
         let resumes = self.resumes.get(&node).map_or(&[][..], Vec::as_slice);
-        resumes.get(resumes.partition_point(|time| *time < end)).copied().unwrap_or(Time::MAX)
+        resumes.get(resumes.partition_point(|time| *time < from)).copied().unwrap_or(Time::MAX)
     }
 
     /// Derives events by diffing the successive member lists that each node returned to clients. An event gets the time of the first
     /// read that shows it, which is later than the real change.
     pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {
         let mut reads: Vec<(Time, NodeId, &Listed, &Listed)> = Vec::new();
-        let mut final_reads = Time::MAX;
+        let mut first_final_read = Time::MAX;
         for entry in history {
             if let Outcome::Ok(Response::MembersOk { alive, suspect }) = &entry.outcome {
                 reads.push((entry.completed.at, entry.node, alive, suspect));
                 if entry.phase == Phase::Final {
-                    final_reads = final_reads.min(entry.completed.at);
+                    first_final_read = first_final_read.min(entry.completed.at);
                 }
             }
         }
@@ -98,19 +99,23 @@ impl Log {
                 events.extend(peers.map(|peer| (Time::ZERO, node, Event::Joined { peer })));
                 continue;
             };
-            let is_known = |peer| alive.contains(peer) || suspect.contains(peer);
-            let was_known = |peer| was_alive.contains(peer) || was_suspect.contains(peer);
-            let joined = alive.iter().chain(suspect.iter()).filter(|peer| !was_known(*peer));
+            let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
+            let was_listed = |peer| was_alive.contains(peer) || was_suspect.contains(peer);
+            let joined = alive.iter().chain(suspect.iter()).filter(|peer| !was_listed(*peer));
             events.extend(joined.map(|peer| (time, node, Event::Joined { peer })));
             let suspected = suspect.iter().filter(|peer| !was_suspect.contains(*peer));
             events.extend(suspected.map(|peer| (time, node, Event::Suspected { peer })));
             let refuted = was_suspect.iter().filter(|peer| alive.contains(*peer));
             events.extend(refuted.map(|peer| (time, node, Event::Refuted { peer })));
-            let removed = was_alive.iter().chain(was_suspect.iter()).filter(|peer| !is_known(*peer));
+            let removed = was_alive.iter().chain(was_suspect.iter()).filter(|peer| !is_listed(*peer));
             events.extend(removed.map(|peer| (time, node, Event::Removed { peer })));
         }
         events.sort_by_key(|(time, ..)| *time);
-        Log { events, resumes: IndexMap::default(), sampling: Some(Sampling { first_reads, final_reads }) }
+        Log {
+            events,
+            resumes: IndexMap::default(),
+            read_times: Some(ReadTimes { first_reads, first_final_read }),
+        }
     }
 }
 
@@ -126,7 +131,7 @@ pub(super) enum BeliefChange {
 /// For each observer, the changes of its belief about one node.
 type ByObserver = IndexMap<NodeId, Vec<(Time, BeliefChange)>, BuildWordHasher>;
 
-/// All changes, by the node that the belief is about.
+/// All changes of member lists, indexed by the node that was added, suspected or removed.
 #[derive(Debug, Default)]
 pub(super) struct Beliefs {
     changes: IndexMap<NodeId, ByObserver, BuildWordHasher>,
@@ -137,10 +142,11 @@ pub(super) struct Beliefs {
 }
 
 impl Beliefs {
+    /// Indexes the events by the node that they are about, and counts needless renewals.
     pub(super) fn from_log(log: &Log) -> Beliefs {
         let mut beliefs = Beliefs::default();
         // Nodes that another node has removed since their last start.
-        let mut removed: IndexMap<NodeId, (), BuildWordHasher> = IndexMap::default();
+        let mut removed: IndexSet<NodeId, BuildWordHasher> = IndexSet::default();
         for (time, node, event) in &log.events {
             let (peer, change) = match *event {
                 Event::Began { everybody } => {
@@ -149,14 +155,14 @@ impl Beliefs {
                     continue;
                 }
                 Event::Renewed => {
-                    beliefs.needless_renewals += u64::from(removed.swap_remove(node).is_none());
+                    beliefs.needless_renewals += u64::from(!removed.swap_remove(node));
                     continue;
                 }
                 Event::Joined { peer } => (peer, BeliefChange::Joined),
                 Event::Suspected { peer } => (peer, BeliefChange::Suspected),
                 Event::Refuted { peer } => (peer, BeliefChange::Refuted),
                 Event::Removed { peer } => {
-                    removed.insert(peer, ());
+                    removed.insert(peer);
                     (peer, BeliefChange::Removed)
                 }
             };
@@ -194,8 +200,10 @@ impl Beliefs {
     pub(super) fn resets(&self, node: NodeId) -> &[(Time, bool)] {
         self.resets.get(&node).map_or(&[], Vec::as_slice)
     }
-    /// Returns whether the member list of `node` had all nodes at its last reset up to `time`, and the time of its next reset.
-    pub(super) fn list_at(&self, node: NodeId, time: Time) -> (bool, Time) {
+
+    /// Describes the period between two list resets of `node` that contains `time`.
+    /// Returns `(whether the list began with all nodes, end of the period)`.
+    pub(super) fn reset_period_at(&self, node: NodeId, time: Time) -> (bool, Time) {
         let resets = self.resets(node);
         let next = resets.partition_point(|(from, _)| *from <= time);
         let has_all = next.checked_sub(1).is_some_and(|last| resets[last].1);

@@ -1,9 +1,9 @@
-//! How soon nodes learn who failed, who left and who joined, and how often they are wrong.
+//! Failure detection figures: how soon nodes learn of failures, leaves and joins, and how often their lists are wrong.
 
-use super::beliefs::{BeliefChange, Beliefs, Log, Sampling};
+use super::beliefs::{BeliefChange, Beliefs, Log, ReadTimes};
 use super::listing::Observers;
-use super::lives::{Absence, NodeLiveness};
-use crate::base::figure::{Figure, Metric, Times};
+use super::liveness::{Absence, NodeLiveness};
+use crate::base::figure::{Figure, Metric, Times, joined};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::workload::fault_period::FaultPeriod;
@@ -27,7 +27,7 @@ macro_rules! quantiles {
     };
 }
 
-const TIMES: [Figure; 20] = quantiles! {
+const DELAY_FIGURES: [Figure; 20] = quantiles! {
     "first_suspicion", "the time from a node's failure until an observer begins to suspect it", "failures",
     "Failures that ended before are left out";
     "first_detection", "the time from a node's failure until an observer removes it from its list", "failures",
@@ -40,7 +40,7 @@ const TIMES: [Figure; 20] = quantiles! {
     "It is 0 if they listed the node already. Nodes that fail again before are left out";
 };
 
-const COUNTS: [Figure; 9] = [
+const OTHER_FIGURES: [Figure; 9] = [
     Figure::within(
         "all_know_within_",
         "the share of the failures after which no observer listed the node within the time in the figure's name. Failures that ended before \
@@ -75,24 +75,20 @@ const COUNTS: [Figure; 9] = [
 ];
 
 pub(super) const FIGURES: &[Figure] = &{
-    let mut all = [COUNTS[0]; 29];
-    let mut i = 0;
-    while i < 20 {
-        // The headline figures are `all_know_p50` (8) and `all_know_max` (11).
-        all[i] = if i == 8 || i == 11 { TIMES[i].headline() } else { TIMES[i] };
-        i += 1;
-    }
-    while i < 29 {
-        all[i] = COUNTS[i - 20];
-        i += 1;
-    }
-    all
+    let (all_know_p50, all_know_max) = (8, 11);
+    let mut delays = DELAY_FIGURES;
+    delays[all_know_p50] = delays[all_know_p50].headline();
+    delays[all_know_max] = delays[all_know_max].headline();
+    joined::<{ DELAY_FIGURES.len() + OTHER_FIGURES.len() }>(&delays, &OTHER_FIGURES)
 };
 
+/// How well the nodes of a run detected failures, leaves and joins.
 #[derive(Debug)]
 pub(super) struct Detection {
+    /// The five kinds of delays, in the order of [`DELAY_FIGURES`].
     times: [Times; 5],
     failures: u64,
+    /// Number of failures that ended while observers still listed the node.
     unnoticed: u64,
     /// Number of starts after which all observers listed the node at once.
     listed_at_start: usize,
@@ -103,22 +99,23 @@ pub(super) struct Detection {
     /// When a live node changed its list for the last time. `None` if this is not known.
     last_change: Option<Time>,
     /// Number of delays that reads could not measure. `None` if nodes emit events.
-    unknown: Option<usize>,
+    unmeasured: Option<usize>,
 }
 
 /// Delays until observers noticed failures, leaves or joins.
 struct DetectionDelays<'a> {
     times: Vec<Option<Span>>,
-    sampling: Option<&'a Sampling>,
-    unknown: usize,
+    read_times: Option<&'a ReadTimes>,
+    unmeasured: usize,
 }
 
 impl DetectionDelays<'_> {
-    /// Adds the delay from `from` to `known_at` (`None`: never). It is unknown if it was not measured, or if only final reads show the change.
-    fn add(&mut self, from: Time, known_at: Option<Time>, is_measured: bool) {
-        let is_final = |time| self.sampling.is_some_and(|sampling| sampling.is_final(time));
-        if !is_measured || known_at.is_some_and(is_final) {
-            self.unknown += 1;
+    /// Records the delay from `from` to `known_at`, which is `None` if observers never noticed.
+    /// Counts the delay as unmeasured instead if `is_measurable` is false, or if only the final reads show the change.
+    fn add(&mut self, from: Time, known_at: Option<Time>, is_measurable: bool) {
+        let is_final = |time| self.read_times.is_some_and(|read_times| read_times.is_final(time));
+        if !is_measurable || known_at.is_some_and(is_final) {
+            self.unmeasured += 1;
         } else {
             self.times.push(known_at.map(|time| time.since(from)));
         }
@@ -128,26 +125,26 @@ impl DetectionDelays<'_> {
 impl Detection {
     /// Measures how long observers took to notice each failure, leave and join, and counts false alarms.
     pub(super) fn new(log: &Log, liveness: &NodeLiveness<'_>, faults: &[FaultPeriod]) -> Detection {
-        let (beliefs, sampling) = (Beliefs::from_log(log), log.sampling());
+        let (beliefs, read_times) = (Beliefs::from_log(log), log.read_times());
         let observers = Observers::new(&beliefs, liveness);
         let [mut suspicion, mut removal, mut all_know, mut leaves, mut joins] =
-            std::array::from_fn(|_| DetectionDelays { times: Vec::new(), sampling, unknown: 0 });
+            std::array::from_fn(|_| DetectionDelays { times: Vec::new(), read_times, unmeasured: 0 });
         let (mut failures, mut unnoticed) = (0, 0);
         // If the log is derived from reads, a delay is measurable only if every live observer had been read by `from`.
-        let is_measured = |node: NodeId, from: Time| {
+        let is_measurable = |node: NodeId, from: Time| {
             let mut others =
                 liveness.members.iter().filter(|other| *other != node && liveness.is_up(*other, from));
-            sampling.is_none_or(|sampling| others.all(|other| sampling.has_read(other, from)))
+            read_times.is_none_or(|read_times| others.all(|other| read_times.has_read(other, from)))
         };
         for (node, absences) in liveness.absences() {
             let timeline = observers.timeline_for(node);
             for Absence { from, to, has_left, .. } in absences.iter().copied() {
                 // A node that is down at time 0 joins later. This is not a failure.
                 if from > Time::ZERO {
-                    let is_measured = is_measured(node, from);
+                    let is_measurable = is_measurable(node, from);
                     let delisted_at = timeline.first_time(from, to, |counts| counts.listed_by == 0);
                     if has_left {
-                        leaves.add(from, delisted_at, is_measured);
+                        leaves.add(from, delisted_at, is_measurable);
                         continue;
                     }
                     failures += 1;
@@ -159,43 +156,45 @@ impl Detection {
                         });
                         let first = changes.map(|(time, ..)| time).min();
                         if first.is_some() || to == Time::MAX {
-                            delays.add(from, first, is_measured);
+                            delays.add(from, first, is_measurable);
                         }
                     }
                     match delisted_at {
                         None if to < Time::MAX => unnoticed += 1,
-                        _ => all_know.add(from, delisted_at, is_measured),
+                        _ => all_know.add(from, delisted_at, is_measurable),
                     }
                 }
+                // The end of the absence is a join.
                 if to < Time::MAX {
                     let until = liveness.next_absence(node, to);
                     let known_at = timeline.first_time(to, until, |counts| counts.listed_by == counts.live);
                     if known_at.is_some() || until == Time::MAX {
-                        joins.add(to, known_at, is_measured(node, to));
+                        joins.add(to, known_at, is_measurable(node, to));
                     }
                 }
             }
         }
 
-        let is_false_alarm = |(time, observer, node): &(Time, NodeId, NodeId)| {
+        let both_are_up = |(time, observer, node): &(Time, NodeId, NodeId)| {
             liveness.is_up(*observer, *time) && liveness.is_up(*node, *time)
         };
-        let is_healthy = |(time, observer, node): &(Time, NodeId, NodeId)| {
+        let neither_is_stalled = |(time, observer, node): &(Time, NodeId, NodeId)| {
             let is_stall = |fault: &&FaultPeriod| matches!(fault.kind, "pause" | "suspend" | "busy");
             let affects = |fault: &FaultPeriod| fault.nodes.contains(observer) || fault.nodes.contains(node);
             let mut faults = faults.iter().filter(is_stall);
             !faults.any(|fault| fault.from <= *time && *time <= fault.to && affects(fault))
         };
-        let alarms: Vec<_> = beliefs.changes_of_kind(BeliefChange::Removed).filter(is_false_alarm).collect();
+        let alarms: Vec<_> = beliefs.changes_of_kind(BeliefChange::Removed).filter(both_are_up).collect();
         let changes = beliefs
             .changes_of_kind(BeliefChange::Removed)
             .chain(beliefs.changes_of_kind(BeliefChange::Joined));
         let last_change =
             changes.filter(|(_, node, _)| liveness.is_up_at_end(*node)).map(|(time, ..)| time).max();
         let last_change = last_change.unwrap_or(Time::ZERO);
+        let listed_at_start = joins.times.iter().filter(|time| **time == Some(Span::ZERO)).count();
         let delays = [suspicion, removal, all_know, leaves, joins];
-        let unknown = delays.iter().map(|delays| delays.unknown).sum();
-        let listed_at_start = delays[4].times.iter().filter(|time| **time == Some(Span::ZERO)).count();
+        let unmeasured = delays.iter().map(|delays| delays.unmeasured).sum();
+
         let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
         let mut names = names.into_iter();
         Detection {
@@ -204,17 +203,17 @@ impl Detection {
             unnoticed,
             listed_at_start,
             false_alarms: alarms.len() as u64,
-            false_alarms_of_healthy: alarms.iter().filter(|alarm| is_healthy(alarm)).count() as u64,
-            wrong_suspicions: beliefs.changes_of_kind(BeliefChange::Suspected).filter(is_false_alarm).count()
+            false_alarms_of_healthy: alarms.iter().filter(|alarm| neither_is_stalled(alarm)).count() as u64,
+            wrong_suspicions: beliefs.changes_of_kind(BeliefChange::Suspected).filter(both_are_up).count()
                 as u64,
             needless_renewals: beliefs.needless_renewals,
-            last_change: (!sampling.is_some_and(|sampling| sampling.is_final(last_change)))
+            last_change: (!read_times.is_some_and(|read_times| read_times.is_final(last_change)))
                 .then_some(last_change),
-            unknown: sampling.map(|_| unknown),
+            unmeasured: read_times.map(|_| unmeasured),
         }
     }
 
-    /// Adds the figures to the verdict.
+    /// Adds the metrics, the report lines and the delay distributions to `judged`.
     pub(super) fn add_figures<F>(self, mut judged: Judged<F>, context: &RunContext<'_>) -> Judged<F> {
         let last_change = self.last_change.map(|time| Metric::Span(time.since(context.storm_end)));
         let agreed_after = match judged.strict {
@@ -228,7 +227,7 @@ impl Detection {
         let message_rate = if node_seconds > 0.0 { Metric::Number(per_node_second) } else { Metric::None };
         let quantiles = [500, 950, 990, 1_000];
         let times = self.times.iter().flat_map(|times| quantiles.map(|permille| times.quantile(permille)));
-        let names = TIMES.iter().map(|figure| figure.name);
+        let names = DELAY_FIGURES.iter().map(|figure| figure.name);
         judged.metrics = names.zip(times).collect();
         judged.metrics.extend([
             ("false_alarms", Metric::Count(self.false_alarms)),
@@ -250,6 +249,7 @@ impl Detection {
     }
 }
 
+/// Returns the report lines as `(label, text)`: a table of delays, then false alarms, agreement and traffic.
 fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Vec<(&'static str, String)> {
     use crate::workload::time_to_all::{columns, format_millis, head};
     let mut rows = Vec::new();
@@ -284,10 +284,10 @@ fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Ve
     };
     rows.push(("agreement", agreement));
     rows.push(("traffic", format!("{message_rate} messages for each node and second")));
-    if let Some(unknown) = detection.unknown {
+    if let Some(unmeasured) = detection.unmeasured {
         rows.push(("", "from the lists that clients read, since the nodes report no events".to_owned()));
-        if unknown > 0 {
-            let text = format!("{unknown} times are unknown, since clients read too late or too rarely");
+        if unmeasured > 0 {
+            let text = format!("{unmeasured} times are unknown, since clients read too late or too rarely");
             rows.push(("", text));
         }
     }

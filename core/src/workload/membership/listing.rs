@@ -1,10 +1,10 @@
 //! Counts, as a function of time, how many live nodes have a given node in their member list.
 //!
-//! Most observers start with a full list and never add or remove a given node. They form a shared baseline count, and only the
-//! other observers need corrections.
+//! The *observers* of a node are all other live nodes. Most of them start with a full list and never add or remove the node. So all nodes
+//! share one baseline count, and each node stores only corrections to it.
 
 use super::beliefs::{BeliefChange, Beliefs};
-use super::lives::NodeLiveness;
+use super::liveness::NodeLiveness;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
@@ -60,8 +60,9 @@ impl<'a> Observers<'a> {
         Observers { beliefs, liveness, live, with_full_list }
     }
 
-    /// Counts over time the other live nodes with `node` in their member list: those that started with a full list, corrected for each
-    /// time that an observer added or removed `node`.
+    /// Returns how many other live nodes have `node` in their member list, as a function of time.
+    /// The baseline is the number of nodes that started with a full list. Each time that an observer adds or removes `node` is a
+    /// correction.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let Observers { beliefs, liveness, .. } = *self;
         // A node does not count as its own observer.
@@ -69,16 +70,16 @@ impl<'a> Observers<'a> {
             full_list_periods(beliefs, liveness, node).map(|(from, to)| (from, to, -1)).collect();
         for (observer, changes) in beliefs.by_observer(node) {
             let mut changes = changes.iter().filter_map(|(time, change)| match change {
-                BeliefChange::Joined => Some((*time, 1)),
-                BeliefChange::Removed => Some((*time, 0)),
+                BeliefChange::Joined => Some((*time, true)),
+                BeliefChange::Removed => Some((*time, false)),
                 BeliefChange::Suspected | BeliefChange::Refuted => None,
             });
             let mut next = changes.next();
             while let Some((from, is_listed)) = next {
                 next = changes.next();
-                let (in_baseline, end) = beliefs.list_at(observer, from);
-                let end = next.map_or(end, |(next, _)| end.min(next));
-                let difference = is_listed - i64::from(in_baseline);
+                let (in_baseline, next_reset) = beliefs.reset_period_at(observer, from);
+                let end = next.map_or(next_reset, |(next_change, _)| next_reset.min(next_change));
+                let difference = i64::from(is_listed) - i64::from(in_baseline);
                 corrections.extend(
                     liveness.live_periods_in(observer, from, end).map(|(from, to)| (from, to, difference)),
                 );
@@ -97,8 +98,11 @@ fn full_list_periods<'a>(
     liveness: &'a NodeLiveness<'_>,
     node: NodeId,
 ) -> impl Iterator<Item = (Time, Time)> + 'a {
-    let full = beliefs.resets(node).iter().filter(|(_, has_all)| *has_all);
-    full.flat_map(move |(from, _)| liveness.live_periods_in(node, *from, beliefs.list_at(node, *from).1))
+    let full_resets = beliefs.resets(node).iter().filter(|(_, has_all)| *has_all);
+    full_resets.flat_map(move |(from, _)| {
+        let (_, next_reset) = beliefs.reset_period_at(node, *from);
+        liveness.live_periods_in(node, *from, next_reset)
+    })
 }
 
 /// The number of live nodes that have one given node in their member list, over time.
@@ -107,7 +111,7 @@ pub(super) struct ObserverTimeline<'a> {
     observers: &'a Observers<'a>,
     /// 1 while the observed node is live, otherwise 0.
     self_live: StepFunction,
-    /// Added to `Observers::with_full_list`, gives the number of observers that list the node.
+    /// The number of observers that list the node, minus the baseline `Observers::with_full_list`.
     corrections: StepFunction,
 }
 

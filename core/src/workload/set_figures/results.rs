@@ -76,8 +76,8 @@ struct HistoryPosition {
 }
 
 impl From<HistoryIndex> for HistoryPosition {
-    fn from(stamp: HistoryIndex) -> HistoryPosition {
-        HistoryPosition { index: stamp.index, at_ns: stamp.at.as_nanos() }
+    fn from(position: HistoryIndex) -> HistoryPosition {
+        HistoryPosition { index: position.index, at_ns: position.at.as_nanos() }
     }
 }
 

@@ -9,6 +9,7 @@ use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::workload::validity::strict_verdict;
 use crate::workload::{DowntimeIndex, HistoryIndex, Phase, RunContext, Verdict};
 
 /// Problems that the strict rules find in a run.
@@ -32,48 +33,46 @@ pub struct Strict {
 impl Strict {
     /// Returns fail if there is a problem, and unknown if no value was acknowledged.
     pub fn verdict(&self, acknowledged: u64) -> Verdict {
-        let is_complete = self.lost.is_empty() && self.silent.is_empty();
-        let is_clean = is_complete && self.duplicated.is_empty() && self.invented.is_empty();
-        match (is_clean, acknowledged) {
-            (false, _) => Verdict::Fail,
-            (true, 0) => Verdict::Unknown,
-            (true, _) => Verdict::Pass,
-        }
+        let problem_count = self.lost.len() + self.silent.len() + self.duplicated.len() + self.invented.len();
+        strict_verdict(problem_count, acknowledged)
     }
 }
 
 impl SetHistory<'_> {
-    /// Applies the strict rules. `first_two` returns when the first two nodes got a value.
+    /// Applies the strict rules: finds lost, forgiven, duplicated and invented values, and nodes without a final read.
+    ///
+    /// `first_two` returns when a value reached its first and its second node.
     pub fn strict(
         &self,
         run_context: &RunContext<'_>,
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Strict {
-        let members = run_context.survivors();
+        let survivors = run_context.survivors();
         let duplicated = self.duplicated.keys().cloned().collect();
         let invented = self.invented.keys().cloned().collect();
         let mut strict = Strict { duplicated, invented, ..Strict::default() };
+        // For each element, the nodes whose final read lacks it.
         let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
         // Reads need not show values that were not acknowledged.
-        let optional: Vec<bool> =
+        let is_optional: Vec<bool> =
             self.elements.values().map(|element| element.acknowledgements.is_empty()).collect();
-        let required = optional.iter().filter(|is_optional| !**is_optional).count();
-        let finals: BTreeMap<NodeId, &Read<'_>> = last_final_reads(self.reads).collect();
-        for node in members.iter() {
-            let Some(last_read) = finals.get(&node) else {
+        let required_count = is_optional.iter().filter(|is_optional| !**is_optional).count();
+        let final_reads: BTreeMap<NodeId, &Read<'_>> = last_final_reads(self.reads).collect();
+        for node in survivors.iter() {
+            let Some(last_read) = final_reads.get(&node) else {
                 strict.silent.push(node);
                 continue;
             };
-            let (mut present, mut missing) = (optional.clone(), required);
+            let (mut is_satisfied, mut missing_count) = (is_optional.clone(), required_count);
             for value in last_read.values.blocks().flatten() {
                 if let Some(index) = self.small_ints.find(&self.elements, value) {
-                    missing -= usize::from(!std::mem::replace(&mut present[index], true));
+                    missing_count -= usize::from(!std::mem::replace(&mut is_satisfied[index], true));
                 }
             }
-            if missing == 0 {
+            if missing_count == 0 {
                 continue;
             }
-            let absent = lacking.iter_mut().zip(present).filter(|(_, present)| !present);
+            let absent = lacking.iter_mut().zip(is_satisfied).filter(|(_, is_satisfied)| !is_satisfied);
             absent.for_each(|(lacking, _)| lacking.push(node));
         }
         let wipes = run_context.lost_disks();
@@ -82,16 +81,17 @@ impl SetHistory<'_> {
         {
             let in_grace =
                 |(node, ack): &(NodeId, HistoryIndex)| run_context.is_in_grace(&wipes, *node, ack.at);
-            let forgiven = lost_before_replication(ack_times(element), &wipes, first_two(element.value))
+            let is_forgiven = lost_before_replication(ack_times(element), &wipes, first_two(element.value))
                 || element.acknowledgements.iter().all(in_grace);
-            let list = if forgiven { &mut strict.forgiven } else { &mut strict.lost };
+            let list = if is_forgiven { &mut strict.forgiven } else { &mut strict.lost };
             list.push((element.value.clone(), lacking));
         }
         strict
     }
 
-    /// Returns the acknowledged values that only a disk can have kept: the node that acknowledged them crashed before any other
-    /// node had them, and still every final read shows them.
+    /// Returns the acknowledged values that survived a crash only on a disk.
+    ///
+    /// The node that acknowledged such a value crashed before any other node had it, yet every final read shows the value.
     pub fn kept(
         &self,
         strict: &Strict,
@@ -126,7 +126,8 @@ fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
     element.acknowledgements.iter().map(|(node, acknowledged)| (*node, acknowledged.at))
 }
 
-/// Returns whether each `(node, time)` in `holders` went down at or after `time`, before the value was replicated to another node.
+/// Returns whether every holder of a value went down before any other node had the value.
+/// `holders` yields each node with the time from which it had the value.
 pub(super) fn lost_before_replication(
     mut holders: impl Iterator<Item = (NodeId, Time)>,
     outages: &DowntimeIndex,

@@ -4,9 +4,9 @@ use super::*;
 use crate::base::id::Members;
 use crate::workload::RunContext;
 
-mod short_way;
+mod duplicated_and_invented;
+mod incremental_scan;
 mod stories;
-mod strange;
 mod strict;
 
 use stories::time;

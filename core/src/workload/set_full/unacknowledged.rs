@@ -17,7 +17,7 @@ use crate::workload::{EntryOf, Outcome, Problem, Reason, RunContext};
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
 struct Unacknowledged<'a> {
-    /// The definite error with which a node rejected the value. `None` if the outcome of a request to add it is unknown.
+    /// The node that rejected the value, and its definite error. `None` if any add of the value has an unknown outcome.
     rejected: Option<(NodeId, &'a Rejection)>,
     /// Live nodes whose final reads lack the value.
     lacking: Vec<NodeId>,
@@ -25,16 +25,16 @@ struct Unacknowledged<'a> {
     first_reads: IndexMap<NodeId, &'a Read<'a>, BuildWordHasher>,
 }
 
-type UnackedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>, BuildWordHasher>;
+type UnacknowledgedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>, BuildWordHasher>;
 
-/// Reports unacknowledged values that a read showed although they were rejected, or that were read and are missing from a final read.
+/// Reports two violations by unacknowledged values: a read shows a rejected value, or a value was read but is missing from a final read.
 pub(crate) fn problems<'a, W: SetWorkload>(
     history: &'a [EntryOf<W>],
     reads: &'a [Read<'a>],
     log: &PropagationLog,
     run_context: &RunContext<'_>,
 ) -> Vec<Problem> {
-    let mut values = unacknowledged::<W>(history);
+    let mut values = unacknowledged_values::<W>(history);
     if values.is_empty() {
         return Vec::new();
     }
@@ -68,32 +68,33 @@ pub(crate) fn problems<'a, W: SetWorkload>(
 }
 
 /// Returns the values that clients tried to add, but that no node acknowledged.
-fn unacknowledged<W: SetWorkload>(history: &[EntryOf<W>]) -> UnackedValues<'_> {
-    let is_unacked = |entry: &&EntryOf<W>| !matches!(entry.outcome, Outcome::Ok(_));
-    let mut values = UnackedValues::default();
-    let mut undecided = Vec::new();
-    for entry in history.iter().filter(is_unacked) {
+fn unacknowledged_values<W: SetWorkload>(history: &[EntryOf<W>]) -> UnacknowledgedValues<'_> {
+    let is_unacknowledged = |entry: &&EntryOf<W>| !matches!(entry.outcome, Outcome::Ok(_));
+    let mut values = UnacknowledgedValues::default();
+    let mut indeterminate = Vec::new();
+    for entry in history.iter().filter(is_unacknowledged) {
         let Some(value) = W::added_value(&entry.request) else { continue };
         let state = values.entry(value).or_default();
         match &entry.outcome {
             Outcome::Fail(Reason::Rejected(error)) => state.rejected = Some((entry.node, error)),
-            Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => undecided.push(value),
+            Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => indeterminate.push(value),
         }
     }
     if !values.is_empty() {
-        let acknowledged = history.iter().filter(|entry| !is_unacked(entry));
+        let acknowledged = history.iter().filter(|entry| !is_unacknowledged(entry));
         acknowledged.filter_map(|entry| W::added_value(&entry.request)).for_each(|value| {
             values.swap_remove(value);
         });
     }
-    for value in undecided {
+    // A rejection proves nothing if another add of the same value may have succeeded.
+    for value in indeterminate {
         values.entry(value).and_modify(|state| state.rejected = None);
     }
     values
 }
 
 /// Finds the first read of each node that shows each of the values.
-fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnackedValues<'a>) {
+fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValues<'a>) {
     if values.is_empty() {
         return;
     }

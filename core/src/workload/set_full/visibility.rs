@@ -7,9 +7,9 @@ use super::{IndexScope, Read};
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 
-mod runs;
+mod growing_reads;
 
-pub(super) use runs::scan_incrementally;
+pub(super) use growing_reads::scan_incrementally;
 
 /// Records for each element which reads show it and which reads lack it.
 #[derive(Debug)]
@@ -20,14 +20,13 @@ pub(super) struct VisibilityMatrix {
     present: Vec<PresentRanks>,
     /// For each element, the index of the last processed read that shows it; `u32::MAX` if none.
     last_read: Vec<u32>,
-    /// For each element, 1 + the invocation rank of the last read that lacks it; 0 if none. Ignores reads that completed before the add
-    /// was invoked.
+    /// For each element, 1 + the invocation rank of the last read that lacks it, or 0 if there is none.
     last_absent: Vec<u32>,
     by_invocation: Ranks,
     by_completion: Ranks,
 }
 
-/// The first and last read that show an element, stored as ranks (see [`Ranks`]) so that an update is just `min` and `max`.
+/// The first and the last read that show an element. They are stored as [`Ranks`], so that an update is just `min` and `max`.
 #[derive(Clone, Copy, Debug)]
 struct PresentRanks {
     /// Rank of the first-completed read that shows the element; `u32::MAX` if there is none.
@@ -36,11 +35,14 @@ struct PresentRanks {
     last: u32,
 }
 
-/// The first-completed and the latest-invoked read that show an element, and the latest-invoked read that lacks it.
+/// Which reads saw an element. Each field is the index of a read.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Visibility {
+    /// The first-completed read that shows the element.
     pub(super) first: Option<usize>,
+    /// The latest-invoked read that shows the element.
     pub(super) last: Option<usize>,
+    /// The latest-invoked read that lacks the element.
     pub(super) last_absent: Option<usize>,
 }
 
@@ -67,7 +69,8 @@ impl VisibilityMatrix {
         std::mem::replace(&mut self.last_read[element], read as u32) == read as u32
     }
 
-    /// Records which elements the read lacks. Elements that no client had tried to add when it completed do not count.
+    /// Records which elements the read lacks. Call it after `record_present` for all values of the read.
+    /// Ignores elements whose add was invoked after the read completed.
     pub(super) fn record_missing(&mut self, read_id: usize, read: &Read<'_>) {
         if self.scope == IndexScope::StrictRules {
             return;
@@ -77,6 +80,7 @@ impl VisibilityMatrix {
         for ((last_absent, last_read), add_invoked) in
             self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked)
         {
+            // `&` instead of `&&` keeps the loop free of branches.
             let lacks = (*last_read != read_id) & (*add_invoked < completed);
             *last_absent = (*last_absent).max(if lacks { rank } else { 0 });
         }
@@ -118,10 +122,10 @@ impl Ranks {
 
 /// Caches the element indexes of the values in each node's last read, since the next read mostly repeats them.
 #[derive(Debug, Default)]
-pub(super) struct ElementCache<'a>(Vec<Vec<Block<'a>>>);
+pub(super) struct ElementCache<'a>(Vec<Vec<CachedBlock<'a>>>);
 
 #[derive(Clone, Debug, Default)]
-struct Block<'a> {
+struct CachedBlock<'a> {
     values: &'a [Value],
     elements: Vec<Option<usize>>,
 }
@@ -135,7 +139,7 @@ impl<'a> ElementCache<'a> {
 
 /// One node's part of the [`ElementCache`].
 #[derive(Debug)]
-pub(super) struct NodeElementCache<'p, 'a>(&'p mut Vec<Block<'a>>);
+pub(super) struct NodeElementCache<'p, 'a>(&'p mut Vec<CachedBlock<'a>>);
 
 impl<'a> NodeElementCache<'_, 'a> {
     /// Returns the element index of each of `values`. Calls `look_up` only for values that differ from the cached block.
@@ -145,7 +149,7 @@ impl<'a> NodeElementCache<'_, 'a> {
         values: &'a [Value],
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> &[Option<usize>] {
-        self.0.resize(self.0.len().max(block_index + 1), Block::default());
+        self.0.resize(self.0.len().max(block_index + 1), CachedBlock::default());
         let block = &mut self.0[block_index];
         if !std::ptr::eq(block.values, values) {
             block.elements.resize(values.len(), None);

@@ -1,4 +1,4 @@
-//! Lists that transactions append to. A list shows the order of its writes, so nearly all versions of a key are known.
+//! Lists that transactions append to. A read shows the order of all earlier appends, so the version order of a key is almost fully known.
 //!
 //! The rules are those of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", 2020).
 //! This module knows no graph.
@@ -42,22 +42,23 @@ impl Store for Lists {
     fn evidence<'a>(history: &History<'a, Lists>, _: Rigour) -> Evidence<'a> {
         let mut evidence = Evidence::default();
         evidence.check_response_steps(history);
-        check_internal(history, &mut evidence);
-        for (name, key) in &history.keys {
-            for read in &key.reads {
+        check_internal_consistency(history, &mut evidence);
+        for (key, accesses) in &history.keys {
+            for read in &accesses.reads {
                 let list = read_list(read);
                 for (index, value) in list.iter().enumerate() {
-                    // Elle crashes on an invented value only if it is in the longest list, whose writers Elle looks up.
-                    let is_looked_up = || longest_list(key).contains(value);
+                    // Elle looks up the writers of the longest list only. So it crashes on an invented value in that list, and misses any
+                    // other.
+                    let is_looked_up = || longest_list(accesses).contains(value);
                     let if_invented = || if is_looked_up() { InElle::Crash } else { InElle::Missed };
-                    let value = (value, index + 1 == list.len());
-                    evidence.check_writer(history, (name, key), read, value, if_invented);
+                    let is_newest = index + 1 == list.len();
+                    evidence.check_read(history, (key, accesses), read, (value, is_newest), if_invented);
                 }
             }
-            let versions = ListVersions::new(key);
-            versions.check_order(history, name, &mut evidence);
-            versions.add_links(history, name, &mut evidence);
-            evidence.check_lost_updates(history, name, key);
+            let versions = ListVersions::new(accesses);
+            versions.check_order(history, key, &mut evidence);
+            versions.add_links(history, key, &mut evidence);
+            evidence.check_lost_updates(history, key, accesses);
         }
         evidence
     }
@@ -68,11 +69,11 @@ fn read_list<'a>(read: &KeyRead<'a, Lists>) -> &'a [Value] {
     read.seen.map_or(&[], Vec::as_slice)
 }
 
-fn longest_list<'a>(key: &KeyAccesses<'a, Lists>) -> &'a [Value] {
-    key.reads.iter().map(read_list).max_by_key(|list| list.len()).unwrap_or_default()
+fn longest_list<'a>(accesses: &KeyAccesses<'a, Lists>) -> &'a [Value] {
+    accesses.reads.iter().map(read_list).max_by_key(|list| list.len()).unwrap_or_default()
 }
 
-/// What a transaction's own steps imply about a list: the `prefix` that it last read, if any, followed by what it `appended` since.
+/// The content that a transaction must see in a list: the `prefix` that it last read, if any, followed by the values it `appended` since.
 struct ExpectedList<'a> {
     key: &'a Value,
     prefix: Option<&'a [Value]>,
@@ -82,10 +83,8 @@ struct ExpectedList<'a> {
 }
 
 /// Finds reads that contradict earlier steps of their own transaction.
-fn check_internal<'a>(history: &History<'a, Lists>, evidence: &mut Evidence<'a>) {
-    for (txn, transaction) in
-        history.txns.iter().enumerate().filter(|(_, transaction)| transaction.status == TxnStatus::Ok)
-    {
+fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut Evidence<'a>) {
+    for (txn, transaction) in history.acknowledged_txns() {
         let mut expected: Vec<ExpectedList<'_>> = Vec::new();
         for step in transaction.steps {
             let index =
@@ -124,39 +123,39 @@ fn check_internal<'a>(history: &History<'a, Lists>, evidence: &mut Evidence<'a>)
 
 /// The versions of a key, taken from the longest list that was read.
 struct ListVersions<'a, 'k> {
-    key: &'k KeyAccesses<'a, Lists>,
+    accesses: &'k KeyAccesses<'a, Lists>,
     order: Vec<&'a Value>,
     /// First position of each value in the order.
     indexes: IndexMap<&'a Value, usize, BuildWordHasher>,
     /// Length of the longest prefix of `order` without duplicates.
     distinct_len: usize,
-    /// Values that were appended but never read, with their transactions. They come after all values of the order.
+    /// Values that were appended but never read, each with its transaction. They are newer than all values in `order`.
     unread: Vec<(&'a Value, usize)>,
 }
 
 impl<'a, 'k> ListVersions<'a, 'k> {
-    fn new(key: &'k KeyAccesses<'a, Lists>) -> ListVersions<'a, 'k> {
-        let order: Vec<&Value> = longest_list(key).iter().collect();
+    fn new(accesses: &'k KeyAccesses<'a, Lists>) -> ListVersions<'a, 'k> {
+        let order: Vec<&Value> = longest_list(accesses).iter().collect();
         let mut indexes: IndexMap<&Value, usize, BuildWordHasher> = IndexMap::default();
         for (index, value) in order.iter().enumerate() {
             indexes.entry(*value).or_insert(index);
         }
         let distinct_len = distinct_prefix_len(order.iter().copied());
-        let unread = key.writes.iter().filter(|(value, _)| !indexes.contains_key(*value));
+        let unread = accesses.writes.iter().filter(|(value, _)| !indexes.contains_key(*value));
         let unread = unread.map(|(value, write)| (*value, write.txn)).collect();
-        ListVersions { key, order, indexes, distinct_len, unread }
+        ListVersions { accesses, order, indexes, distinct_len, unread }
     }
 
-    /// Checks that the reads of key `name` are prefixes of each other, without duplicates, dirty updates or reordered appends.
-    fn check_order(&self, history: &History<'a, Lists>, name: &Value, evidence: &mut Evidence<'a>) {
-        let mut reads: Vec<&KeyRead<'a, Lists>> = self.key.reads.iter().collect();
+    /// Checks that all reads of the key are prefixes of each other, and show no duplicates, dirty updates or reordered appends.
+    fn check_order(&self, history: &History<'a, Lists>, key: &Value, evidence: &mut Evidence<'a>) {
+        let mut reads: Vec<&KeyRead<'a, Lists>> = self.accesses.reads.iter().collect();
         reads.sort_by_key(|read| read_list(read).len());
         let reader = |read: &KeyRead<'_, Lists>| history.describe_transaction(read.txn);
         for pair in reads.windows(2) {
             let [short, long] = [pair[0], pair[1]].map(read_list);
             if !long.starts_with(short) {
                 let text = format!(
-                    "key {name} was read as {short:?} by {}, and as {long:?} by {}: neither is a prefix of the other",
+                    "key {key} was read as {short:?} by {}, and as {long:?} by {}: neither is a prefix of the other",
                     reader(pair[0]),
                     reader(pair[1])
                 );
@@ -173,25 +172,25 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             };
             if has_duplicate {
                 let text =
-                    format!("{} read key {name} as {list:?}, which contains an element twice", reader(read));
+                    format!("{} read key {key} as {list:?}, which contains an element twice", reader(read));
                 evidence.report(Kind::DuplicateElements, &[read.txn], text);
             }
         }
-        self.check_dirty_updates(history, name, evidence);
-        self.check_append_order(history, name, evidence);
+        self.check_dirty_updates(history, key, evidence);
+        self.check_append_order(history, key, evidence);
     }
 
-    /// Reports transactions whose appends appear in the list out of step order. Elle notices this only if a list that was read ends
-    /// between the swapped elements.
-    fn check_append_order(&self, history: &History<'a, Lists>, name: &Value, evidence: &mut Evidence<'a>) {
+    /// Reports transactions whose appends are in the list in another order than in their steps.
+    /// Elle notices this only if some read ends between the two swapped elements.
+    fn check_append_order(&self, history: &History<'a, Lists>, key: &Value, evidence: &mut Evidence<'a>) {
         let mut last_writes: IndexMap<usize, (usize, &Value), BuildWordHasher> = IndexMap::default();
         for value in &self.order {
-            let Some(write) = self.key.writes.get(*value) else { continue };
-            if let Some((step, before)) = last_writes.insert(write.txn, (write.step, value))
-                && step > write.step
+            let Some(write) = self.accesses.writes.get(*value) else { continue };
+            if let Some((previous_step, previous_value)) = last_writes.insert(write.txn, (write.step, value))
+                && previous_step > write.step
             {
                 let text = format!(
-                    "{} appended {value} and then {before} to key {name}, but reads show {before} first",
+                    "{} appended {value} and then {previous_value} to key {key}, but reads show {previous_value} first",
                     history.describe_transaction(write.txn)
                 );
                 evidence.report_with(Kind::IncompatibleOrder, &[write.txn], text, InElle::Missed);
@@ -200,41 +199,44 @@ impl<'a, 'k> ListVersions<'a, 'k> {
     }
 
     /// Reports committed appends that follow an element of a failed transaction.
-    fn check_dirty_updates(&self, history: &History<'a, Lists>, name: &Value, evidence: &mut Evidence<'a>) {
-        let mut failed: Option<(&Value, usize)> = None;
+    fn check_dirty_updates(&self, history: &History<'a, Lists>, key: &Value, evidence: &mut Evidence<'a>) {
+        let mut last_failed_append: Option<(&Value, usize)> = None;
         for value in &self.order {
-            let Some(write) = self.key.writes.get(*value) else { continue };
-            match (history.txns[write.txn].status, failed) {
+            let Some(write) = self.accesses.writes.get(*value) else { continue };
+            match (history.txns[write.txn].status, last_failed_append) {
                 (TxnStatus::Info, _) => {}
-                (TxnStatus::Fail, _) => failed = Some((value, write.txn)),
+                (TxnStatus::Fail, _) => last_failed_append = Some((value, write.txn)),
                 (TxnStatus::Ok, None) => {}
                 (TxnStatus::Ok, Some((dirty, failed_txn))) => {
                     let text = format!(
-                        "{} appended {value} to key {name} after {dirty}, which the failed transaction of {} had appended",
+                        "{} appended {value} to key {key} after {dirty}, which the failed transaction of {} had appended",
                         history.describe_transaction(write.txn),
                         history.describe_transaction(failed_txn)
                     );
                     evidence.report(Kind::DirtyUpdate, &[write.txn, failed_txn], text);
-                    failed = None;
+                    last_failed_append = None;
                 }
             }
         }
     }
 
-    /// Adds the write-write, read-write and write-read dependencies of key `name` to `evidence`.
-    fn add_links(&self, history: &History<'a, Lists>, name: &'a Value, evidence: &mut Evidence<'a>) {
+    /// Adds the write-write, read-write and write-read dependencies of key `key` to `evidence`.
+    fn add_links(&self, history: &History<'a, Lists>, key: &'a Value, evidence: &mut Evidence<'a>) {
         let writer = |value: &Value| {
-            let txn = self.key.writes.get(value)?.txn;
+            let txn = self.accesses.writes.get(value)?.txn;
             (history.txns[txn].status != TxnStatus::Fail).then_some(txn)
         };
-        // Adds an edge from `from`, which wrote or read the list at `length` elements, to the writer of the next element.
+        // Adds an edge from the transaction `from` to the writer of the next element. `length` is the length of the list that `from` wrote
+        // or read.
         let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
             let before = length.checked_sub(1).map(|last| self.order[last]);
             let link =
-                |(after, to): (&'a Value, usize)| TxnLink::new((from, to), dependency, name, (before, after));
+                |(after, to): (&'a Value, usize)| TxnLink::new((from, to), dependency, key, (before, after));
             match self.order.get(length) {
                 Some(next) => {
-                    writer(next).into_iter().for_each(|to| evidence.add_link(link((next, to))));
+                    if let Some(to) = writer(next) {
+                        evidence.add_link(link((next, to)));
+                    }
                 }
                 None => {
                     let unread = self.unread.iter().filter(|(value, _)| writer(value).is_some());
@@ -243,9 +245,11 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             }
         };
         for (index, value) in self.order.iter().enumerate() {
-            writer(value).into_iter().for_each(|from| link_to_next(from, Dependency::Ww, index + 1));
+            if let Some(from) = writer(value) {
+                link_to_next(from, Dependency::Ww, index + 1);
+            }
         }
-        for read in &self.key.reads {
+        for read in &self.accesses.reads {
             match read_list(read).last() {
                 None => link_to_next(read.txn, Dependency::Rw, 0),
                 Some(last) => {
@@ -255,11 +259,11 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 }
             }
         }
-        for read in &self.key.reads {
+        for read in &self.accesses.reads {
             if let Some(last) = read_list(read).last()
                 && let Some(from) = writer(last)
             {
-                evidence.add_link(TxnLink::new((from, read.txn), Dependency::Wr, name, (Some(last), last)));
+                evidence.add_link(TxnLink::new((from, read.txn), Dependency::Wr, key, (Some(last), last)));
             }
         }
     }

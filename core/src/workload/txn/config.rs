@@ -10,7 +10,7 @@ config_with_load! {
     schema_name: "Transactions",
     rate_doc: "Operations per second, over all clients together.",
     /// Consistency models that the store must satisfy. A run fails if it shows an anomaly that one of them forbids.
-    #[serde(deserialize_with = "models")]
+    #[serde(deserialize_with = "deserialize_models")]
     pub consistency_models: Vec<Model>,
     /// Number of keys in use at a time. Each key is used twice as often as the one before it.
     pub key_count: u32,
@@ -21,11 +21,12 @@ config_with_load! {
 }
 
 /// Deserializes a list of model names. Accepts Elle's aliases, too.
-fn models<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Model>, D::Error> {
+fn deserialize_models<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Model>, D::Error> {
     let models = Vec::<NamedModel>::deserialize(deserializer)?;
     Ok(models.into_iter().map(|NamedModel(model)| model).collect())
 }
 
+/// A model that deserializes from its own name or from one of Elle's aliases.
 struct NamedModel(Model);
 
 impl<'de> Deserialize<'de> for NamedModel {
@@ -46,7 +47,7 @@ impl Default for Config {
     }
 }
 
-/// Maximum for `max_writes_per_key`. More writes make long lists, and each read of a short version depends on all later writes.
+/// Upper bound of `max_writes_per_key`. The judge slows down on long lists, because a read of a short list depends on all later writes.
 const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 impl Config {

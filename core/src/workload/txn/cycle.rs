@@ -1,6 +1,6 @@
 //! Finds dependency cycles: transactions that each had to come before the next. Returns a shortest cycle of each kind.
 //!
-//! The worst kinds are searched first, and kinds that follow from a found cycle are skipped. This module knows no key and no
+//! The worst kinds are searched first. A kind is skipped if a cycle that was already found implies it. This module knows no key and no
 //! consistency model.
 
 use std::collections::VecDeque;
@@ -43,20 +43,21 @@ pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> V
 
 /// A search for cycles of one shape.
 ///
-/// For each link with the dependency that the shape requires, a breadth-first search looks for a path from the end of the link back to its
-/// beginning. It visits *states*: a transaction and, if the shape depends on it, whether an anti-dependency led there. The searches share
-/// their tables, whose entries carry the id of a search so that they need no clearing.
+/// Each shape requires one type of dependency. For each link of that type, a breadth-first search looks for a path from the link's target
+/// back to its source.
+/// The search visits *states*. A state is a transaction, plus for the non-adjacent shape whether it was reached by an anti-dependency. All
+/// searches share the same tables; each entry carries a search id, so the tables need no clearing.
 struct CycleSearch<'g, 'a> {
     graph: &'g Graph<'a>,
     first_dependency: Dependency,
     /// Which dependencies may follow the first one.
     filter: EdgeFilter,
-    /// The strongly connected component of each state. No path leads to a component with a greater number.
+    /// The strongly connected component of each state, in reverse topological order: edges never lead to a greater number.
     components: Vec<u32>,
     component_sizes: Vec<u32>,
     /// The last visit of each state.
     visits: Vec<StateVisit<'a>>,
-    /// For each timeline, `(search id, index)`: that search has already covered the timeline from `index` on.
+    /// For each timeline, the id of the last search that entered it, and the index from which that search has visited it to the end.
     visited_suffixes: Vec<(usize, usize)>,
     /// Id of the current search, from 1.
     search_id: usize,
@@ -106,11 +107,13 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         }
     }
 
+    /// Returns the shortest cycle of the shape, if there is one.
     fn shortest(mut self) -> Option<CycleSteps<'a>> {
         let mut shortest: Option<CycleSteps<'a>> = None;
-        let first = self.first_dependency;
-        for link in self.graph.links.iter().flatten().filter(|link| link.dependency == first) {
+        let first_dependency = self.first_dependency;
+        for link in self.graph.links.iter().flatten().filter(|link| link.dependency == first_dependency) {
             let shorter_than = shortest.as_ref().map_or(usize::MAX, Vec::len);
+            // No cycle has fewer than two edges.
             if shorter_than == 2 {
                 break;
             }
@@ -151,8 +154,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             link.to == goal && self.filter.allows(state, link.dependency) && !is_adjacent_rw
         };
         let link = self.graph.links[txn].iter().filter(closes).min_by_key(|link| link.dependency);
-        let by_order = self.filter.use_timelines && self.graph.timelines.is_before(txn, goal);
-        link.map(|link| CycleEdge::Link(*link)).or(by_order.then_some(CycleEdge::Order))
+        let is_before_goal = self.filter.use_timelines && self.graph.timelines.is_before(txn, goal);
+        link.map(|link| CycleEdge::Link(*link)).or(is_before_goal.then_some(CycleEdge::Order))
     }
 
     /// Queues the successors of the state `from`: along its links, and along its timeline.
@@ -168,12 +171,13 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         }
     }
 
-    /// Returns the transactions after `txn` on its timeline, each at most once in a search. Returning all would take quadratic time.
+    /// Returns the transactions that began after `txn` ended, except those that this search has already been given.
+    /// Returning all of them each time would take quadratic time.
     fn take_timeline_successors(&mut self, txn: usize) -> &'g [usize] {
         let timelines = &self.graph.timelines;
         let Some(start) = timelines.first_successor(txn) else { return &[] };
         let line = &timelines.lines[start.line];
-        // Transactions after the goal can lead back to it only if it is in a cycle of allowed edges.
+        // A transaction that comes after the goal can lead back to the goal only through a cycle. Without such a cycle, stop there.
         let is_goal_in_cycle = self.component_sizes[self.components[self.goal] as usize] > 1;
         let mut end = match timelines.first_successor(self.filter.txn(self.goal)) {
             Some(after_goal) if after_goal.line == start.line && !is_goal_in_cycle => after_goal.index,
@@ -190,7 +194,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         &line[start.index..end]
     }
 
-    /// Queues the state `to`, if this search has not reached it yet and it may lead to the goal.
+    /// Queues the state `to`, unless this search has already reached it or it cannot lead to the goal.
     fn visit(&mut self, from: usize, edge: CycleEdge<'a>, to: usize, length: usize) {
         if self.components[to] >= self.components[self.goal] && self.visits[to].search_id < self.search_id {
             self.visits[to] = StateVisit { search_id: self.search_id, length, from, edge };

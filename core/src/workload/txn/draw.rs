@@ -36,10 +36,11 @@ impl TxnKeyPool {
         (0..length).map(|_| self.draw_step(stream)).collect()
     }
 
+    /// Draws a read or a write. If the drawn key has had all its writes, replaces it with a new key and draws again.
     fn draw_step<S: Store>(&mut self, stream: &mut Stream) -> Step<S> {
         loop {
             let is_read = stream.below(2) == 0;
-            // Each slot is drawn twice as often as the one before it.
+            // The logarithm of a uniform number makes each slot twice as likely as the one before it.
             let index = (1 + stream.below((1 << self.slots.len()) - 1)).ilog2() as usize;
             let slot = &mut self.slots[index];
             let key = Value::from(slot.key);

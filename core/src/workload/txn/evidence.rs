@@ -24,7 +24,8 @@ pub struct Evidence<'a> {
 pub enum Rigour {
     /// As much as Elle infers.
     Elle,
-    /// Also treats an unanswered transaction as committed if one of its writes was read. The model may add a [`VersionOrder`].
+    /// More than Elle infers: an unanswered transaction counts as committed if one of its writes was read. The consistency model may also
+    /// allow a [`VersionOrder`].
     Strict,
 }
 
@@ -77,9 +78,9 @@ pub(super) struct TxnLink<'a> {
     pub(super) before: Option<&'a Value>,
     /// The version that the second transaction read or wrote.
     pub(super) after: &'a Value,
-    /// How the order of the two versions is known, if only real time shows it.
+    /// The transactions that prove the order of the two versions, if only real time or session order shows it.
     pub(super) proof: Option<OrderProof>,
-    /// Whether no read shows `after`, which is therefore newer than all versions that were read.
+    /// Whether no read shows the version `after`. Then it must be newer than all versions that were read.
     pub(super) is_unread: bool,
 }
 
@@ -94,11 +95,12 @@ impl<'a> TxnLink<'a> {
     }
 }
 
-/// Evidence for the order of two versions: transaction `ended` accessed the older version, and completed before the start of
-/// transaction `began`, which accessed the newer one.
+/// Evidence for the order of two versions: an access to the older version ended before an access to the newer one began.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OrderProof {
+    /// The transaction that accessed the older version.
     pub(super) ended: usize,
+    /// The transaction that accessed the newer version.
     pub(super) began: usize,
 }
 
@@ -119,6 +121,7 @@ impl<'a> Evidence<'a> {
         self.report_with(kind, txns, text, InElle::Reported);
     }
 
+    /// Adds an anomaly of the transactions `txns`. `in_elle` says whether Elle would report it, too.
     pub(super) fn report_with(&mut self, kind: Kind, txns: &[usize], text: String, in_elle: InElle) {
         self.anomalies.push(Anomaly { kind, txns: txns.to_vec(), description: vec![text], in_elle });
     }
@@ -140,19 +143,21 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Reports a read of `value` that is invented, aborted (G1a), intermediate (G1b) or a future read. `is_newest` says whether the
-    /// read shows `value` as the key's latest write. `if_invented` returns what Elle does if no client wrote it.
-    pub(super) fn check_writer<S: Store>(
+    /// Reports a read of `value` that is invented, aborted (G1a), intermediate (G1b) or a future read.
+    ///
+    /// `is_newest` says whether the read shows `value` as the key's latest write. `if_invented` returns how Elle reacts if no client wrote
+    /// the value.
+    pub(super) fn check_read<S: Store>(
         &mut self,
         history: &History<'a, S>,
-        (name, key): (&Value, &KeyAccesses<'a, S>),
+        (key, accesses): (&Value, &KeyAccesses<'a, S>),
         read: &KeyRead<'a, S>,
         (value, is_newest): (&Value, bool),
         if_invented: impl FnOnce() -> InElle,
     ) {
         let describe = |txn| history.describe_transaction(txn);
-        let describe_read = || format!("{} read {value} in key {name}", describe(read.txn));
-        let Some(write) = key.writes.get(value) else {
+        let describe_read = || format!("{} read {value} in key {key}", describe(read.txn));
+        let Some(write) = accesses.writes.get(value) else {
             let text = format!("{}, but no client wrote it{}", describe_read(), S::advice(value));
             return self.report_with(Kind::Invented, &[read.txn], text, if_invented());
         };
@@ -166,34 +171,34 @@ impl<'a> Evidence<'a> {
             let text = format!("{}, but wrote it only later", describe_read());
             self.report_with(Kind::FutureRead, &txns[..1], text, S::FUTURE_READ_IN_ELLE);
         }
-        if is_newest && !is_own && !write.is_last {
+        if is_newest && !is_own && !write.is_last_write {
             let (read, writer) = (describe_read(), describe(write.txn));
             let text = format!("{read}, but {writer} wrote the key again in the same transaction");
             self.report(Kind::G1b, &txns, text);
         }
     }
 
-    /// Finds lost updates: transactions that first read the same version of a key and then wrote the key. All but one of them
-    /// overwrote a version that they had not read.
+    /// Reports lost updates: several transactions read the same version of a key, and then all of them wrote the key.
     pub(super) fn check_lost_updates<S: Store>(
         &mut self,
         history: &History<'a, S>,
-        name: &Value,
-        key: &KeyAccesses<'a, S>,
+        key: &Value,
+        accesses: &KeyAccesses<'a, S>,
     ) {
-        let mut writers: Vec<usize> = key.writes.values().map(|write| write.txn).collect();
+        let mut writers: Vec<usize> = accesses.writes.values().map(|write| write.txn).collect();
         writers.sort_unstable();
-        let mut updates: IndexMap<Option<&S::Held>, Vec<usize>, BuildWordHasher> = IndexMap::default();
-        for read in key.reads.iter().filter(|read| read.is_first) {
+        let mut updaters_by_version: IndexMap<Option<&S::Held>, Vec<usize>, BuildWordHasher> =
+            IndexMap::default();
+        for read in accesses.reads.iter().filter(|read| read.is_first_access) {
             if writers.binary_search(&read.txn).is_ok() {
-                updates.entry(read.seen).or_default().push(read.txn);
+                updaters_by_version.entry(read.seen).or_default().push(read.txn);
             }
         }
-        for (seen, txns) in updates.into_iter().filter(|(_, txns)| txns.len() > 1) {
+        for (seen, txns) in updaters_by_version.into_iter().filter(|(_, txns)| txns.len() > 1) {
             let seen = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
             let labels: Vec<String> = txns.iter().map(|txn| history.describe_transaction(*txn)).collect();
             let labels = labels.join("; ");
-            let text = format!("several transactions read key {name} as {seen} and then wrote it: {labels}");
+            let text = format!("several transactions read key {key} as {seen} and then wrote it: {labels}");
             self.report(Kind::LostUpdate, &txns, text);
         }
     }

@@ -19,6 +19,7 @@ pub(super) struct TxnFindings {
 }
 
 impl TxnFindings {
+    /// Builds the dependency graph, finds its cycles, and adds them to the anomalies in `evidence`.
     pub(super) fn new<'a, S: Store>(
         history: &History<'a, S>,
         ordering: TxnOrdering,
@@ -51,7 +52,7 @@ impl TxnFindings {
         self.anomalies.iter().filter(|anomaly| is_forbidden(anomaly.kind)).collect()
     }
 
-    /// Returns the anomalies that a store with these models must not have, and those that no store should ever have.
+    /// Returns the anomalies that fail the strict verdict: invented values, mismatched responses, and whatever `models` forbid.
     pub(super) fn violations(&self, models: &[Model]) -> Vec<&Anomaly> {
         let is_always_invalid =
             |anomaly: &&Anomaly| matches!(anomaly.kind, Kind::OtherSteps | Kind::Invented);
@@ -66,17 +67,18 @@ impl TxnFindings {
     }
 }
 
-/// Returns whether Elle can classify the cycle. It cannot for a real-time G0 cycle, or for a real-time cycle with anti-dependencies in
-/// which a real-time edge runs parallel to a data dependency, because Elle then ignores the real-time edge.
+/// Returns whether Elle would report the cycle under its kind, or only as an unclassified cycle.
+/// Elle cannot classify a real-time G0 cycle. It also ignores a real-time edge that runs parallel to a data dependency, so it cannot
+/// classify a real-time cycle that has such an edge and an anti-dependency.
 fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
-    let next = cycle.steps.iter().skip(1).chain(&cycle.steps).map(|(txn, _)| *txn);
-    let has_data_link = |((txn, edge), next): (&(usize, CycleEdge<'_>), usize)| {
+    let next_txns = cycle.steps.iter().cycle().skip(1).map(|(txn, _)| *txn);
+    let has_parallel_data_link = |((txn, edge), next): (&(usize, CycleEdge<'_>), usize)| {
         *edge == CycleEdge::Order && graph.links[*txn].iter().any(|link| link.to == next)
     };
     match cycle.kind {
         Kind::Cycle(TxnOrdering::Realtime, Shape::G0) => InElle::UnclassifiedCycle,
         Kind::Cycle(TxnOrdering::Realtime, shape)
-            if shape.has_rw() && cycle.steps.iter().zip(next).any(has_data_link) =>
+            if shape.has_rw() && cycle.steps.iter().zip(next_txns).any(has_parallel_data_link) =>
         {
             InElle::UnclassifiedCycle
         }
@@ -112,6 +114,7 @@ fn describe_cycle<S: Store>(
     lines
 }
 
+/// Explains one dependency of a cycle. `from` and `to` are the labels of its transactions, such as "T1".
 fn describe_link<S: Store>(history: &History<'_, S>, link: &TxnLink<'_>, from: &str, to: &str) -> String {
     let TxnLink { key, before, after, .. } = link;
     let wrote = S::WROTE;

@@ -1,8 +1,8 @@
 //! Dependency graph of transactions, and its strongly connected components (Tarjan, 1972). Every cycle is inside one component.
 //!
-//! Real time orders nearly all pairs of transactions, so its edges would need quadratic memory. Instead, transactions are on a
-//! *line*, sorted by their beginning. A transaction that has ended comes before all transactions from some position on, so one
-//! position per transaction is enough. This module knows no anomaly.
+//! Real time orders nearly all pairs of transactions, so explicit edges would need quadratic memory. Instead, transactions are sorted by
+//! invocation into a *timeline*. The successors of a transaction are a suffix of its timeline, so one index per transaction is enough. This
+//! module knows no anomaly.
 
 use super::evidence::{Dependency, TxnLink};
 use super::history::History;
@@ -20,10 +20,10 @@ pub(super) struct Graph<'a> {
     pub(super) txn_ids: Vec<usize>,
 }
 
-/// The order of transactions in time, whatever keys they use: one order of all transactions, or one for each client.
+/// The order of transactions in time: one timeline for all transactions (real time), or one for each client (session order).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timelines {
-    /// Transactions sorted by their beginning: one line for all of them, or one for each client.
+    /// The timelines, each with its transactions sorted by invocation.
     pub(super) lines: Vec<Vec<usize>>,
     /// Position of each transaction on its line.
     positions: Vec<TimelinePosition>,
@@ -38,16 +38,17 @@ pub(super) struct TimelinePosition {
 }
 
 impl Timelines {
+    /// Sorts the transactions `txn_ids` into timelines, and finds the first successor of each transaction.
     fn new<S: Store>(history: &History<'_, S>, txn_ids: &[usize], ordering: TxnOrdering) -> Timelines {
         let txn = |id: usize| &history.txns[txn_ids[id]];
         let mut order: Vec<usize> = (0..txn_ids.len()).collect();
         // If each client has its own line, the transactions of a client must be adjacent.
-        let group = |id: usize| (ordering == TxnOrdering::Process).then(|| txn(id).client);
-        order.sort_by_key(|id| (group(*id), txn(*id).invoked));
+        let session = |id: usize| (ordering == TxnOrdering::Process).then(|| txn(id).client);
+        order.sort_by_key(|id| (session(*id), txn(*id).invoked));
         let lines: Vec<Vec<usize>> = match ordering {
             TxnOrdering::Data => return Timelines::default(),
             TxnOrdering::Process | TxnOrdering::Realtime => {
-                order.chunk_by(|a, b| group(*a) == group(*b)).map(<[usize]>::to_vec).collect()
+                order.chunk_by(|a, b| session(*a) == session(*b)).map(<[usize]>::to_vec).collect()
             }
         };
         let mut positions = vec![TimelinePosition::default(); txn_ids.len()];
@@ -55,9 +56,9 @@ impl Timelines {
         for (line, members) in lines.iter().enumerate() {
             for (index, id) in members.iter().enumerate() {
                 positions[*id] = TimelinePosition { line, index };
-                let after = |end| members.partition_point(|other| txn(*other).invoked <= end);
-                successors[*id] =
-                    TimelinePosition { line, index: txn(*id).ended().map_or(members.len(), after) };
+                let first_invoked_after = |end| members.partition_point(|other| txn(*other).invoked <= end);
+                let successor = txn(*id).ended().map_or(members.len(), first_invoked_after);
+                successors[*id] = TimelinePosition { line, index: successor };
             }
         }
         Timelines { lines, positions, successors }
@@ -102,7 +103,8 @@ impl EdgeFilter {
         1 + usize::from(self.nonadjacent_rw)
     }
 
-    /// Encodes a search state: `txn`, or with `nonadjacent_rw`, `2 * txn` plus 1 if it was reached by an anti-dependency.
+    /// Encodes a transaction and the `dependency` that led to it as a search state.
+    /// The state is normally just `txn`. With `nonadjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
     pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
         txn * self.states_per_txn() + usize::from(self.nonadjacent_rw && dependency == Some(Dependency::Rw))
     }
@@ -112,10 +114,10 @@ impl EdgeFilter {
         state / self.states_per_txn()
     }
 
-    /// Returns whether a path may follow `dependency` from `state`. With `nonadjacent_rw`, odd states were reached by an anti-dependency.
+    /// Returns whether a path may continue from `state` along an edge of type `dependency`.
     pub(super) fn allows(self, state: usize, dependency: Dependency) -> bool {
-        dependency <= self.max_dependency
-            && !(self.nonadjacent_rw && dependency == Dependency::Rw && state % 2 == 1)
+        let follows_rw = self.nonadjacent_rw && state % 2 == 1;
+        dependency <= self.max_dependency && !(follows_rw && dependency == Dependency::Rw)
     }
 }
 
@@ -168,8 +170,8 @@ impl<'a> Graph<'a> {
 
     /// Returns the strongly connected component of each search state. Components are numbered in reverse topological order.
     pub(super) fn components(&self, filter: EdgeFilter) -> Vec<u32> {
-        let states = self.links.len() * filter.states_per_txn();
-        let mut edges: Vec<Vec<usize>> = (0..states)
+        let state_count = self.links.len() * filter.states_per_txn();
+        let mut edges: Vec<Vec<usize>> = (0..state_count)
             .map(|state| {
                 let links =
                     self.links[filter.txn(state)].iter().filter(|link| filter.allows(state, link.dependency));
@@ -177,66 +179,74 @@ impl<'a> Graph<'a> {
             })
             .collect();
         if filter.use_timelines {
-            // Each position on a line is an extra vertex, with edges to the next position and to the transaction at this position.
-            let lines = self.timelines.lines.iter();
-            let line_starts =
-                lines.scan(states, |next, line| Some(std::mem::replace(next, *next + line.len())));
-            let line_starts: Vec<usize> = line_starts.collect();
-            for (state, edges) in edges.iter_mut().enumerate() {
-                let after = self.timelines.first_successor(filter.txn(state));
-                let after = after.filter(|from| from.index < self.timelines.lines[from.line].len());
-                edges.extend(after.map(|from| line_starts[from.line] + from.index));
-            }
-            for line in &self.timelines.lines {
-                for (index, txn) in line.iter().enumerate() {
-                    let next = (index + 1 < line.len()).then_some(edges.len() + 1);
-                    edges.push([filter.state(*txn, None)].into_iter().chain(next).collect());
-                }
-            }
+            self.add_timeline_edges(filter, &mut edges);
         }
         let mut components = tarjan(&edges);
-        components.truncate(states);
+        components.truncate(state_count);
         components
+    }
+
+    /// Adds the timelines to `edges`, the adjacency list of the search states.
+    /// Each timeline position becomes an extra vertex, with edges to its transaction and to the next position. Each state then needs
+    /// only one edge, to the position of its first successor.
+    fn add_timeline_edges(&self, filter: EdgeFilter, edges: &mut Vec<Vec<usize>>) {
+        let state_count = edges.len();
+        let mut first_vertices = Vec::new();
+        for line in &self.timelines.lines {
+            first_vertices.push(edges.len());
+            for (index, txn) in line.iter().enumerate() {
+                let next_vertex = (index + 1 < line.len()).then_some(edges.len() + 1);
+                edges.push([filter.state(*txn, None)].into_iter().chain(next_vertex).collect());
+            }
+        }
+        for (state, targets) in edges[..state_count].iter_mut().enumerate() {
+            if let Some(TimelinePosition { line, index }) = self.timelines.first_successor(filter.txn(state))
+                && index < self.timelines.lines[line].len()
+            {
+                targets.push(first_vertices[line] + index);
+            }
+        }
     }
 }
 
 /// Returns the strongly connected component of each vertex of an adjacency list, by an iterative version of Tarjan's algorithm.
 fn tarjan(edges: &[Vec<usize>]) -> Vec<u32> {
     const UNVISITED: usize = usize::MAX;
-    let (mut preorder, mut low) = (vec![UNVISITED; edges.len()], vec![0; edges.len()]);
-    let (mut component, mut count) = (vec![u32::MAX; edges.len()], 0);
-    let (mut stack, mut path, mut next) = (Vec::new(), Vec::new(), 0);
+    const UNASSIGNED: u32 = u32::MAX;
+    let (mut preorder, mut low_link) = (vec![UNVISITED; edges.len()], vec![0; edges.len()]);
+    let (mut component, mut component_count) = (vec![UNASSIGNED; edges.len()], 0);
+    let (mut stack, mut call_stack, mut next_preorder) = (Vec::new(), Vec::new(), 0);
     for root in 0..edges.len() {
         if preorder[root] != UNVISITED {
             continue;
         }
-        path.push((root, 0));
-        while let Some((vertex, next_edge)) = path.pop() {
+        call_stack.push((root, 0));
+        while let Some((vertex, next_edge)) = call_stack.pop() {
             if next_edge == 0 {
-                (preorder[vertex], low[vertex]) = (next, next);
-                next += 1;
+                (preorder[vertex], low_link[vertex]) = (next_preorder, next_preorder);
+                next_preorder += 1;
                 stack.push(vertex);
             }
             if let Some(to) = edges[vertex].get(next_edge) {
-                path.push((vertex, next_edge + 1));
+                call_stack.push((vertex, next_edge + 1));
                 if preorder[*to] == UNVISITED {
-                    path.push((*to, 0));
-                } else if component[*to] == u32::MAX {
-                    low[vertex] = low[vertex].min(preorder[*to]);
+                    call_stack.push((*to, 0));
+                } else if component[*to] == UNASSIGNED {
+                    low_link[vertex] = low_link[vertex].min(preorder[*to]);
                 }
                 continue;
             }
-            if low[vertex] == preorder[vertex] {
+            if low_link[vertex] == preorder[vertex] {
                 while let Some(member) = stack.pop() {
-                    component[member] = count;
+                    component[member] = component_count;
                     if member == vertex {
                         break;
                     }
                 }
-                count += 1;
+                component_count += 1;
             }
-            if let Some((parent, _)) = path.last() {
-                low[*parent] = low[*parent].min(low[vertex]);
+            if let Some((parent, _)) = call_stack.last() {
+                low_link[*parent] = low_link[*parent].min(low_link[vertex]);
             }
         }
     }

@@ -1,8 +1,8 @@
 //! Indexes a history by transaction and by key: the outcome of each transaction, and the writes and reads of each key. It applies
 //! no rule.
 //!
-//! As in Maelstrom, the steps of the response replace those of the request. Of a transaction without a response only the writes are
-//! known, and it is unknown whether they took effect.
+//! As in Maelstrom, the steps of the response replace those of the request. For an unanswered transaction only the writes are known, and
+//! they may or may not have taken effect.
 
 use indexmap::IndexMap;
 
@@ -40,7 +40,7 @@ pub(super) struct KeyWrite {
     /// Position of the write among the steps of its transaction.
     pub(super) step: usize,
     /// Whether it is the last write of the key in its transaction.
-    pub(super) is_last: bool,
+    pub(super) is_last_write: bool,
 }
 
 /// A read of a key that was answered.
@@ -50,7 +50,7 @@ pub(super) struct KeyRead<'a, S: Store> {
     pub(super) step: usize,
     pub(super) seen: Option<&'a S::Held>,
     /// Whether no earlier step of its transaction uses the key.
-    pub(super) is_first: bool,
+    pub(super) is_first_access: bool,
 }
 
 /// All writes and reads of a key.
@@ -64,7 +64,7 @@ pub(super) struct KeyAccesses<'a, S: Store> {
 /// A history of transactions.
 #[derive(Clone, Debug)]
 pub struct History<'a, S: Store> {
-    /// In the order of invocation.
+    /// The transactions in the order of invocation.
     pub(super) txns: Vec<Transaction<'a, S>>,
     pub(super) keys: IndexMap<&'a Value, KeyAccesses<'a, S>, BuildWordHasher>,
     /// The first `(key, value)` that was written twice. Reads of this value cannot be attributed to one write.
@@ -81,29 +81,34 @@ impl<'a, S: Store> History<'a, S> {
         history
     }
 
-    /// Adds the writes of transaction `txn` to `keys`, and also its reads if it was acknowledged.
+    /// Adds the writes of transaction `txn` to `keys`. Adds its reads only if the transaction was acknowledged.
     fn index_txn(&mut self, txn: usize) {
         let Transaction { steps, status, .. } = self.txns[txn];
         for (index, step) in steps.iter().enumerate() {
             let uses_key = |other: &Step<S>| other.key() == step.key();
             let writes_key = |other: &Step<S>| uses_key(other) && matches!(other, Step::Write { .. });
-            let new = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
-            let key = self.keys.entry(step.key()).or_insert_with(new);
+            let no_accesses = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
+            let accesses = self.keys.entry(step.key()).or_insert_with(no_accesses);
             match step {
                 Step::Write { value, .. } => {
-                    let is_last = !steps[index + 1..].iter().any(writes_key);
-                    let write = KeyWrite { txn, step: index, is_last };
-                    if key.writes.insert(value, write).is_some() {
+                    let is_last_write = !steps[index + 1..].iter().any(writes_key);
+                    let write = KeyWrite { txn, step: index, is_last_write };
+                    if accesses.writes.insert(value, write).is_some() {
                         self.duplicate_write.get_or_insert((step.key(), value));
                     }
                 }
                 Step::Read { seen, .. } if status == TxnStatus::Ok => {
-                    let is_first = !steps[..index].iter().any(uses_key);
-                    key.reads.push(KeyRead { txn, step: index, seen: seen.as_ref(), is_first });
+                    let is_first_access = !steps[..index].iter().any(uses_key);
+                    accesses.reads.push(KeyRead { txn, step: index, seen: seen.as_ref(), is_first_access });
                 }
                 Step::Read { .. } => {}
             }
         }
+    }
+
+    /// Returns the transactions that were acknowledged, each with its index.
+    pub(super) fn acknowledged_txns(&self) -> impl Iterator<Item = (usize, &Transaction<'a, S>)> {
+        self.txns.iter().enumerate().filter(|(_, txn)| txn.status == TxnStatus::Ok)
     }
 
     /// Describes a transaction in reports by its client, node and time.

@@ -1,9 +1,8 @@
 //! Judge for transactions: computes the verdicts, the figures and the problems. Other modules define the anomalies.
 //!
-//! Maelstrom's verdict is that of Elle, including its gaps. The strict verdict decides whether the run passes. It also rejects
-//! values that no client wrote, responses with other steps than the request, and what [`InElle::Missed`] marks. For registers it
-//! infers more from the history, also from the times of transactions if the consistency model respects real time, and from the order of each
-//! client if it respects sessions.
+//! Maelstrom's verdict is Elle's, including the anomalies that Elle misses. The strict verdict decides whether the run passes. It also
+//! rejects invented values, responses that do not match their requests, and anomalies marked [`InElle::Missed`]. For registers, it also
+//! orders versions by real time or by session order, if a consistency model guarantees that order.
 
 use super::config::Config;
 use super::evidence::{Anomaly, InElle, Rigour, VersionOrder};
@@ -51,16 +50,16 @@ pub(super) fn judge<S: Store>(
     entries: &[Entry<Request<S>, Response<S>>],
 ) -> Judged<Figures<S>> {
     let history = History::from_entries(entries);
-    let (models, ordering) =
-        (&config.consistency_models[..], model::required_ordering(&config.consistency_models));
+    let models = &config.consistency_models[..];
+    let ordering = model::required_ordering(models);
     let findings = TxnFindings::new(&history, ordering, S::evidence(&history, Rigour::Elle));
     let elle = findings.seen_by_elle();
     let strict = if S::INFERS_BEYOND_ELLE { strict_findings(&history, models, ordering) } else { findings };
     let violations = strict.violations(models);
-    let acknowledged = history.txns.iter().filter(|txn| txn.status == TxnStatus::Ok).count();
-    let latencies = history.txns.iter().filter_map(|txn| Some(Some(txn.ended()?.at.since(txn.invoked.at))));
+    let acknowledged = history.acknowledged_txns().count();
+    let latencies = history.acknowledged_txns().map(|(_, txn)| Some(txn.completed.at.since(txn.invoked.at)));
     let latencies = Times::new("time_to_answer", latencies);
-    let maelstrom = elle_verdict::<S>(&history, &elle, elle.forbidden(models).is_empty());
+    let maelstrom = elle_verdict(&history, &elle, models);
     Judged {
         strict: match violations.is_empty() {
             false => Verdict::Fail,
@@ -83,43 +82,48 @@ pub(super) fn judge<S: Store>(
     }
 }
 
-/// Finds anomalies for the strict verdict, which unlike Elle also orders versions by real time or client order if the models require it.
+/// Finds the anomalies for the strict verdict. Unlike Elle, it orders versions by real time or session order if the models guarantee it.
 fn strict_findings<S: Store>(
     history: &History<'_, S>,
     models: &[Model],
     ordering: TxnOrdering,
 ) -> TxnFindings {
     let find = |order| TxnFindings::new(history, ordering, S::evidence_by_order(history, order));
-    let (by_writes, by_all) = match ordering {
+    let (writes_only, writes_and_reads) = match ordering {
         TxnOrdering::Data => return find(VersionOrder::Data),
         TxnOrdering::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
         TxnOrdering::Realtime => (VersionOrder::WriteTimes, VersionOrder::AllTimes),
     };
     // Reads reveal the version order only if a model forbids stale reads.
-    let orders_reads = models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::Single)));
-    let by_all = orders_reads.then(|| find(by_all));
-    match by_all {
-        Some(findings) if findings.violations(models).is_empty() => findings,
-        by_all => {
-            let findings = find(by_writes);
-            // Prefer anomalies found from the order of writes alone: they are easier to understand.
-            by_all.filter(|_| findings.violations(models).is_empty()).unwrap_or(findings)
-        }
+    let forbids_stale_reads = models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::Single)));
+    if !forbids_stale_reads {
+        return find(writes_only);
     }
+    let with_reads = find(writes_and_reads);
+    if with_reads.violations(models).is_empty() {
+        return with_reads;
+    }
+    // Prefer anomalies found from the order of writes alone: they are easier to understand.
+    let without_reads = find(writes_only);
+    if without_reads.violations(models).is_empty() { with_reads } else { without_reads }
 }
 
-fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, passes: bool) -> Verdict {
+/// Returns the verdict that Elle, Maelstrom's checker, would give for the anomalies that it sees.
+fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, models: &[Model]) -> Verdict {
     let crashes = elle.anomalies.iter().any(|anomaly| anomaly.in_elle == InElle::Crash);
-    match passes {
-        _ if crashes || history.duplicate_write.is_some() => Verdict::Unknown,
-        false => Verdict::Fail,
-        true if elle.is_graph_empty => S::EMPTY,
-        true => Verdict::Pass,
+    if crashes || history.duplicate_write.is_some() {
+        Verdict::Unknown
+    } else if !elle.forbidden(models).is_empty() {
+        Verdict::Fail
+    } else if elle.is_graph_empty {
+        S::EMPTY
+    } else {
+        Verdict::Pass
     }
 }
 
-/// Returns one problem for each kind of anomaly, with its smallest case. For the worst kind, further problems describe the steps of
-/// the cycle.
+/// Returns one problem for each kind of anomaly, which describes its smallest example.
+/// If the worst kind is a cycle, each of its steps follows as a problem of its own.
 fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     for anomalies in violations.chunk_by(|a, b| a.kind == b.kind) {
@@ -143,6 +147,7 @@ fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<
     problems
 }
 
+/// Returns the report lines about transactions, anomalies and latency, each as `(label, text)`.
 fn rows<S: Store>(
     history: &History<'_, S>,
     violations: &[&Anomaly],

@@ -80,11 +80,11 @@ impl Kind {
         orderings.into_iter().flatten().flat_map(|ordering| Shape::ALL.map(|shape| (ordering, shape)))
     }
 
-    /// Returns whether this anomaly implies `other`, so that every model that forbids `other` also forbids it.
+    /// Returns whether this anomaly implies `other`. A model that forbids `other` then forbids this anomaly, too.
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {
-            (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other)) => {
-                ordering <= other_ordering && shape <= other && shape.has_rw() == other.has_rw()
+            (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other_shape)) => {
+                ordering <= other_ordering && shape <= other_shape && shape.has_rw() == other_shape.has_rw()
             }
             (Kind::IncompatibleOrder | Kind::DirtyUpdate, Kind::G1a) => true,
             (Kind::FutureRead, Kind::Cycle(_, Shape::G1c)) => true,

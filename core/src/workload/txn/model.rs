@@ -90,7 +90,7 @@ const ALL: [Model; 34] = [
 ];
 
 impl Model {
-    /// Returns the model for one of Elle's aliases, most of which are Adya's. Scenario files and Maelstrom's option use the variant names.
+    /// Returns the model for one of Elle's aliases, such as Adya's "PL-2" for read committed.
     pub(super) fn from_alias(name: &str) -> Option<Model> {
         Some(match name {
             "PL-1" => ReadUncommitted,
@@ -117,7 +117,7 @@ impl Model {
     }
 
     /// Returns the models that this one directly implies, without the transitive closure.
-    fn weaker(self) -> &'static [Model] {
+    fn directly_implied(self) -> &'static [Model] {
         match self {
             ReadUncommitted | SessionSerializable => &[],
             ReadCommitted => &[ReadUncommitted],
@@ -196,13 +196,13 @@ impl Model {
 
     /// Returns whether this model is equal to `other` or stronger.
     fn is_at_least(self, other: Model) -> bool {
-        self == other || self.weaker().iter().any(|weaker| weaker.is_at_least(other))
+        self == other || self.directly_implied().iter().any(|weaker| weaker.is_at_least(other))
     }
 
     /// Returns whether a history with this kind of anomaly violates the model.
     pub fn forbids(self, kind: Kind) -> bool {
         self.directly_forbidden().iter().any(|forbidden| kind.implies(*forbidden))
-            || self.weaker().iter().any(|weaker| weaker.forbids(kind))
+            || self.directly_implied().iter().any(|weaker| weaker.forbids(kind))
     }
 
     /// Returns the name that Maelstrom prints.
@@ -217,8 +217,9 @@ impl Model {
     }
 }
 
-/// Returns which order these models require in addition to the data dependencies. Real time includes the order of each client,
-/// because a client has one transaction at a time.
+/// Returns which order these models require in addition to the data dependencies.
+///
+/// Real time includes session order, because a client runs one transaction at a time.
 pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
     let respects = |ordering| models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::G0)));
     match (respects(TxnOrdering::Realtime), respects(TxnOrdering::Process)) {
@@ -228,7 +229,7 @@ pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
     }
 }
 
-/// Returns the names of the models that a history violates: first the weakest of them, then all others.
+/// Returns the names of the models that forbid any of these anomalies, as `(weakest models, all other models)`.
 pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
     let is_violated = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
     let violated: Vec<Model> = ALL.into_iter().filter(is_violated).collect();

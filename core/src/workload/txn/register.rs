@@ -1,8 +1,8 @@
 //! Registers that transactions read and write. If a transaction reads a version before it writes the next one, their order is
 //! known. Little is known about the order of blind writes.
 //!
-//! The rules are those of Elle (Kingsbury and Alvaro, 2020). If the consistency model respects real time, the strict verdict also
-//! uses the times of transactions: see `version_times`. If it respects the order of each client, see `sessions`. This module knows no graph.
+//! The rules are Elle's (Kingsbury and Alvaro, 2020). If the consistency model allows it, the strict verdict also orders versions by real
+//! time (see `version_times`) or by session order (see `sessions`). This module knows no graph.
 
 use indexmap::{IndexMap, IndexSet};
 
@@ -53,28 +53,29 @@ impl Store for Registers {
     }
 }
 
+/// Finds the dependencies and the anomalies without a cycle, key by key. `order` says what else may be used to order versions.
 fn infer_evidence<'a>(history: &History<'a, Registers>, rigour: Rigour, order: VersionOrder) -> Evidence<'a> {
     let mut evidence = Evidence::default();
     evidence.check_response_steps(history);
-    check_internal(history, &mut evidence);
+    check_internal_consistency(history, &mut evidence);
     let committed = committed_txns(history, rigour);
-    for (name, key) in &history.keys {
-        for read in &key.reads {
+    for (key, accesses) in &history.keys {
+        for read in &accesses.reads {
             if let Some(value) = read.seen {
-                evidence.check_writer(history, (name, key), read, (value, true), || InElle::Missed);
+                // A register shows only its newest value.
+                let is_newest = true;
+                evidence.check_read(history, (key, accesses), read, (value, is_newest), || InElle::Missed);
             }
         }
-        RegisterVersions { history, name, key, committed: &committed }.add_links(order, &mut evidence);
-        evidence.check_lost_updates(history, name, key);
+        RegisterVersions { history, key, accesses, committed: &committed }.add_links(order, &mut evidence);
+        evidence.check_lost_updates(history, key, accesses);
     }
     evidence
 }
 
 /// Finds reads that contradict the previous step of their transaction on the same key.
-fn check_internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<'a>) {
-    for (txn, transaction) in
-        history.txns.iter().enumerate().filter(|(_, transaction)| transaction.status == TxnStatus::Ok)
-    {
+fn check_internal_consistency<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<'a>) {
+    for (txn, transaction) in history.acknowledged_txns() {
         for (index, step) in transaction.steps.iter().enumerate() {
             let Step::Read { key, seen } = step else { continue };
             let previous =
@@ -97,13 +98,13 @@ fn check_internal<'a>(history: &History<'a, Registers>, evidence: &mut Evidence<
     }
 }
 
-/// Returns which transactions are known to have taken effect. For the strict verdict these include transactions without a response
-/// if one of their writes was read.
+/// Returns for each transaction whether it is known to have taken effect.
+/// With [`Rigour::Strict`], an unanswered transaction counts as committed if one of its writes was read.
 fn committed_txns(history: &History<'_, Registers>, rigour: Rigour) -> Vec<bool> {
     let mut committed: Vec<bool> = history.txns.iter().map(|txn| txn.status == TxnStatus::Ok).collect();
     if rigour != Rigour::Elle {
-        for key in history.keys.values() {
-            for write in key.reads.iter().filter_map(|read| key.writes.get(read.seen?)) {
+        for accesses in history.keys.values() {
+            for write in accesses.reads.iter().filter_map(|read| accesses.writes.get(read.seen?)) {
                 committed[write.txn] |= history.txns[write.txn].status == TxnStatus::Info;
             }
         }
@@ -114,8 +115,9 @@ fn committed_txns(history: &History<'_, Registers>, rigour: Rigour) -> Vec<bool>
 /// Everything that is known about the versions of a key.
 struct RegisterVersions<'a, 'k> {
     history: &'k History<'a, Registers>,
-    name: &'a Value,
-    key: &'k KeyAccesses<'a, Registers>,
+    key: &'a Value,
+    accesses: &'k KeyAccesses<'a, Registers>,
+    /// Whether each transaction is known to have taken effect.
     committed: &'k [bool],
 }
 
@@ -123,10 +125,10 @@ impl<'a> RegisterVersions<'a, '_> {
     /// Adds the write-read, write-write and read-write dependencies of this key to `evidence`, and reports cyclic version orders.
     fn add_links(&self, order: VersionOrder, evidence: &mut Evidence<'a>) {
         let link = |from, dependency, before, after, to| {
-            TxnLink::new((from, to), dependency, self.name, (before, after))
+            TxnLink::new((from, to), dependency, self.key, (before, after))
         };
         let mut readers: IndexMap<Option<&'a Value>, Vec<usize>, BuildWordHasher> = IndexMap::default();
-        for read in self.key.reads.iter().filter(|read| read.is_first) {
+        for read in self.first_reads() {
             readers.entry(read.seen).or_default().push(read.txn);
             if let Some(value) = read.seen
                 && let Some(from) = self.writer(value)
@@ -139,16 +141,16 @@ impl<'a> RegisterVersions<'a, '_> {
         for (after, to) in self.writers() {
             readers(None).for_each(|from| evidence.add_link(link(from, Dependency::Rw, None, after, to)));
         }
-        let (predecessors, has_cycle) = self.predecessors(evidence);
-        for (after, (before, to)) in predecessors.iter().filter(|_| !has_cycle) {
+        // A transaction that read one version and then wrote another shows their order.
+        for (after, (before, to)) in &self.acyclic_predecessors(evidence).unwrap_or_default() {
             let ww = self.writer(before).map(|from| (from, Dependency::Ww));
             let rw = readers(Some(before)).map(|from| (from, Dependency::Rw));
             for (from, dependency) in ww.into_iter().chain(rw) {
                 evidence.add_link(link(from, dependency, Some(before), after, *to));
             }
         }
-        let times = |version: (&'a Value, usize)| {
-            VersionTimes::new(self.history, version, readers(Some(version.0)), order)
+        let times = |(value, writer): (&'a Value, usize)| {
+            VersionTimes::new(self.history, (value, writer), readers(Some(value)), order)
         };
         let pairs = match order {
             VersionOrder::Data => return,
@@ -160,7 +162,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 ordered_pairs(&mut versions)
             }
             VersionOrder::ClientWrites | VersionOrder::ClientUses => {
-                let pairs = session_pairs(self.history, self.uses(order));
+                let pairs = session_pairs(self.history, self.version_uses(order));
                 if let Some(pairs) = find_cycle(&pairs) {
                     return self.report_cycle(&pairs, evidence);
                 }
@@ -170,9 +172,9 @@ impl<'a> RegisterVersions<'a, '_> {
         for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
             let writer = self.writer(older);
             // If the proof consists of the two writers, the timeline already orders them, so no write-write edge is needed.
-            let by_writers = writer == Some(proof.ended) && proof.began == to;
-            let proof = (!by_writers).then_some(proof);
-            let ww = writer.filter(|_| !by_writers).map(|from| (from, Dependency::Ww));
+            let is_proved_by_writers = writer == Some(proof.ended) && proof.began == to;
+            let proof = (!is_proved_by_writers).then_some(proof);
+            let ww = writer.filter(|_| !is_proved_by_writers).map(|from| (from, Dependency::Ww));
             let rw = readers(Some(older)).map(|from| (from, Dependency::Rw));
             for (from, dependency) in ww.into_iter().chain(rw) {
                 evidence.add_link(TxnLink { proof, ..link(from, dependency, Some(older), newer, to) });
@@ -180,10 +182,15 @@ impl<'a> RegisterVersions<'a, '_> {
         }
     }
 
+    /// Returns the reads that are the first access of their transaction to the key.
+    fn first_reads(&self) -> impl Iterator<Item = &KeyRead<'a, Registers>> {
+        self.accesses.reads.iter().filter(|read| read.is_first_access)
+    }
+
     /// Returns which transactions used which versions. Only [`VersionOrder::ClientUses`] includes reads.
-    fn uses(&self, order: VersionOrder) -> Vec<VersionUse<'a>> {
+    fn version_uses(&self, order: VersionOrder) -> Vec<VersionUse<'a>> {
         let writes = self.writers().map(|(value, writer)| VersionUse { txn: writer, value, writer });
-        let reads = self.key.reads.iter().filter(|read| read.is_first && order == VersionOrder::ClientUses);
+        let reads = self.first_reads().filter(|_| order == VersionOrder::ClientUses);
         let reads = reads.filter_map(|read| {
             let value = read.seen?;
             Some(VersionUse { txn: read.txn, value, writer: self.writer(value)? })
@@ -204,7 +211,7 @@ impl<'a> RegisterVersions<'a, '_> {
             };
         let versions: Vec<String> = pairs.iter().map(|pair| pair.older.to_string()).collect();
         let proofs = pairs.iter().map(describe).collect::<Vec<_>>().join("; ");
-        let (key, path) = (&self.name, versions.join(" to "));
+        let (key, path) = (&self.key, versions.join(" to "));
         let text =
             format!("key {key} went from {path} and back, but each value was written only once: {proofs}");
         let txns = pairs.iter().flat_map(|pair| [pair.proof.ended, pair.proof.began]);
@@ -214,31 +221,31 @@ impl<'a> RegisterVersions<'a, '_> {
 
     /// Returns the transaction whose last write of the key is this value, if it is known to have taken effect.
     fn writer(&self, value: &Value) -> Option<usize> {
-        self.key.writes.get(value).filter(|write| self.is_installed(write)).map(|write| write.txn)
+        self.accesses.writes.get(value).filter(|write| self.is_installed(write)).map(|write| write.txn)
     }
 
     /// Returns whether the write created a version: it is the last write of the key in a committed transaction.
     fn is_installed(&self, write: &KeyWrite) -> bool {
-        write.is_last && self.committed[write.txn]
+        write.is_last_write && self.committed[write.txn]
     }
 
     /// Returns each committed version with the index of the transaction that wrote it.
     fn writers(&self) -> impl Iterator<Item = (&'a Value, usize)> {
-        let installed = self.key.writes.iter().filter(|(_, write)| self.is_installed(write));
+        let installed = self.accesses.writes.iter().filter(|(_, write)| self.is_installed(write));
         installed.map(|(value, write)| (*value, write.txn))
     }
 
-    /// Maps each version to the version that its writer read first. If these form a cycle, reports it and also returns `true`.
-    fn predecessors(&self, evidence: &mut Evidence<'a>) -> (Predecessors<'a>, bool) {
-        let is_first = |read: &&KeyRead<'a, Registers>| read.is_first;
+    /// Maps each version to the version that its writer read before writing. If the versions form a cycle, reports it and returns `None`.
+    fn acyclic_predecessors(&self, evidence: &mut Evidence<'a>) -> Option<Predecessors<'a>> {
         let first_reads: IndexMap<usize, &Value, BuildWordHasher> =
-            self.key.reads.iter().filter(is_first).filter_map(|read| Some((read.txn, read.seen?))).collect();
+            self.first_reads().filter_map(|read| Some((read.txn, read.seen?))).collect();
         let predecessors: Predecessors<'a> = self
             .writers()
             .filter(|(_, txn)| self.history.txns[*txn].status == TxnStatus::Ok)
             .filter_map(|(after, txn)| Some((after, (*first_reads.get(&txn)?, txn))))
             .filter(|(after, (before, _))| after != before)
             .collect();
+        // Follow the chain of predecessors from each version. A chain that returns to one of its own versions is a cycle.
         let mut acyclic: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
         for start in predecessors.keys() {
             let (mut path, mut current) = (IndexSet::<&Value, BuildWordHasher>::default(), *start);
@@ -246,21 +253,23 @@ impl<'a> RegisterVersions<'a, '_> {
                 let Some((before, _)) = predecessors.get(current) else { break };
                 current = before;
             }
-            if let Some(from) = path.get_index_of(current).filter(|_| predecessors.contains_key(current)) {
-                let cycle: Vec<&Value> = path.iter().skip(from).copied().collect();
+            if let Some(cycle_start) =
+                path.get_index_of(current).filter(|_| predecessors.contains_key(current))
+            {
+                let cycle: Vec<&Value> = path.iter().skip(cycle_start).copied().collect();
                 let txns: Vec<usize> = cycle.iter().map(|version| predecessors[*version].1).collect();
                 let versions: Vec<String> = cycle.iter().rev().map(|version| version.to_string()).collect();
                 let text = format!(
                     "the versions of key {} form a cycle: each of {} was written after the previous one, and the first after the last",
-                    self.name,
+                    self.key,
                     versions.join(", ")
                 );
                 evidence.report(Kind::CyclicVersions, &txns, text);
-                return (predecessors, true);
+                return None;
             }
             acyclic.extend(path);
         }
-        (predecessors, false)
+        Some(predecessors)
     }
 }
 

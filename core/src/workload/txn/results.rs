@@ -27,7 +27,7 @@ pub struct Figures<S: Store> {
     valid: Validity,
     /// Absent if the verdict is pass, as in Maelstrom.
     #[serde(flatten)]
-    found: Option<ElleFigures<S>>,
+    elle: Option<ElleFigures<S>>,
     strict: StrictTxnFigures<S>,
 }
 
@@ -56,7 +56,8 @@ type ByKind<T> = IndexMap<String, T, BuildWordHasher>;
 #[serde(bound = "")]
 struct AnomalyExample<S: Store> {
     txns: Vec<TxnExample<S>>,
-    told: Vec<String>,
+    #[serde(rename = "told")]
+    description: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -80,7 +81,7 @@ impl<S: Store> Figures<S> {
     ) -> Figures<S> {
         let forbidden = elle.forbidden(models);
         let anomalies = examples(history, &forbidden, |anomaly| name_in_elle(anomaly, &elle.anomalies));
-        let found = (maelstrom != Verdict::Pass).then(|| {
+        let elle_figures = (maelstrom != Verdict::Pass).then(|| {
             let (not, also_not) = model::violated_models(&elle.kinds());
             let mut anomaly_types: Vec<String> = anomalies.keys().cloned().collect();
             anomaly_types.extend(elle.is_graph_empty.then(|| EMPTY_GRAPH.to_owned()));
@@ -89,12 +90,13 @@ impl<S: Store> Figures<S> {
         });
         let anomalies = examples(history, violations, |anomaly| Some(anomaly.kind.to_string()));
         let strict = StrictTxnFigures { counts: count_by_kind(violations), anomalies };
-        Figures { valid: maelstrom.into(), found, strict }
+        Figures { valid: maelstrom.into(), elle: elle_figures, strict }
     }
 }
 
-/// Returns Elle's name for an anomaly. An unclassified cycle is named after the model that it violates, or omitted (`None`) if Elle
-/// reports another anomaly in `all` that violates this model.
+/// Returns the name under which Elle reports an anomaly.
+/// Elle names an unclassified cycle after the model that it violates. It omits the cycle (`None`) if another anomaly in `all` already
+/// violates that model.
 fn name_in_elle(anomaly: &Anomaly, all: &[Anomaly]) -> Option<String> {
     let Kind::Cycle(_, shape) = anomaly.kind else { return Some(anomaly.kind.to_string()) };
     let (name, model) = match (anomaly.in_elle, shape) {
@@ -116,19 +118,20 @@ pub(super) fn count_by_kind(anomalies: &[&Anomaly]) -> ByKind<usize> {
     kinds.map(|anomalies| (anomalies[0].kind.to_string(), anomalies.len())).collect()
 }
 
+/// Returns the first few anomalies of each kind, keyed by `name`. Leaves out the kinds for which `name` returns `None`.
 fn examples<S: Store>(
     history: &History<'_, S>,
     anomalies: &[&Anomaly],
     name: impl Fn(&Anomaly) -> Option<String>,
 ) -> ByKind<Vec<AnomalyExample<S>>> {
-    let txn = |id: &usize| {
+    let txn_example = |id: &usize| {
         let Transaction { client, node, invoked, steps, .. } = &history.txns[*id];
         let (client, node) = (*client, *node);
         TxnExample { index: invoked.index, client, node, at_ns: invoked.at.as_nanos(), value: steps.to_vec() }
     };
     let example = |anomaly: &&Anomaly| AnomalyExample {
-        txns: anomaly.txns.iter().map(txn).collect(),
-        told: anomaly.description.clone(),
+        txns: anomaly.txns.iter().map(txn_example).collect(),
+        description: anomaly.description.clone(),
     };
     let kinds = anomalies.chunk_by(|a, b| a.kind == b.kind);
     let listed = |anomalies: &[&Anomaly]| anomalies.iter().take(MAX_LISTED_ANOMALIES).map(example).collect();

@@ -18,10 +18,10 @@ impl<S: Store> Default for Serial<S> {
 impl<S: Store> Serial<S> {
     /// Executes the steps in order. Returns them with the results of the reads.
     pub fn run(&mut self, steps: &[Step<S>]) -> Vec<Step<S>> {
-        steps.iter().map(|step| self.step(step)).collect()
+        steps.iter().map(|step| self.apply_step(step)).collect()
     }
 
-    fn step(&mut self, step: &Step<S>) -> Step<S> {
+    fn apply_step(&mut self, step: &Step<S>) -> Step<S> {
         match step {
             Step::Read { key, .. } => Step::Read { key: key.clone(), seen: self.0.get(key).cloned() },
             Step::Write { key, value } => {

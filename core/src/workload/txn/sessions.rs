@@ -1,7 +1,7 @@
 //! Infers the version order of a register from session order: if a client accessed version A and later B, then A is older.
 //!
-//! The rule holds if the store respects the order of each client, and if each value is written only once. It is that of Elle's option
-//! `:sequential-keys?`. This module knows no graph.
+//! The rule holds if the store respects session order, and if each value is written only once. Elle's option `:sequential-keys?` uses the
+//! same rule. This module knows no graph.
 
 use indexmap::{IndexMap, IndexSet};
 
@@ -21,7 +21,7 @@ pub(super) struct VersionUse<'a> {
     pub(super) writer: usize,
 }
 
-/// Returns the pairs of versions that a client accessed consecutively. Within a transaction, `uses` must be in step order.
+/// Returns the pairs of versions that a client accessed consecutively. The `uses` of one transaction must be in the order of its steps.
 pub(super) fn session_pairs<'a>(
     history: &History<'_, Registers>,
     mut uses: Vec<VersionUse<'a>>,
@@ -30,7 +30,7 @@ pub(super) fn session_pairs<'a>(
     uses.sort_by_key(|version| (txn(version).client, version.txn));
     let mut pairs = Vec::new();
     for uses in uses.chunk_by(|a, b| txn(a).client == txn(b).client) {
-        // An unanswered transaction may take effect later than the next ones of its client.
+        // Only an answered transaction can be the older one of a pair: an unanswered one may take effect after the client's next ones.
         let mut last_answered: Option<(&VersionUse<'a>, _)> = None;
         for newer in uses {
             if let Some((older, ended)) = last_answered
@@ -48,7 +48,7 @@ pub(super) fn session_pairs<'a>(
     pairs
 }
 
-/// Returns pairs that form a cycle, if there are any: the newer version of each is the older one of the next.
+/// Returns a cycle in the version order, if there is one. The newer version of each returned pair is the older version of the next.
 pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
     let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>, BuildWordHasher> = IndexMap::default();
     pairs.iter().for_each(|pair| successors.entry(pair.older).or_default().push(pair));

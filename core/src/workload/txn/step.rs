@@ -46,7 +46,7 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Returns the content of a key after a value is written to it.
     fn written(current: Option<Self::Held>, value: Value) -> Self::Held;
 
-    /// Returns a hint at the probable cause, appended to the error that no client wrote this value. May be empty.
+    /// Returns a hint for the error that a read shows this value although no client wrote it. May be empty.
     fn advice(_value: &Value) -> &'static str {
         ""
     }
@@ -54,7 +54,7 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Infers the dependencies between transactions, and the anomalies without a cycle.
     fn evidence<'a>(history: &History<'a, Self>, rigour: Rigour) -> Evidence<'a>;
 
-    /// As [`evidence`](Store::evidence) with [`Rigour::Strict`], and infers more from the order of versions if it can.
+    /// Like [`evidence`](Store::evidence) with [`Rigour::Strict`], but may also use `order` to order the versions of a key.
     #[doc(hidden)]
     fn evidence_by_order<'a>(history: &History<'a, Self>, _order: VersionOrder) -> Evidence<'a> {
         Self::evidence(history, Rigour::Strict)
@@ -148,6 +148,7 @@ fn explain_default<E: de::Error>(error: E, raw: &RawValue) -> E {
     }
 }
 
+/// Parses the third element of a step. Strips the position from errors, because it would refer only to this fragment of the JSON.
 fn parse_raw<T: DeserializeOwned, E: de::Error>(raw: &RawValue) -> Result<T, E> {
     serde_json::from_str(raw.get()).map_err(|error| {
         let text = error.to_string();

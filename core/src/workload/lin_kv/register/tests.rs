@@ -1,6 +1,6 @@
 //! Tests of the search for a valid order: it agrees with a brute-force search, and handles histories that are too long for one.
 
-use super::super::reasons::minimal_conflict;
+use super::super::counterexample::minimal_conflict;
 use super::*;
 use crate::base::rng::{Key, Stream};
 

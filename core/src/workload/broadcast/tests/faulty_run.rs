@@ -165,7 +165,7 @@ fn each_quantile_and_share_has_the_right_name() {
     }
     let members = Members::all(200);
     let run_context = RunContext::new(&members);
-    let evidence = HoldingEvidence::Announced(&log);
+    let evidence = HoldingEvidence::Events(&log);
     let judged =
         build_report(&set_full, &Strict::default(), (&log, &evidence), ToAll::new(vec![]), &run_context);
     let figures = serde_json::to_value(&judged.figures).unwrap();

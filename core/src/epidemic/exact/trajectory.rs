@@ -72,7 +72,8 @@ impl Trajectory {
 
 /// Returns statistics of the number of rounds until all nodes are informed, conditional on this happening within `states`.
 pub(in crate::epidemic) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
-    // `p_all` rises by as much as `p_not_all` falls. The difference between the smaller numbers is more precise.
+    // The probability that the last node is informed in this round: the rise of `p_all`, or equally the fall of `p_not_all`. Subtracting
+    // the smaller numbers is more precise.
     let increase = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
         true => pair[1].p_all - pair[0].p_all,
         false => pair[0].p_not_all - pair[1].p_not_all,
@@ -82,23 +83,23 @@ pub(in crate::epidemic) fn rounds_to_all(states: &[SpreadState]) -> Option<Round
     if total < MIN_P_ALL {
         return None;
     }
-    let mean = pmf.iter().zip(1..).map(|(p, t)| p * f64::from(t)).sum::<f64>() / total;
-    let squared_error = |t: i32| (f64::from(t) - mean) * (f64::from(t) - mean);
-    let variance = pmf.iter().zip(1..).map(|(p, t)| p * squared_error(t)).sum::<f64>() / total;
-    // Returns the smallest t with P(more than t rounds are needed) <= `max_tail`.
+    let mean = pmf.iter().zip(1..).map(|(p, round)| p * f64::from(round)).sum::<f64>() / total;
+    let squared_error = |round: i32| (f64::from(round) - mean) * (f64::from(round) - mean);
+    let variance = pmf.iter().zip(1..).map(|(p, round)| p * squared_error(round)).sum::<f64>() / total;
+    // Returns the smallest number of rounds with P(more rounds are needed) <= `max_tail`.
     let quantile = |max_tail: f64| {
-        let (mut tail, mut t) = (0.0, pmf.len());
-        while t > 0 && (tail + pmf[t - 1]) / total <= max_tail * (1.0 + 1e-12) {
-            tail += pmf[t - 1];
-            t -= 1;
+        let (mut tail, mut round) = (0.0, pmf.len());
+        while round > 0 && (tail + pmf[round - 1]) / total <= max_tail * (1.0 + 1e-12) {
+            tail += pmf[round - 1];
+            round -= 1;
         }
-        t as u32
+        round as u32
     };
     Some(RoundsToAll { mean, variance, p50: quantile(0.5), p90: quantile(0.1), p99: quantile(0.01) })
 }
 
-/// Returns the answer for a cluster without nodes to inform.
-pub(super) fn answer_without_others(nodes: u64) -> Answer {
+/// Returns the answer for a cluster of at most one node, in which there is no node to inform.
+pub(super) fn trivial_answer(nodes: u64) -> Answer {
     let zero_rounds = RoundsToAll { mean: 0.0, variance: 0.0, p50: 0, p90: 0, p99: 0 };
     let mut informed = vec![0.0; nodes as usize];
     informed.push(1.0);
@@ -120,7 +121,7 @@ pub(super) fn answer_without_others(nodes: u64) -> Answer {
 /// Adds the distribution of the number of uninformed nodes after the first round, in which only the source pushes.
 pub(super) fn add_source_round(setting: &Setting, mass: &mut Mass) {
     let contacts = setting.contacts();
-    let untouched = (setting.nodes - 1 - contacts) as usize;
-    mass.add_binomial(untouched, contacts, setting.loss.as_f64(), 1.0);
+    let not_contacted = (setting.nodes - 1 - contacts) as usize;
+    mass.add_binomial(not_contacted, contacts, setting.loss.as_f64(), 1.0);
     mass.trim();
 }

@@ -18,7 +18,7 @@ pub(super) struct EarlyPhase {
     next: Mass,
     /// Maximum number of informed nodes for which the exact distribution is computed.
     max_informed: usize,
-    /// Number of rows of the kernel: the largest number of nodes that can be informed after one more round. Row u stands for `rows - u`
+    /// Number of rows of the kernel, which is the most nodes that can be informed after one more round. Row r stands for `rows - r`
     /// informed nodes.
     rows: usize,
 }
@@ -26,14 +26,14 @@ pub(super) struct EarlyPhase {
 impl EarlyPhase {
     /// Creates the state in which only the source is informed. Returns `None` if the fanout is too large to compute even one round exactly.
     pub(super) fn new(setting: &Setting) -> Result<Option<EarlyPhase>, NoAnswer> {
-        let growth = setting.contacts().saturating_add(1);
+        let max_growth_factor = setting.contacts().saturating_add(1);
         let max_informed = MAX_EARLY_INFORMED
-            .min(MAX_EARLY_KERNEL_ENTRIES / growth.saturating_mul(growth))
-            .min(setting.nodes / 2 / growth);
+            .min(MAX_EARLY_KERNEL_ENTRIES / max_growth_factor.saturating_mul(max_growth_factor))
+            .min(setting.nodes / 2 / max_growth_factor);
         if max_informed == 0 {
             return Ok(None);
         }
-        let rows = max_informed * growth;
+        let rows = max_informed * max_growth_factor;
         let kernel =
             Kernel::new(setting.nodes - 1, setting.contacts(), setting.loss.as_f64(), setting.nodes - rows)?;
         let (max_informed, rows) = (max_informed as usize, rows as usize);
@@ -43,7 +43,7 @@ impl EarlyPhase {
         Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, rows }))
     }
 
-    /// Computes one round. Moves states with more than `max_informed` informed nodes to `on_overflow(informed, probability)`.
+    /// Computes one round. States with too many informed nodes leave this phase through `on_overflow(informed, probability)`.
     pub(super) fn step(
         &mut self,
         budget: &mut Work,
@@ -51,13 +51,13 @@ impl EarlyPhase {
     ) -> Result<(), NoAnswer> {
         self.next.clear();
         let (current, window) = (&self.current, self.current.window());
-        self.kernel.apply_round(window.start, &mut self.next, budget, |u, next, _| {
-            next.add(u, if u < window.end { current.at(u) } else { 0.0 });
+        self.kernel.apply_round(window.start, &mut self.next, budget, |row, next, _| {
+            next.add(row, if row < window.end { current.at(row) } else { 0.0 });
             Ok(())
         })?;
-        for u in self.next.window() {
-            if self.rows - u > self.max_informed {
-                on_overflow((self.rows - u) as f64, self.next.take(u));
+        for row in self.next.window() {
+            if self.rows - row > self.max_informed {
+                on_overflow((self.rows - row) as f64, self.next.take(row));
             }
         }
         self.next.trim();
@@ -67,6 +67,6 @@ impl EarlyPhase {
 
     /// Returns the possible numbers of informed nodes, each with its probability.
     pub(super) fn masses(&self) -> impl Iterator<Item = (f64, f64)> {
-        self.current.window().map(|u| ((self.rows - u) as f64, self.current.at(u)))
+        self.current.window().map(|row| ((self.rows - row) as f64, self.current.at(row)))
     }
 }

@@ -5,20 +5,19 @@ use indexmap::IndexMap;
 use crate::base::hash::BuildWordHasher;
 use crate::base::value::Value;
 
-/// Lookup table for small integer values: entry `n` is the element index of the value `n` plus 1, or 0 if there is none. Most values
-/// are small integers, and large tests read millions of them. The table is much smaller than the element map.
+/// Lookup table from small integer values to element indexes. Entry `n` is 1 + the index of the value `n`, or 0 if the set lacks `n`.
+/// Most values are small integers, and large tests look up millions of them. The table is much smaller than the hash map of elements.
 #[derive(Debug, Default)]
 pub(super) struct SmallIntIndex(Vec<u32>);
 
 impl SmallIntIndex {
+    /// Creates the table. Leaves out large integers, so that its size stays proportional to the number of elements.
     pub(super) fn new<T>(elements: &IndexMap<&Value, T, BuildWordHasher>) -> SmallIntIndex {
         const MAX_SLOTS_PER_ELEMENT: usize = 4;
-        let numbers = elements.keys().map(|value| value.as_index());
-        let numbers = (1..).zip(numbers).filter_map(|(position, number)| Some((position, number?)));
+        let max_len = MAX_SLOTS_PER_ELEMENT * elements.len();
         let mut table = Vec::new();
-        for (position, number) in
-            numbers.filter(|(_, number)| *number < MAX_SLOTS_PER_ELEMENT * elements.len())
-        {
+        for (position, value) in (1..).zip(elements.keys()) {
+            let Some(number) = value.as_index().filter(|number| *number < max_len) else { continue };
             table.resize(table.len().max(number + 1), 0);
             table[number] = position;
         }
@@ -32,7 +31,7 @@ impl SmallIntIndex {
         elements: &IndexMap<&Value, T, BuildWordHasher>,
         value: &Value,
     ) -> Option<usize> {
-        /// Not inlined, to keep the frequent case small.
+        /// Looks the value up by hash. Not inlined, so that the fast path of `find` stays small.
         #[cold]
         #[inline(never)]
         fn look_up<T>(elements: &IndexMap<&Value, T, BuildWordHasher>, value: &Value) -> Option<usize> {

@@ -11,7 +11,7 @@ pub(super) struct Wave {
     pub(super) round: u32,
     pub(super) count: u32,
     /// Index of the first of these nodes in the order in which nodes were informed.
-    pub(super) begin: usize,
+    pub(super) first_index: usize,
 }
 
 /// The results of the trials of a setting.
@@ -97,9 +97,9 @@ impl TrialSums {
     pub(super) fn into_trials(self, nodes: u64) -> Option<Trials> {
         let trials = self.informed.values().sum();
         let trials_reached_all = self.informed.get(&nodes).copied().unwrap_or(0);
-        let mut atomic = Moments::default();
-        atomic.add_times(1, trials_reached_all);
-        atomic.add_times(0, trials - trials_reached_all);
+        let mut reached_all = Moments::default();
+        reached_all.add_times(1, trials_reached_all);
+        reached_all.add_times(0, trials - trials_reached_all);
         let informed = moments(&self.informed).estimate()?;
         let delivery_rate = match nodes {
             0 | 1 => Estimate::certain(1.0),
@@ -113,7 +113,7 @@ impl TrialSums {
         Some(Trials {
             trials,
             delivery_rate,
-            atomic_rate: atomic.estimate()?,
+            atomic_rate: reached_all.estimate()?,
             trials_reached_all,
             informed,
             messages: self.messages.estimate()?,
@@ -124,6 +124,7 @@ impl TrialSums {
     }
 }
 
+/// Returns the sums of a histogram that maps each value to its number of occurrences.
 fn moments<K: Copy + Into<u64>>(counts: &BTreeMap<K, u64>) -> Moments {
     let mut moments = Moments::default();
     counts.iter().for_each(|(value, count)| moments.add_times((*value).into(), *count));
@@ -136,13 +137,13 @@ fn rounds_to_all(counts: &BTreeMap<u32, u64>) -> Option<RoundsToAll> {
     let percentile = |percent: u128| {
         let rank = (u128::from(count) * percent).div_ceil(100);
         let mut cumulative = 0;
-        counts.iter().find(|(_, count)| {
-            cumulative += u128::from(**count);
-            cumulative >= rank
+        counts.iter().find_map(|(rounds, trials)| {
+            cumulative += u128::from(*trials);
+            (cumulative >= rank).then_some(*rounds)
         })
     };
     let mean = moments(counts).estimate()?;
-    let (p50, p90, p99) = (*percentile(50)?.0, *percentile(90)?.0, *percentile(99)?.0);
+    let (p50, p90, p99) = (percentile(50)?, percentile(90)?, percentile(99)?);
     Some(RoundsToAll { mean, p50, p90, p99, max: *counts.last_key_value()?.0 })
 }
 

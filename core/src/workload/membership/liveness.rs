@@ -17,7 +17,7 @@ pub(super) struct Absence {
     pub(super) from: Time,
     /// [`Time::MAX`] if the node never returns.
     pub(super) to: Time,
-    /// Whether the node had told others that it leaves.
+    /// Whether the node left voluntarily, as opposed to failing.
     pub(super) has_left: bool,
 }
 
@@ -71,18 +71,19 @@ impl NodeLiveness<'_> {
             Time::MAX => *absence,
             end => Absence { to: log.next_resume(absence.node, end), ..*absence },
         };
-        let down: Vec<Absence> = outages.iter().map(extend_to_resume).collect();
+        let extended_outages: Vec<Absence> = outages.iter().map(extend_to_resume).collect();
         let leaves = history.iter().filter(|entry| entry.request == Request::Leave);
         let is_unanswered =
             |entry: &&EntryOf<Membership>| matches!(entry.outcome, Outcome::Info(_) | Outcome::Open);
         let maybe_left = leaves.clone().filter(is_unanswered).map(|entry| entry.node).collect();
         let liveness = NodeLiveness { members, absences: merge_absences(outages), maybe_left };
-        // A node that is in its own final list never got the leave request. `None` if inconclusive, as after a disk wipe.
+        // Whether the node is in its own final list, which shows that it never got the leave request. `None` if the list proves nothing,
+        // for example after a disk wipe.
         let lists_itself = |node: NodeId, invoked: Time| {
             let is_wiped = |fault: &FaultPeriod| {
                 fault.kind == "wipe" && fault.to > invoked && fault.nodes.contains(&node)
             };
-            let is_conclusive = log.sampling().is_none() && !faults.iter().any(is_wiped);
+            let is_conclusive = log.read_times().is_none() && !faults.iter().any(is_wiped);
             let mut reads = history.iter().rev().filter(|entry| is_conclusive && entry.node == node);
             reads.find_map(|entry| match &entry.outcome {
                 Outcome::Ok(Response::MembersOk { alive, .. }) if entry.phase == Phase::Final => {
@@ -96,7 +97,8 @@ impl NodeLiveness<'_> {
             Outcome::Fail(_) => false,
             Outcome::Info(_) | Outcome::Open => {
                 let (node, invoked) = (entry.node, entry.invoked.at);
-                // Fallback: assume that the request was lost if the node was down, or went down before it could handle it.
+                // Without a conclusive final list, assume that the request was lost if the node was down, or went down before it could
+                // handle the request.
                 let is_lost = || {
                     !liveness.is_up(node, invoked)
                         || log.next_resume(node, invoked) > liveness.next_absence(node, invoked)
@@ -110,7 +112,7 @@ impl NodeLiveness<'_> {
             to: Time::MAX,
             has_left: true,
         });
-        let absences = merge_absences(down.into_iter().chain(departures).collect());
+        let absences = merge_absences(extended_outages.into_iter().chain(departures).collect());
         NodeLiveness { absences, ..liveness }
     }
 

@@ -1,12 +1,11 @@
-//! The end of an epidemic in which each node sends a limited number of messages, without a limit of rounds.
+//! The final state of push-once and limited, if there is no round limit.
 //!
-//! Which nodes are reached does not depend on the order in which informed nodes send. So this module lets one node after the other send all
-//! its messages. After j nodes have sent, the probability of the states with exactly j informed nodes is final, because no sender is left
-//! in them.
+//! The order in which informed nodes send does not affect which nodes are reached. So nodes send all their messages one node at a time. If
+//! only j nodes are informed after j nodes have sent, no sender is left and the state is final.
 
-use super::course::add_source_round;
 use super::kernel::Kernel;
 use super::mass::Mass;
+use super::trajectory::add_source_round;
 use super::work::Work;
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting};
 
@@ -18,11 +17,11 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     let mut end = Mass::empty(nodes, 0);
     apply_source(setting, &mut batches, &mut mass, budget)?;
     for informed in 1..=nodes {
-        let u = nodes - informed;
+        let uninformed = nodes - informed;
         if informed > 1 {
             batches.apply(&mut mass, budget)?;
         }
-        end.add(u, mass.take(u));
+        end.add(uninformed, mass.take(uninformed));
         mass.trim();
         if mass.is_empty() {
             break;
@@ -33,7 +32,7 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     Ok((end, relative_error))
 }
 
-/// Applies the messages of the source, which differs from other nodes in having no sender to exclude from its targets.
+/// Applies the messages of the source. Unlike other nodes, the source has no sender to exclude from its targets.
 fn apply_source(
     setting: &Setting,
     batches: &mut Batches,
@@ -52,7 +51,8 @@ fn apply_source(
     }
 }
 
-/// Transition matrices for all messages of one node: `full_count` batches with the full fanout, and possibly one smaller batch.
+/// Transition matrices for the messages of one node. A *batch* is the messages of one round.
+/// A node sends `full_count` batches with the full fanout, and possibly one smaller batch.
 pub(super) struct Batches {
     full: Option<Kernel>,
     pub(super) full_count: u64,
@@ -60,10 +60,11 @@ pub(super) struct Batches {
 }
 
 impl Batches {
+    /// Splits the messages of a node into batches, and creates the transition matrix for each batch size.
     pub(super) fn new(setting: &Setting) -> Result<Batches, NoAnswer> {
         let (others, contacts, loss) = (setting.nodes - 1, setting.contacts(), setting.loss.as_f64());
         let kernel = |candidates, fanout| Kernel::new(candidates, fanout, loss, 0);
-        let (candidates, full_count, partial) = match setting.mode {
+        let (candidates, full_count, partial_size) = match setting.mode {
             Mode::PushOnce(Sender::LeftOut) => (others - 1, 1, 0),
             Mode::Limited { copies } if contacts > 0 && loss < 1.0 => {
                 (others, u64::from(copies) / contacts, u64::from(copies) % contacts)
@@ -74,7 +75,7 @@ impl Batches {
         Ok(Batches {
             full: if full_count > 0 { Some(kernel(candidates, contacts)?) } else { None },
             full_count,
-            partial: if partial > 0 { Some(kernel(candidates, partial)?) } else { None },
+            partial: if partial_size > 0 { Some(kernel(candidates, partial_size)?) } else { None },
         })
     }
 
@@ -90,12 +91,12 @@ impl Batches {
         self.apply_partial(mass, budget)
     }
 
-    /// Applies one batch of messages to K peers.
+    /// Applies one batch with the full fanout.
     pub(super) fn apply_full(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         self.full.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, budget))
     }
 
-    /// Applies the last batch of messages, if the node has one with fewer than K copies.
+    /// Applies the smaller last batch, if there is one.
     pub(super) fn apply_partial(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         self.partial.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, budget))
     }
@@ -109,6 +110,7 @@ impl Batches {
         padding(&self.full).max(padding(&self.partial))
     }
 
+    /// Returns a bound on the relative rounding error that all messages of one node add.
     pub(super) fn relative_error(&self) -> f64 {
         let error = |kernel: &Option<Kernel>| kernel.as_ref().map_or(0.0, Kernel::relative_error);
         error(&self.full) * self.full_count as f64 + error(&self.partial)

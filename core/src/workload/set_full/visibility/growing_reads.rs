@@ -1,14 +1,15 @@
 //! Fast path for reads that extend the previous read of the same node. Most do, because a set only grows.
 //!
-//! Such a read costs only its new and missing values, not all values that it shows. The fast path ends for a node at the first read
-//! that shows a value twice, lacks a value of the previous read, or shows a value that no client had tried to add.
+//! The fast path looks only at the new and the missing values of a read. It ends for a node at the first read that lacks a value of the
+//! previous read, shows a value twice, or shows an invented value.
 
 use super::VisibilityMatrix;
 use crate::base::value::Value;
 use crate::workload::set_full::{IndexScope, Read};
 
-/// Records in `matrix` each node's reads for as long as each extends the previous one. Returns the sorted indexes of the remaining
-/// reads, which need a full scan. Elements must be indexed in the invocation order of their adds.
+/// Records each node's reads in `matrix`, as long as each read extends the previous one.
+/// Returns the sorted indexes of the remaining reads, which need a full scan. Elements must be indexed in the invocation order of their
+/// adds.
 pub(in super::super) fn scan_incrementally(
     reads: &[Read<'_>],
     matrix: &mut VisibilityMatrix,
@@ -16,15 +17,15 @@ pub(in super::super) fn scan_incrementally(
 ) -> Vec<usize> {
     let mut by_node: Vec<usize> = (0..reads.len()).collect();
     by_node.sort_by_key(|read_id| reads[*read_id].node);
-    let (mut remaining, mut run) = (Vec::new(), ReadRun::default());
+    let (mut remaining, mut growing) = (Vec::new(), GrowingReads::default());
     for node_reads in by_node.chunk_by(|a, b| reads[*a].node == reads[*b].node) {
-        run.clear();
-        let extends = |read_id: &&usize| run.try_extend(**read_id, &reads[**read_id], matrix, &look_up);
-        let count = node_reads.iter().take_while(extends).count();
+        growing.clear();
+        let extends = |read_id: &&usize| growing.try_extend(**read_id, &reads[**read_id], matrix, &look_up);
+        let scanned_count = node_reads.iter().take_while(extends).count();
         if matrix.scope == IndexScope::Everything {
-            run.finish(matrix);
+            growing.finish(matrix);
         }
-        remaining.extend_from_slice(&node_reads[count..]);
+        remaining.extend_from_slice(&node_reads[scanned_count..]);
     }
     remaining.sort_unstable();
     remaining
@@ -32,7 +33,7 @@ pub(in super::super) fn scan_incrementally(
 
 /// Consecutive reads of one node, each of which extends the previous one.
 #[derive(Debug, Default)]
-struct ReadRun<'a> {
+struct GrowingReads<'a> {
     reads: Vec<u32>,
     /// Values that the last read showed.
     blocks: Vec<&'a [Value]>,
@@ -40,15 +41,15 @@ struct ReadRun<'a> {
     completed: u64,
     /// Whether the last read showed each element.
     present: Vec<bool>,
-    /// `(element index, position in reads of the first read that shows it)`, in order of appearance.
+    /// For each element in order of appearance: `(element index, position in reads of the first read that shows it)`.
     first_reads: Vec<(u32, u32)>,
     /// Number of elements that clients had tried to add when the last read completed.
     attempted: usize,
-    /// Elements that clients had tried to add when the last read completed, but that this read lacked.
+    /// The `attempted` elements that the last read lacked.
     missing: Vec<u32>,
 }
 
-impl<'a> ReadRun<'a> {
+impl<'a> GrowingReads<'a> {
     /// Appends the read if it extends the previous one. Otherwise returns `false`, and no more reads may be appended.
     fn try_extend(
         &mut self,
@@ -58,7 +59,7 @@ impl<'a> ReadRun<'a> {
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> bool {
         let old_len = self.first_reads.len();
-        if self.extend(read, matrix, look_up).is_none() {
+        if self.record_new_values(read, matrix, look_up).is_none() {
             self.first_reads.truncate(old_len);
             return false;
         }
@@ -70,13 +71,13 @@ impl<'a> ReadRun<'a> {
     }
 
     /// Records the values that the read shows beyond the previous one. Returns `None` if the read does not extend the previous one.
-    fn extend(
+    fn record_new_values(
         &mut self,
         read: &Read<'a>,
         matrix: &VisibilityMatrix,
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> Option<()> {
-        let (completed, ordinal) = (read.completed.index, self.reads.len() as u32);
+        let (completed, position) = (read.completed.index, self.reads.len() as u32);
         let is_in_order = completed >= std::mem::replace(&mut self.completed, completed);
         self.present.resize(matrix.add_invoked.len(), false);
         let mut block_count = 0;
@@ -92,7 +93,7 @@ impl<'a> ReadRun<'a> {
                 if std::mem::replace(&mut self.present[element], true) {
                     return None;
                 }
-                self.first_reads.push((element as u32, ordinal));
+                self.first_reads.push((element as u32, position));
             }
             match self.blocks.get_mut(index) {
                 Some(last) => *last = block,
@@ -104,7 +105,7 @@ impl<'a> ReadRun<'a> {
 
     /// Updates `matrix.last_absent` for the elements that the last read lacks. `rank` is that read's invocation rank plus 1.
     fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
-        let ReadRun { attempted, missing, present, completed, .. } = self;
+        let GrowingReads { attempted, missing, present, completed, .. } = self;
         while matrix.add_invoked.get(*attempted).is_some_and(|index| index < completed) {
             missing.push(*attempted as u32);
             *attempted += 1;
@@ -118,7 +119,7 @@ impl<'a> ReadRun<'a> {
 
     /// Removes all reads, but keeps the memory for the next node.
     fn clear(&mut self) {
-        let ReadRun { reads, blocks, completed, present, first_reads, attempted, missing } = self;
+        let GrowingReads { reads, blocks, completed, present, first_reads, attempted, missing } = self;
         reads.clear();
         blocks.clear();
         present.clear();
@@ -127,19 +128,19 @@ impl<'a> ReadRun<'a> {
         (*completed, *attempted) = (0, 0);
     }
 
-    /// Records for each element the first-completed and the latest-invoked read that show it. Once an element appears, all later reads
-    /// of the run show it, so one backward pass with a running minimum and maximum suffices.
+    /// Writes to `matrix` the first-completed and the latest-invoked read that show each element.
+    /// Once an element appears, all later reads show it. So one backward pass with a running minimum and maximum suffices.
     fn finish(&self, matrix: &mut VisibilityMatrix) {
-        let (mut first, mut last, mut end) = (u32::MAX, 0, self.reads.len());
-        for (element, ordinal) in self.first_reads.iter().copied().rev() {
-            for read in self.reads[ordinal as usize..end].iter().rev().map(|read| *read as usize) {
-                first = first.min(matrix.by_completion.ranks[read]);
-                last = last.max(matrix.by_invocation.ranks[read] + 1);
+        let (mut first_rank, mut last_rank, mut end) = (u32::MAX, 0, self.reads.len());
+        for (element, position) in self.first_reads.iter().copied().rev() {
+            for read in self.reads[position as usize..end].iter().rev().map(|read| *read as usize) {
+                first_rank = first_rank.min(matrix.by_completion.ranks[read]);
+                last_rank = last_rank.max(matrix.by_invocation.ranks[read] + 1);
             }
-            end = end.min(ordinal as usize);
+            end = end.min(position as usize);
             let present = &mut matrix.present[element as usize];
-            present.first = present.first.min(first);
-            present.last = present.last.max(last);
+            present.first = present.first.min(first_rank);
+            present.last = present.last.max(last_rank);
         }
     }
 }

@@ -7,8 +7,8 @@ use crate::epidemic::Setting;
 pub(super) struct PushModel {
     /// The logarithm of the probability that a sender misses a given node.
     ln_p_miss: f64,
-    /// The logarithm of p2 / p1^2, where p1 is the probability that a sender misses a given node, and p2 that it misses both of two given
-    /// nodes. It is not positive, because the peers of a sender are distinct.
+    /// ln(p2 / p1^2), where p1 is the probability that a sender misses one given node, and p2 that it misses two given nodes.
+    /// It is at most 0, because a sender's peers are distinct.
     ln_pair_ratio: f64,
 }
 
@@ -18,8 +18,8 @@ pub(super) struct RoundMoments {
     /// The mean number of nodes that are still uninformed.
     pub(super) missed: f64,
     /// The mean number of nodes that were informed in this round.
-    pub(super) informed: f64,
-    /// The variance of `missed`. It is also that of `informed`, because the sum of both numbers is fixed.
+    pub(super) newly_informed: f64,
+    /// The variance of `missed`. `newly_informed` has the same variance, because their sum is fixed.
     pub(super) variance: f64,
 }
 
@@ -35,10 +35,10 @@ impl PushModel {
             0 => -(0.0_f64),
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (others * others * (others - 1.0)),
         };
-        let all_hit = contacts * p_arrive >= others;
+        let reaches_all = contacts * p_arrive >= others;
         let ln_p_miss = libm::log1p(-(contacts * p_arrive / others).min(1.0));
         let ln_pair_ratio =
-            if all_hit { 0.0 } else { libm::log1p((covariance / (p_miss * p_miss)).max(-1.0)) };
+            if reaches_all { 0.0 } else { libm::log1p((covariance / (p_miss * p_miss)).max(-1.0)) };
         PushModel { ln_p_miss, ln_pair_ratio }
     }
 
@@ -54,10 +54,11 @@ impl PushModel {
         let ln_miss_one = informed * self.ln_p_miss;
         let ln_miss_two = informed * (2.0 * self.ln_p_miss + self.ln_pair_ratio);
         let mean_missed = missed * libm::exp(ln_miss_one);
+        // variance = missed (p1 - p2) + missed^2 (p2 - p1^2), where all senders miss one given node with probability p1, and two with p2.
         let single_term = missed * (libm::expm1(ln_miss_one) - libm::expm1(ln_miss_two));
         let pair_term = mean_missed * mean_missed * libm::expm1(informed * self.ln_pair_ratio);
-        let informed = -missed * libm::expm1(ln_miss_one);
-        RoundMoments { missed: mean_missed, informed, variance: (single_term + pair_term).max(0.0) }
+        let newly_informed = -missed * libm::expm1(ln_miss_one);
+        RoundMoments { missed: mean_missed, newly_informed, variance: (single_term + pair_term).max(0.0) }
     }
 }
 
@@ -74,7 +75,10 @@ mod tests {
             let setting = Setting { nodes, fanout, rounds: Some(1), loss, mode: Mode::Push };
             let exact = exact::answer(&setting).unwrap();
             let after = PushModel::new(&setting).after_round(1.0, (nodes - 1) as f64);
-            assert!((after.informed + 1.0 - exact.mean_informed).abs() < 1e-12 * nodes as f64, "{after:?}");
+            assert!(
+                (after.newly_informed + 1.0 - exact.mean_informed).abs() < 1e-12 * nodes as f64,
+                "{after:?}"
+            );
             assert!((after.missed - (nodes as f64 - exact.mean_informed)).abs() < 1e-11, "{after:?}");
             assert!((after.variance - exact.var_informed).abs() < 1e-11, "{after:?} {exact:?}");
         }
@@ -83,8 +87,9 @@ mod tests {
     #[test]
     fn nobody_is_missed_by_a_node_that_contacts_all() {
         let setting = Setting { nodes: 9, fanout: 8, rounds: Some(1), loss: Chance::NEVER, mode: Mode::Push };
-        let RoundMoments { missed, informed, variance } = PushModel::new(&setting).after_round(3.0, 6.0);
-        assert_eq!((missed, informed, variance), (0.0, 6.0, 0.0));
+        let RoundMoments { missed, newly_informed, variance } =
+            PushModel::new(&setting).after_round(3.0, 6.0);
+        assert_eq!((missed, newly_informed, variance), (0.0, 6.0, 0.0));
     }
 
     #[test]
@@ -92,8 +97,9 @@ mod tests {
         let loss = Chance::new(0.25).unwrap();
         let setting =
             Setting { nodes: 1_000_000_000_000, fanout: 3, rounds: Some(1), loss, mode: Mode::Push };
-        let RoundMoments { informed, variance, .. } =
+        let RoundMoments { newly_informed, variance, .. } =
             PushModel::new(&setting).after_round(400.0, 1e12 - 400.0);
-        assert!((informed - 900.0).abs() < 1e-5 && (variance - 225.0).abs() < 1e-3, "{informed} {variance}");
+        assert!((newly_informed - 900.0).abs() < 1e-5, "{newly_informed}");
+        assert!((variance - 225.0).abs() < 1e-3, "{variance}");
     }
 }
