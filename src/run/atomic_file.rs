@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut draft = Draft::create(path)?;
     draft.write_all(bytes)?;
-    // Some file systems report a full disk only here.
+    // Some file systems report a full disk only when the file is synced.
     if draft.paths.is_some() {
         draft.file.sync_all()?;
     }
@@ -47,7 +47,7 @@ impl Draft {
                 },
             },
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-            // A dangling symbolic link is followed. A path that ends with a slash gives the error of the system.
+            // `File::create` follows a dangling symbolic link, and returns the right error for a path that ends with a slash.
             Err(_) if path.is_symlink() || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
                 direct(File::create(path)?)
             }
@@ -57,8 +57,8 @@ impl Draft {
 
     /// Creates a hidden temporary file next to `path`. `permissions` are those of the existing target, if there is one.
     fn with_temp_file(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
-        let create = |number: u32| {
-            let name = format!(".rumormill-{}-{number}.part", std::process::id());
+        let create = |attempt: u32| {
+            let name = format!(".rumormill-{}-{attempt}.part", std::process::id());
             let temp_path = path.with_file_name(name);
             (OpenOptions::new().write(true).create_new(true).open(&temp_path), temp_path)
         };
@@ -73,7 +73,7 @@ impl Draft {
                 permissions.map_or(Ok(()), |permissions| draft.file.set_permissions(permissions))?;
                 Ok(draft)
             }
-            // An existing file can be writable in a folder that is not.
+            // The folder is read-only, but the existing target may still be writable: overwrite it in place.
             (Err(error), _) if error.kind() == ErrorKind::PermissionDenied && permissions.is_some() => {
                 Ok(Draft { file: File::create(path)?, paths: None })
             }
@@ -113,7 +113,7 @@ impl Drop for Draft {
     }
 }
 
-/// Returns stdout or stderr if `target` is the same file (device and inode), as for /dev/stdout. Replacing it would lose printed output.
+/// Returns stdout or stderr if it is the same file as `target`, such as /dev/stdout. Replacing that file would lose printed output.
 #[cfg(unix)]
 fn stdout_or_stderr(target: &Metadata) -> Option<File> {
     use std::os::fd::AsFd as _;

@@ -10,7 +10,7 @@ pub(crate) static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::d
 
 static HAS_CANCELLED: AtomicBool = AtomicBool::new(false);
 
-/// Returns whether a run has been cancelled. Outcomes since then must not be counted or stored.
+/// Returns whether any run has been cancelled. From then on, the outcomes of runs must not be counted or stored.
 pub(crate) fn has_cancelled() -> bool {
     HAS_CANCELLED.load(Ordering::SeqCst)
 }
@@ -22,6 +22,7 @@ pub(crate) struct Cancellation {
 }
 
 impl Cancellation {
+    /// Creates the token for a run that begins now.
     pub(crate) fn watch() -> Cancellation {
         Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }

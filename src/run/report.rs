@@ -2,8 +2,6 @@
 //!
 //! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol and no workload.
 
-use std::fmt::Write as _;
-
 use crate::base::ratio::Quotient;
 use crate::base::text::{counted, printable, wrapped};
 use crate::base::time::Span;
@@ -81,7 +79,7 @@ impl<'a> Report<'a> {
             unmet.push(format!("expected the verdict {expected}, but it is {}", summary.verdict));
         }
         if summary.passes_unexpectedly(scenario) {
-            // The other expectations describe the failure, so they are skipped.
+            // Bounds and digest describe the expected failure, so they are not checked for a run that passes.
             unmet[0] += if expected == Verdict::Fail { FIXED_BUG_ADVICE } else { "" };
             return Report { scenario, summary, replay, unmet, storm_unmet: Vec::new(), notes: Vec::new() };
         }
@@ -141,9 +139,9 @@ impl<'a> Report<'a> {
     /// Returns the results as the EDN map that Maelstrom prints at the end of a test.
     pub fn map(&self) -> String {
         let mut text = String::new();
-        let map =
+        let edn =
             edn::pretty(&serde_json::to_string(&self.results()).expect("results can be written as JSON"));
-        map.lines().for_each(|line| write_line(&mut text, &printable(line)));
+        edn.lines().for_each(|line| write_line(&mut text, &printable(line)));
         text
     }
 
@@ -159,28 +157,30 @@ impl<'a> Report<'a> {
         write_line(text, &format!("{:<15} {}", "replay", printable(self.replay)));
     }
 
+    /// Writes the verdict with the summary sentence, then what was run, then the strict verdict and Maelstrom's.
     fn write_header(&self, text: &mut String, paint: Paint) {
         // A run that passes but misses an expectation is shown as FAIL, unless the scenario expected another verdict.
         let verdict = match (self.exit_code(), self.summary.verdict) {
             (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
             (_, verdict) => verdict,
         };
-        let word = verdict.to_string().to_uppercase();
+        let verdict_word = verdict.to_string().to_uppercase();
         let coloured = match (paint, verdict) {
-            (Paint::Plain, _) => word.clone(),
-            (Paint::Colour, Verdict::Pass) => format!("\x1b[1;32m{word}\x1b[0m"),
-            (Paint::Colour, Verdict::Unknown) => format!("\x1b[1;33m{word}\x1b[0m"),
-            (Paint::Colour, Verdict::Fail) => format!("\x1b[1;31m{word}\x1b[0m"),
+            (Paint::Plain, _) => verdict_word.clone(),
+            (Paint::Colour, Verdict::Pass) => format!("\x1b[1;32m{verdict_word}\x1b[0m"),
+            (Paint::Colour, Verdict::Unknown) => format!("\x1b[1;33m{verdict_word}\x1b[0m"),
+            (Paint::Colour, Verdict::Fail) => format!("\x1b[1;31m{verdict_word}\x1b[0m"),
         };
         let Scenario { name, workload, protocol, .. } = self.scenario;
         // Omit a generated name ("WORKLOAD-PROTOCOL", from `test`), because the header already shows both parts.
-        let generated =
+        let generated_names =
             [&protocol.name, self.scenario.nodes_are()].map(|nodes| format!("{}-{nodes}", workload.name));
-        let name = if generated.contains(name) { String::new() } else { format!("{name}: ") };
-        let head = printable(&format!("{word}{}  {}", self.verdict_remark(), self.told().sentence));
-        let head = wrapped(&head, 6);
-        write_line(text, &head.replacen(&word, &coloured, 1));
-        write_line(text, &wrapped(&printable(&format!("      {name}{}", self.subject())), 6));
+        let name = if generated_names.contains(name) { String::new() } else { format!("{name}: ") };
+        let headline =
+            printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.told().sentence));
+        let headline = wrapped(&headline, 6);
+        write_line(text, &headline.replacen(&verdict_word, &coloured, 1));
+        write_line(text, &wrapped(&printable(&format!("      {name}{}", self.describe_setup())), 6));
         write_line(text, &wrapped(&format!("      {}", self.describe_verdicts()), 6));
     }
 
@@ -188,21 +188,22 @@ impl<'a> Report<'a> {
     fn verdict_remark(&self) -> String {
         let verdict = self.summary.verdict;
         let is_expected = self.scenario.expect.verdict == Some(verdict) && verdict != Verdict::Pass;
-        let missed = self.all_unmet().len();
+        let unmet_count = self.all_unmet().len();
         if self.summary.passes_unexpectedly(self.scenario) {
-            let unknown = self.scenario.expect.verdict == Some(Verdict::Unknown);
-            return if unknown { " (unknown was expected)" } else { " (a failure was expected)" }.to_owned();
+            let expected_unknown = self.scenario.expect.verdict == Some(Verdict::Unknown);
+            return if expected_unknown { " (unknown was expected)" } else { " (a failure was expected)" }
+                .to_owned();
         }
-        match (is_expected, verdict, missed) {
+        match (is_expected, verdict, unmet_count) {
             (true, _, 0) => " (as expected)".to_owned(),
             (_, Verdict::Pass, 1) => " (1 expectation is not met)".to_owned(),
-            (_, Verdict::Pass, 2..) => format!(" ({missed} expectations are not met)"),
+            (_, Verdict::Pass, 2..) => format!(" ({unmet_count} expectations are not met)"),
             (_, _, _) => String::new(),
         }
     }
 
     /// Returns the protocol, the workload, the number of nodes and the seed, in a phrase.
-    fn subject(&self) -> String {
+    fn describe_setup(&self) -> String {
         let Scenario { workload, seed, .. } = self.scenario;
         let present = self.scenario.members().present();
         let nodes = counted(present.into(), "node");
@@ -215,18 +216,18 @@ impl<'a> Report<'a> {
         if !self.summary.is_in_maelstrom {
             return format!("strict verdict {verdict}");
         }
+        let has_forgiven_losses =
+            self.summary.metric("forgiven").is_some_and(|count| count != Metric::Count(0));
         let maelstrom = match self.maelstrom_verdict() {
             ABORTED => "would have aborted".to_owned(),
             _ if self.summary.mutes => "would have stopped reading from a node".to_owned(),
-            "fail"
-                if verdict == Verdict::Pass
-                    && self.summary.metric("forgiven").is_some_and(|count| count != Metric::Count(0)) =>
-            {
+            "fail" if verdict == Verdict::Pass && has_forgiven_losses => {
                 "says fail, since it also counts values whose only disk was lost".to_owned()
             }
             verdict => format!("says {verdict}"),
         };
-        let suffix = if verdict == Verdict::Pass && self.exit_code() != 0 { "" } else { " (decisive)" };
+        let fails_only_expectations = verdict == Verdict::Pass && self.exit_code() != 0;
+        let suffix = if fails_only_expectations { "" } else { " (decisive)" };
         format!("strict verdict {verdict}{suffix}; Maelstrom {maelstrom}")
     }
 
@@ -240,16 +241,15 @@ impl<'a> Report<'a> {
         }
     }
 
+    /// Writes the judge's problems, the explanations of lost values, unmet expectations, warnings and notes.
     fn write_problems(&self, text: &mut String) {
         let problems = &self.summary.problems;
         for problem in problems.iter().take(MAX_PRINTED_PROBLEMS) {
             write_item(text, "  - ", &problem.text);
         }
         if problems.len() > MAX_PRINTED_PROBLEMS {
-            write_line(
-                text,
-                &format!("  - and {} more (--json lists them)", problems.len() - MAX_PRINTED_PROBLEMS),
-            );
+            let omitted = problems.len() - MAX_PRINTED_PROBLEMS;
+            write_line(text, &format!("  - and {omitted} more (--json lists them)"));
         }
         if self.summary.verdict == Verdict::Unknown && problems.is_empty() {
             let reason = match self.summary.counters.invocations {
@@ -258,18 +258,15 @@ impl<'a> Report<'a> {
             };
             write_item(text, "  - ", reason);
         }
-        let stories = &self.summary.stories;
-        for story in stories.iter().take(MAX_PRINTED_STORIES) {
-            story.lines().for_each(|line| write_line(text, &wrapped(&format!("    {}", printable(line)), 8)));
+        let explanations = &self.summary.stories;
+        for explanation in explanations.iter().take(MAX_PRINTED_STORIES) {
+            explanation
+                .lines()
+                .for_each(|line| write_line(text, &wrapped(&format!("    {}", printable(line)), 8)));
         }
-        if stories.len() > MAX_PRINTED_STORIES {
-            write_line(
-                text,
-                &format!(
-                    "    and {} more explanations (--json has them)",
-                    stories.len() - MAX_PRINTED_STORIES
-                ),
-            );
+        if explanations.len() > MAX_PRINTED_STORIES {
+            let omitted = explanations.len() - MAX_PRINTED_STORIES;
+            write_line(text, &format!("    and {omitted} more explanations (--json has them)"));
         }
         for unmet in self.all_unmet() {
             write_item(text, "  ! ", unmet);
@@ -282,6 +279,7 @@ impl<'a> Report<'a> {
         }
     }
 
+    /// Writes the table of figures: the workload's rows, then operations, load, messages, faults and time.
     fn write_figures(&self, text: &mut String) {
         let Summary { stats, counters, ended, .. } = self.summary;
         self.write_workload_rows(text);
@@ -294,22 +292,19 @@ impl<'a> Report<'a> {
             Some(Metric::Number(number)) => format!("{number:.2} per value, "),
             Some(_) | None => String::new(),
         };
-        let parties = if counters.services > 0 { "nodes and services" } else { "nodes" };
+        let endpoints = if counters.services > 0 { "nodes and services" } else { "nodes" };
         let messages = match counters.sent {
-            0 => format!("none between {parties}"),
+            0 => format!("none between {endpoints}"),
             sent => {
                 format!(
-                    "{sent} between {parties}, {per_value}{per_op:.2} per operation; {}",
+                    "{sent} between {endpoints}, {per_value}{per_op:.2} per operation; {}",
                     describe_message_outcomes(counters)
                 )
             }
         };
         self.write_row(text, "messages", &messages);
-        self.write_row(
-            text,
-            "storm",
-            &storm::summarize_faults(&self.summary.faults, &self.scenario.deviations, counters),
-        );
+        let faults = storm::summarize_faults(&self.summary.faults, &self.scenario.deviations, counters);
+        self.write_row(text, "storm", &faults);
         for fault in storm::describe_faults(self.summary) {
             let fault =
                 self.scenario.regions.as_ref().map_or(fault.clone(), |regions| regions.name_nodes(&fault));
@@ -358,9 +353,9 @@ fn write_line(text: &mut String, line: &str) {
     text.push('\n');
 }
 
-/// Writes an entry of a list.
-fn write_item(text: &mut String, mark: &str, item: &str) {
-    write_line(text, &wrapped(&format!("{mark}{}", printable(item)), 4));
+/// Writes `item` after the bullet `marker`, wrapped to the width of the report.
+fn write_item(text: &mut String, marker: &str, item: &str) {
+    write_line(text, &wrapped(&format!("{marker}{}", printable(item)), 4));
 }
 
 /// Advice for a run that passes although the scenario expects a failure.
@@ -378,6 +373,7 @@ enum DigestMismatch {
     OtherEngine(String),
 }
 
+/// Compares a run's digest with the one in `expect`. Returns `None` if they are equal or no digest is expected.
 fn digest_mismatch(expect: &Expect, digest: &str) -> Option<DigestMismatch> {
     let pinned = expect.digest.as_deref().filter(|pinned| *pinned != digest)?;
     if expect.engine == Some(ENGINE) {
@@ -407,23 +403,20 @@ fn missed_bounds<'a>(bounds: &'a Bounds, summary: &'a Summary) -> impl Iterator<
             metric => format!("it is {metric}"),
         };
         (!bound.holds(metric))
-            .then(|| format!("expected {name} {}, but {actual}", SpacedBound(&bound.to_string())))
+            .then(|| format!("expected {name} {}, but {actual}", space_after_operator(&bound.to_string())))
     })
 }
 
-/// A bound written for a sentence, with a space behind the sign: `< 5`.
-struct SpacedBound<'a>(&'a str);
-
-impl std::fmt::Display for SpacedBound<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let split = self.0.find(|c| !"<>=".contains(c)).unwrap_or(0);
-        let (sign, limit) = self.0.split_at(split);
-        write!(f, "{} {limit}", if sign.is_empty() { "=" } else { sign })
-    }
+/// Formats a bound for a sentence: `<5` becomes `< 5`, and `5` becomes `= 5`.
+fn space_after_operator(bound: &str) -> String {
+    let operator_len = bound.find(|c| !"<>=".contains(c)).unwrap_or(0);
+    let (operator, limit) = bound.split_at(operator_len);
+    format!("{} {limit}", if operator.is_empty() { "=" } else { operator })
 }
 
+/// Describes how many messages were dropped or duplicated, by cause: "3 lost, 1 duplicated" or "all arrived".
 fn describe_message_outcomes(counters: &Counters) -> String {
-    let mut text = String::new();
+    let mut outcomes = Vec::new();
     for (count, label) in [
         (counters.lost - counters.overflows, "lost"),
         (counters.overflows, "waited too long for bandwidth"),
@@ -432,12 +425,11 @@ fn describe_message_outcomes(counters: &Counters) -> String {
         (counters.duplicated, "duplicated"),
     ] {
         if count > 0 {
-            let comma = if text.is_empty() { "" } else { ", " };
-            _ = write!(text, "{comma}{count} {label}");
+            outcomes.push(format!("{count} {label}"));
         }
     }
-    if !text.is_empty() {
-        return text;
+    if !outcomes.is_empty() {
+        return outcomes.join(", ");
     }
     let Counters { sent, duplicated, delivered, .. } = counters;
     match (sent + duplicated).saturating_sub(*delivered) {

@@ -37,9 +37,9 @@ const MAX_SEEDS_AHEAD: u64 = 4_096;
 
 /// Runs every seed on up to `jobs` threads and passes the outcomes to `on_outcome`, in the order of the seeds.
 ///
-/// If the system refuses to create threads, the sweep runs on the threads that it got, or on the calling thread. After an error no further
-/// outcome is passed on. Once `stop` is set, no new seed is started; the outcomes of the seeds that were already started are still passed
-/// on, unless a signal has cancelled their runs.
+/// If threads cannot be spawned, the sweep uses fewer threads, or the calling thread. After an error no further outcome is passed on.
+///
+/// Once `stop` is set, no new seed is started. Seeds that are already running still deliver their outcomes, unless a signal cancels them.
 ///
 /// # Errors
 /// Returns the first error in the order of the seeds, from `run` or from `on_outcome`.
@@ -59,7 +59,7 @@ pub fn sweep<T: Send, E: Send>(
             let (sender, queue, run) = (sender.clone(), &queue, &run);
             Builder::new().spawn_scoped(scope, move || {
                 let _guard = CloseOnDrop(queue);
-                while let Some(offset) = queue.take(stop) {
+                while let Some(offset) = queue.pop(stop) {
                     let outcome = run(seeds.start + offset);
                     if super::cancellation::has_cancelled() || sender.send((offset, outcome)).is_err() {
                         return;
@@ -67,21 +67,21 @@ pub fn sweep<T: Send, E: Send>(
                 }
             })
         };
-        let threads = (0..jobs.max(1)).map_while(|job| spawn_worker(job).ok()).count();
+        let worker_count = (0..jobs.max(1)).map_while(|job| spawn_worker(job).ok()).count();
         drop(sender);
-        if threads == 0 {
-            while let Some(offset) = queue.take(stop) {
-                queue.set_done(offset + 1);
+        if worker_count == 0 {
+            while let Some(offset) = queue.pop(stop) {
+                queue.set_delivered(offset + 1);
                 on_outcome(run(seeds.start + offset)?)?;
             }
             return Ok(());
         }
-        let (mut buffered, mut expected) = (BTreeMap::new(), 0);
+        let (mut reorder_buffer, mut next_offset) = (BTreeMap::new(), 0);
         for (offset, outcome) in receiver {
-            buffered.insert(offset, outcome);
-            while let Some(outcome) = buffered.remove(&expected) {
-                expected += 1;
-                queue.set_done(expected);
+            reorder_buffer.insert(offset, outcome);
+            while let Some(outcome) = reorder_buffer.remove(&next_offset) {
+                next_offset += 1;
+                queue.set_delivered(next_offset);
                 on_outcome(outcome?)?;
             }
         }
@@ -89,8 +89,7 @@ pub fn sweep<T: Send, E: Send>(
     })
 }
 
-/// The work queue of a sweep. It yields each seed once, as an offset from the first seed, and blocks workers that are [`MAX_SEEDS_AHEAD`] ahead
-/// of the oldest unfinished seed.
+/// The work queue of a sweep. It yields each seed once, as an offset from the first seed.
 struct SeedQueue {
     count: u64,
     state: Mutex<SeedProgress>,
@@ -98,28 +97,31 @@ struct SeedQueue {
 }
 
 struct SeedProgress {
+    /// The next offset to give to a worker.
     next: u64,
-    done: u64,
+    /// Number of outcomes that have been passed on in order.
+    delivered: u64,
     is_closed: bool,
 }
 
-/// Ends the queue when dropped: after the last seed, after an error, or while a thread panics.
+/// Closes the queue when dropped: after the last seed, after an error, or while a thread panics.
 struct CloseOnDrop<'a>(&'a SeedQueue);
 
 impl SeedQueue {
     fn new(count: u64) -> SeedQueue {
         SeedQueue {
             count,
-            state: Mutex::new(SeedProgress { next: 0, done: 0, is_closed: false }),
+            state: Mutex::new(SeedProgress { next: 0, delivered: 0, is_closed: false }),
             changed: Condvar::new(),
         }
     }
 
-    /// Returns the next offset, and blocks while this offset is too far ahead of the oldest unfinished one. `None` if no seed is left or
-    /// the sweep was stopped.
-    fn take(&self, stop: &AtomicBool) -> Option<u64> {
+    /// Returns the next offset, or `None` if no seed is left or the sweep was stopped.
+    ///
+    /// Blocks while that offset is [`MAX_SEEDS_AHEAD`] ahead of the oldest unfinished one.
+    fn pop(&self, stop: &AtomicBool) -> Option<u64> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        while !state.is_closed && state.next - state.done >= MAX_SEEDS_AHEAD {
+        while !state.is_closed && state.next - state.delivered >= MAX_SEEDS_AHEAD {
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
         if state.is_closed || stop.load(Ordering::Relaxed) || state.next == self.count {
@@ -129,14 +131,14 @@ impl SeedQueue {
         Some(state.next - 1)
     }
 
-    fn set_done(&self, done: u64) {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).done = done;
+    fn set_delivered(&self, delivered: u64) {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).delivered = delivered;
         self.changed.notify_all();
     }
 }
 
 impl Drop for CloseOnDrop<'_> {
-    /// Offsets that were already handed out are still run.
+    /// Closes the queue and wakes blocked workers. Workers still finish the seeds that they have taken.
     fn drop(&mut self) {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner).is_closed = true;
         self.0.changed.notify_all();

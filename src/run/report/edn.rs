@@ -1,10 +1,10 @@
-//! Converts the JSON results to EDN, in the layout of Maelstrom's results (fipp, 70 columns): a collection that fits stays on one
-//! line, any other has one line for each element. It knows some keys of the results, but no types of a run.
+//! Converts the JSON results to EDN, in Maelstrom's layout: a collection that fits into 70 columns stays on one line, and a longer
+//! one gets a line for each element. This module knows some keys of the results, but none of the Rust types of a run.
 //!
-//! Keys become Maelstrom's keywords, and durations its milliseconds. Values from clients and nodes are printed as they were
+//! Keys become keywords, and durations become milliseconds. Values from clients and nodes are printed as they were
 //! written, without parsing their numbers, so every value can be printed.
 //!
-//! Long lists are truncated to keep the result short. The number of elements is a figure of its own, and `--json` has all of them.
+//! Long lists are truncated. Their lengths are reported as separate figures, and `--json` has all elements.
 
 use indexmap::{IndexMap, IndexSet};
 use serde_json::value::RawValue;
@@ -17,9 +17,9 @@ use value::{is_keyword, is_number, quoted};
 
 /// Maximum width of a line, in characters.
 const WIDTH: usize = 70;
-/// Maximum number of scalars shown of a list.
+/// Maximum number of elements shown of a list of scalars.
 const MAX_LISTED_SCALARS: usize = 12;
-/// Maximum number of maps shown of a list.
+/// Maximum number of elements shown of a list of maps.
 const MAX_LISTED_MAPS: usize = 3;
 
 /// Keys that Maelstrom's results do not have. They are left out.
@@ -50,7 +50,7 @@ const VECTOR_KEYS: [&str; 3] = ["range", "failures", "value"];
 const SET_KEYS: [&str; 2] = ["not", "also_not"];
 /// Suffix of keys that hold durations in nanoseconds. Maelstrom has milliseconds.
 const DURATION_SUFFIX: &str = "_ns";
-/// The key of a timestamp, which is in nanoseconds in Maelstrom, too.
+/// The key of a timestamp. Unlike durations, timestamps stay in nanoseconds.
 const TIMESTAMP_KEY: &str = "at_ns";
 
 /// Converts a JSON text to formatted EDN.
@@ -63,9 +63,12 @@ pub(super) fn pretty(json: &str) -> String {
 /// An EDN form.
 enum Edn {
     Scalar(String),
-    /// A collection: the opening delimiter, the elements (with keys in a map), and the closing delimiter.
-    Collection(&'static str, Vec<(Option<Edn>, Edn)>, &'static str),
+    /// A collection: the opening delimiter, the elements, and the closing delimiter.
+    Collection(&'static str, Vec<Element>, &'static str),
 }
+
+/// An element of a collection, as (key, value). Only the elements of maps have keys.
+type Element = (Option<Edn>, Edn);
 
 type ResultFields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
 
@@ -76,26 +79,14 @@ impl Edn {
             return Edn::convert_value(json, key);
         }
         if let Ok(fields) = serde_json::from_str::<ResultFields<'_>>(json) {
-            let fields = fields.into_iter().filter(|(key, _)| !OMITTED_KEYS.contains(&key.as_str()));
-            // In a map of quantiles the keys are numbers, so the unit comes from the parent key, such as `latencies_ns`.
-            let child_key = |name: &str| if is_number(name) { key.to_owned() } else { name.to_owned() };
-            // Two JSON keys can map to the same keyword (`a_b`, `a-b`). The second one is then written as a string.
-            let mut used_keys: IndexSet<String, BuildWordHasher> = IndexSet::default();
-            let fields = fields.map(|(name, value)| {
-                let key = Some(keyword(&name)).filter(|key| used_keys.insert(key.clone()));
-                (
-                    Some(Edn::Scalar(key.unwrap_or_else(|| quoted(&name)))),
-                    Edn::from_json(value.get(), &child_key(&name)),
-                )
-            });
-            return Edn::Collection("{", fields.collect(), "}");
+            return Edn::from_object(fields, key);
         }
         let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) else {
             return Edn::Scalar(convert_scalar(json, key));
         };
         let item = |item: &&RawValue| match Edn::from_json(item.get(), key) {
             // Maelstrom prints a list within a list as a vector.
-            Edn::Collection("(", parts, _) => (None, Edn::Collection("[", parts, "]")),
+            Edn::Collection("(", elements, _) => (None, Edn::Collection("[", elements, "]")),
             other => (None, other),
         };
         if SET_KEYS.contains(&key) {
@@ -104,7 +95,21 @@ impl Edn {
         Edn::Collection("(", truncate(items.iter().map(item)), ")")
     }
 
-    /// Converts a value from a client or node, or a list of such values.
+    /// Converts an object of the results to a map; `parent_key` is the key that holds the object.
+    fn from_object(fields: ResultFields<'_>, parent_key: &str) -> Edn {
+        let mut used_keywords: IndexSet<String, BuildWordHasher> = IndexSet::default();
+        let mut entries = Vec::new();
+        for (name, value) in fields.iter().filter(|(name, _)| !OMITTED_KEYS.contains(&name.as_str())) {
+            // Two JSON keys can map to the same keyword (`a_b`, `a-b`). The second one is then written as a string.
+            let edn_key = if used_keywords.insert(keyword(name)) { keyword(name) } else { quoted(name) };
+            // In a map of quantiles the keys are numbers, so the unit comes from the parent key, such as `latencies_ns`.
+            let value_key = if is_number(name) { parent_key } else { name };
+            entries.push((Some(Edn::Scalar(edn_key)), Edn::from_json(value.get(), value_key)));
+        }
+        Edn::Collection("{", entries, "}")
+    }
+
+    /// Converts a value from a client or node, or a list of such values. `key` selects the type of the collection.
     fn convert_value(json: &str, key: &str) -> Edn {
         let items = serde_json::from_str::<Vec<&RawValue>>(json);
         match items {
@@ -125,24 +130,28 @@ impl Edn {
     }
 
     /// Creates a map. EDN forbids duplicate keys, so the last value wins.
-    fn map(fields: Vec<(Option<Edn>, Edn)>) -> Edn {
-        let mut parts: IndexMap<String, (Option<Edn>, Edn), BuildWordHasher> = IndexMap::default();
+    fn map(fields: Vec<Element>) -> Edn {
+        let mut elements: IndexMap<String, Element, BuildWordHasher> = IndexMap::default();
         for (key, value) in fields {
-            parts.insert(key.as_ref().map(Edn::to_line).unwrap_or_default(), (key, value));
+            elements.insert(key.as_ref().map(Edn::to_line).unwrap_or_default(), (key, value));
         }
-        Edn::Collection("{", parts.into_values().collect(), "}")
+        Edn::Collection("{", elements.into_values().collect(), "}")
     }
 
+    /// Formats this form on a single line.
     fn to_line(&self) -> String {
         match self {
-            Edn::Scalar(word) => word.clone(),
-            Edn::Collection(open, parts, close) => {
-                let part = |(key, value): &(Option<Edn>, Edn)| match key {
+            Edn::Scalar(scalar) => scalar.clone(),
+            Edn::Collection(open, elements, close) => {
+                let format_element = |(key, value): &Element| match key {
                     Some(key) => format!("{} {}", key.to_line(), value.to_line()),
                     None => value.to_line(),
                 };
-                let comma = if *open == "{" { ", " } else { " " };
-                format!("{open}{}{close}", parts.iter().map(part).collect::<Vec<_>>().join(comma))
+                let separator = if *open == "{" { ", " } else { " " };
+                format!(
+                    "{open}{}{close}",
+                    elements.iter().map(format_element).collect::<Vec<_>>().join(separator)
+                )
             }
         }
     }
@@ -150,12 +159,12 @@ impl Edn {
     /// Pretty-prints this form, starting at `column`: on one line if it fits, or else with one element per line.
     fn write(&self, column: usize, text: &mut String) {
         let line = self.to_line();
-        let Edn::Collection(open, parts, close) = self else { return text.push_str(&line) };
+        let Edn::Collection(open, elements, close) = self else { return text.push_str(&line) };
         if column + line.chars().count() <= WIDTH {
             return text.push_str(&line);
         }
         text.push_str(open);
-        for (index, (key, value)) in parts.iter().enumerate() {
+        for (index, (key, value)) in elements.iter().enumerate() {
             if index > 0 {
                 text.push_str(if *open == "{" { ",\n" } else { "\n" });
                 text.push_str(&" ".repeat(column + open.len()));
@@ -168,7 +177,7 @@ impl Edn {
     }
 }
 
-/// Converts a key to a keyword. Keys that are numbers (quantiles) stay numbers, and keys that are no valid keywords become strings.
+/// Converts a key to a keyword. A number (a quantile) stays a number, and a key that is not a valid keyword becomes a string.
 fn keyword(key: &str) -> String {
     match key {
         _ if is_number(key) => key.to_owned(),
@@ -181,7 +190,7 @@ fn keyword(key: &str) -> String {
     }
 }
 
-/// Converts a scalar; `key` is the key that holds it.
+/// Converts a scalar to EDN. Depending on `key`, a string becomes a keyword, and nanoseconds become milliseconds.
 fn convert_scalar(json: &str, key: &str) -> String {
     if let Ok(text) = serde_json::from_str::<String>(json)
         && KEYWORD_KEYS.contains(&key)
@@ -199,17 +208,17 @@ fn convert_scalar(json: &str, key: &str) -> String {
 }
 
 /// Truncates a long list, and appends `...` to it.
-fn truncate(parts: impl Iterator<Item = (Option<Edn>, Edn)>) -> Vec<(Option<Edn>, Edn)> {
-    let mut parts: Vec<_> = parts.collect();
-    let has_maps = parts.iter().any(|(_, part)| matches!(part, Edn::Collection("{", _, _)));
+fn truncate(elements: impl Iterator<Item = Element>) -> Vec<Element> {
+    let mut elements: Vec<_> = elements.collect();
+    let has_maps = elements.iter().any(|(_, element)| matches!(element, Edn::Collection("{", _, _)));
     let limit = if has_maps { MAX_LISTED_MAPS } else { MAX_LISTED_SCALARS };
-    if parts.len() > limit {
-        parts.truncate(limit);
+    if elements.len() > limit {
+        elements.truncate(limit);
         // A map needs a value for each key.
         let ellipsis = || Edn::Scalar("...".to_owned());
-        parts.push((parts[0].0.is_some().then(ellipsis), ellipsis()));
+        elements.push((elements[0].0.is_some().then(ellipsis), ellipsis()));
     }
-    parts
+    elements
 }
 
 #[cfg(test)]

@@ -29,18 +29,16 @@ impl AchievedLoad {
     pub(super) fn new(scenario: &Scenario, summary: &Summary) -> Option<AchievedLoad> {
         let pace = summary.counters.pace.filter(|_| scenario.operations.is_none())?;
         let rate = Document::parse("the workload", &scenario.workload.config.0).ok()?.get("rate")?.ok()?;
-        let Pace { clients, lasts, late, all_waited, .. } = pace;
+        let Pace { clients, lasts: duration, late: total_delay, all_waited: waiting_delay, .. } = pace;
         let waiting_text = match clients {
             1 => "the only client was waiting for answers".to_owned(),
             2 => "both clients were waiting for answers".to_owned(),
             _ => format!("all {} were waiting for answers", counted(clients.into(), "client")),
         };
         let busy_text = "this machine was too busy to send requests".to_owned();
-        let causes = [
-            (waiting_text, all_waited),
-            (busy_text, Span::from_nanos(late.as_nanos().saturating_sub(all_waited.as_nanos()))),
-        ];
-        let share = |span: Span| span.as_secs_f64() / lasts.as_secs_f64();
+        let busy_delay = Span::from_nanos(total_delay.as_nanos().saturating_sub(waiting_delay.as_nanos()));
+        let causes = [(waiting_text, waiting_delay), (busy_text, busy_delay)];
+        let share = |span: Span| span.as_secs_f64() / duration.as_secs_f64();
         let causes = causes.into_iter().filter(|(_, delay)| share(*delay) >= MIN_REPORTED_SHARE);
         let causes =
             causes.map(|(cause, delay)| format!("{cause} for {:.0} % of the time", 100.0 * share(delay)));
@@ -55,8 +53,8 @@ impl AchievedLoad {
             None if *rate == 0.0 => "none".to_owned(),
             None => format!("all of {rate} requests a second"),
             Some(why) => {
-                let digits = usize::from(*reached < 10.0);
-                format!("{reached:.digits$} of {rate} requests a second: {why}")
+                let decimals = usize::from(*reached < 10.0);
+                format!("{reached:.decimals$} of {rate} requests a second: {why}")
             }
         }
     }

@@ -80,16 +80,20 @@ fn availability_verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
 impl Net {
     fn new(summary: &Summary) -> Net {
         let Summary { counters, greetings, .. } = summary;
-        let clients = greetings + counters.invocations + counters.answers;
-        let received = clients - counters.requests_dropped;
-        let per_op = |counts: NetCounts| {
+        // `greetings` counts the setup messages, such as `init`, and their replies.
+        let client_sent = greetings + counters.invocations + counters.answers;
+        let client_received = client_sent - counters.requests_dropped;
+        let with_per_op = |counts: NetCounts| {
             let per_op = Quotient::of(counts.msg_count, counters.invocations);
             NetCounts { msgs_per_op: (counters.invocations > 0).then_some(per_op), ..counts }
         };
         Net {
-            all: per_op(NetCounts::new(counters.sent + clients, counters.delivered + received)),
-            clients: NetCounts::new(clients, received),
-            servers: per_op(NetCounts::new(counters.sent, counters.delivered)),
+            all: with_per_op(NetCounts::new(
+                counters.sent + client_sent,
+                counters.delivered + client_received,
+            )),
+            clients: NetCounts::new(client_sent, client_received),
+            servers: with_per_op(NetCounts::new(counters.sent, counters.delivered)),
             valid: Verdict::Pass.into(),
         }
     }

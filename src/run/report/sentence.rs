@@ -1,5 +1,6 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
+use super::storm::count_names;
 use super::{Report, ReportSummary};
 use crate::base::text::{capitalized, counted, cut_short};
 use crate::base::time::Span;
@@ -24,15 +25,13 @@ impl Report<'_> {
     }
 }
 
-/// Returns the sentence for a run whose faults had these durations. Without a report it names only the nodes and the faults.
+/// Returns the summary sentence of a run. `faults` has each fault with its duration. Without a report, it names only nodes and faults.
 pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option<&ReportSummary>) -> String {
     let nodes = counted(nodes, "node");
     let faults = describe_faults(faults);
     let Some(report) = report else {
         return format!("A run of {nodes}, without a result{}.", after_clause(&faults));
     };
-    let number = |key: &str| report.figures.iter().find(|figure| figure.key == key)?.value.as_f64();
-    let time = |key: &str| number(key).map(format_duration);
     let problem = report.problems.first().map(|problem| shorten_problem(&problem.text));
     match report.verdict {
         Verdict::Unknown => {
@@ -41,29 +40,11 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
                 problem.unwrap_or_else(|| "there is nothing to judge".into())
             )
         }
-        Verdict::Fail => {
-            let lost = number("lost").filter(|lost| *lost > 0.0).zip(number("acknowledged"));
-            // Message loss can explain missing values and false alarms, but not, for example, a wrong answer.
-            let loss_matters = lost.is_some() || number("false_alarms") > Some(0.0);
-            let faults = match number("dropped_by_loss").filter(|count| *count > 0.0) {
-                Some(count) if faults.is_empty() && loss_matters => {
-                    format!("the network lost {}", counted(count as u64, "message"))
-                }
-                _ => faults,
-            };
-            match (lost, problem.as_deref().map(as_sentence_start)) {
-                (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
-                    "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{}. {problem}.",
-                    after_clause(&faults)
-                ),
-                (_, Some(problem)) => format!("{problem}{}.", after_clause(&faults)),
-                (_, None) => format!("The run fails{}.", after_clause(&faults)),
-            }
-        }
+        Verdict::Fail => describe_failure(report, problem.as_deref(), &nodes, faults),
         Verdict::Pass => {
-            let outcome = describe_pass(&number, &time, &nodes);
+            let outcome = describe_pass(report, &nodes);
             let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
-            let detection = describe_detection(number("false_alarms"), time("all_know_max_ns"));
+            let detection = describe_detection(report);
             if let Some(unmet) = report.unmet.first() {
                 return format!("{outcome}{despite}.{detection} This differs from the scenario: {unmet}.");
             }
@@ -72,41 +53,66 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
     }
 }
 
-/// Returns the main clause for a passing run. `number` looks up a figure by its key; `time` also formats it as a duration.
-fn describe_pass(
-    number: &dyn Fn(&str) -> Option<f64>,
-    time: &dyn Fn(&str) -> Option<String>,
-    nodes: &str,
-) -> String {
+impl ReportSummary {
+    /// Returns the value of the figure with this key, if it is a number.
+    fn figure(&self, key: &str) -> Option<f64> {
+        self.figures.iter().find(|figure| figure.key == key)?.value.as_f64()
+    }
+}
+
+/// Returns the sentence for a failed run. `nodes` and `faults` are phrases such as "5 nodes" and "a crash".
+fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, faults: String) -> String {
+    let lost_of_total = report.figure("lost").filter(|lost| *lost > 0.0).zip(report.figure("acknowledged"));
+    // Message loss can explain missing values and false alarms, but not, for example, a wrong answer.
+    let loss_matters = lost_of_total.is_some() || report.figure("false_alarms") > Some(0.0);
+    let cause = match report.figure("dropped_by_loss") {
+        Some(count) if count > 0.0 && faults.is_empty() && loss_matters => {
+            format!("the network lost {}", counted(count as u64, "message"))
+        }
+        _ => faults,
+    };
+    let after_cause = after_clause(&cause);
+    match (lost_of_total, problem.map(as_sentence_start)) {
+        (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
+            "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{after_cause}. {problem}."
+        ),
+        (_, Some(problem)) => format!("{problem}{after_cause}."),
+        (_, None) => format!("The run fails{after_cause}."),
+    }
+}
+
+/// Returns the main clause for a passing run. The figures that the report has show which workload it was.
+fn describe_pass(report: &ReportSummary, nodes: &str) -> String {
+    let duration = |key: &str| report.figure(key).map(format_duration);
     if let (Some(total), Some(median)) =
-        (number("acknowledged").filter(|total| *total > 0.0), time("time_to_all_p50_ns"))
+        (report.figure("acknowledged").filter(|total| *total > 0.0), duration("time_to_all_p50_ns"))
     {
-        let slowest = time("time_to_all_max_ns");
+        let slowest = duration("time_to_all_max_ns");
         if total == 1.0 {
             return format!("The value reached all {nodes} within {}", slowest.unwrap_or(median));
         }
         let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
         return format!("All {total} values reached all {nodes}, half of them within {median}{slowest}");
     }
-    if number("false_alarms").is_some() {
+    if report.figure("false_alarms").is_some() {
         return "In the end all members agree on who is alive".to_owned();
     }
-    match number("ok") {
-        Some(0.0) => format!("The {nodes} did nothing wrong"),
-        Some(count) if number("anomalies").is_some() => {
+    match report.figure("ok") {
+        None | Some(0.0) => format!("The {nodes} did nothing wrong"),
+        Some(count) if report.figure("anomalies").is_some() => {
             format!("{count} transactions on {nodes} show no forbidden anomaly")
         }
-        Some(count) if number("impossible").is_some() => {
+        Some(count) if report.figure("impossible").is_some() => {
             format!("All {count} answers of the {nodes} are linearizable")
         }
         Some(count) => format!("All {count} answers of the {nodes} are right"),
-        None => format!("The {nodes} did nothing wrong"),
     }
 }
 
-/// Returns sentences on the quality of failure detection, each after a space. Empty for other workloads than membership.
-fn describe_detection(false_alarms: Option<f64>, slowest: Option<String>) -> String {
-    let alarms = match false_alarms {
+/// Describes false alarms and detection time; each sentence has a leading space. Empty unless the workload is membership.
+fn describe_detection(report: &ReportSummary) -> String {
+    let slowest = report.figure("all_know_max_ns").map(format_duration);
+    let alarms = match report.figure("false_alarms") {
         None | Some(0.0) => String::new(),
         Some(count) => format!(
             " On the way there {} {}.",
@@ -150,34 +156,28 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     if faults.len() <= MAX_DESCRIBED_FAULTS {
         let describe = |&(fault, duration): &(&Fault, Span)| {
             let name = fault.fault.description();
-            let length = if fault.lasts == Some(Span::EVER) || duration == Span::ZERO {
+            let for_duration = if fault.lasts == Some(Span::EVER) || duration == Span::ZERO {
                 String::new()
             } else {
                 format!(" for {}", format_duration(duration.as_nanos() as f64))
             };
-            format!("{}{name}{length}", article(name))
+            format!("{}{name}{for_duration}", article(name))
         };
         let texts: Vec<String> = faults.iter().map(describe).collect();
-        if texts.windows(2).all(|pair| pair[0] != pair[1]) {
+        let are_distinct = texts.windows(2).all(|pair| pair[0] != pair[1]);
+        if are_distinct {
             return texts.join(" and ");
         }
     }
-    let mut kinds: Vec<(&str, u64)> = Vec::new();
-    for (fault, _) in faults {
-        let name = fault.fault.description();
-        match kinds.iter_mut().find(|(other, _)| *other == name) {
-            Some((_, count)) => *count += 1,
-            None => kinds.push((name, 1)),
-        }
-    }
-    let kind = |(name, count): &(&str, u64)| match count {
+    let counts = count_names(faults.iter().map(|(fault, _)| fault.fault.description()));
+    let describe_kind = |(name, count): &(&str, usize)| match count {
         1 => format!("{}{name}", article(name)),
         _ if is_plural(name) => format!("{count} times {name}"),
         _ if name.contains(' ') => format!("{count} times {}{name}", article(name)),
         _ if name.ends_with(['s', 'h']) => format!("{count} {name}es"),
         _ => format!("{count} {name}s"),
     };
-    let kinds: Vec<String> = kinds.iter().map(kind).collect();
+    let kinds: Vec<String> = counts.iter().map(describe_kind).collect();
     match kinds.split_last() {
         Some((last, [])) => last.clone(),
         Some((last, rest)) => format!("{} and {last}", rest.join(", ")),
@@ -185,19 +185,19 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     }
 }
 
-/// Formats a duration with few digits.
+/// Formats a duration with up to three significant digits and a unit, such as "1.25 ms".
 pub(crate) fn format_duration(nanos: f64) -> String {
-    let (unit, name) = match nanos {
+    let (nanos_per_unit, unit) = match nanos {
         ..1e3 => (1.0, "ns"),
         ..1e6 => (1e3, "us"),
         ..1e9 => (1e6, "ms"),
         _ => (1e9, "s"),
     };
-    let number = nanos / unit;
-    let digits = usize::from(number < 100.0) + usize::from(number < 10.0);
-    let text = format!("{number:.digits$}");
+    let number = nanos / nanos_per_unit;
+    let decimals = usize::from(number < 100.0) + usize::from(number < 10.0);
+    let text = format!("{number:.decimals$}");
     let text = if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
-    format!("{text} {name}")
+    format!("{text} {unit}")
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::run::Summary;
 use crate::sim::Counters;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
-use crate::watch::descriptions;
+use crate::watch::descriptions::{self, seconds};
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;
@@ -17,9 +17,9 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
     }
-    let mut text = count_by_kind(faults.iter().map(|fault| fault.fault.name()));
+    let mut text = format_counts(faults.iter().map(|fault| fault.fault.name()));
     if !deviations.is_empty() {
-        let kinds = count_by_kind(deviations.iter().map(Deviation::kind));
+        let kinds = format_counts(deviations.iter().map(Deviation::kind));
         _ = write!(text, "{}deviations: {kinds}", if text.is_empty() { "" } else { "; " });
     }
     for (count, label) in [
@@ -36,17 +36,22 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
     text
 }
 
-/// Counts equal names: "2 x crash, 1 x cut".
-fn count_by_kind<'a>(names: impl Iterator<Item = &'a str>) -> String {
-    let mut kinds: Vec<(&str, usize)> = Vec::new();
+/// Counts equal names, and formats the counts: "2 x crash, 1 x cut".
+fn format_counts<'a>(names: impl Iterator<Item = &'a str>) -> String {
+    let counts = count_names(names).into_iter().map(|(name, count)| format!("{count} x {name}"));
+    counts.collect::<Vec<_>>().join(", ")
+}
+
+/// Returns each distinct name with its count, in the order of first occurrence.
+pub(super) fn count_names<'a>(names: impl Iterator<Item = &'a str>) -> Vec<(&'a str, usize)> {
+    let mut counts: Vec<(&str, usize)> = Vec::new();
     for name in names {
-        match kinds.iter_mut().find(|(kind, _)| *kind == name) {
+        match counts.iter_mut().find(|(other, _)| *other == name) {
             Some((_, count)) => *count += 1,
-            None => kinds.push((name, 1)),
+            None => counts.push((name, 1)),
         }
     }
-    let kinds: Vec<String> = kinds.iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
-    kinds.join(", ")
+    counts
 }
 
 /// Returns a line for each fault: its time, its kind, its nodes, and the number of messages that it dropped at cut links.
@@ -54,13 +59,13 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
     let Summary { faults, cut_by: drops_per_fault, storm_end, .. } = summary;
     let describe = |(index, (fault, drop_count)): (usize, (&Fault, &u64))| {
         let (begin, end) = fault.period(*storm_end);
-        let end = if end == Time::MAX { "the end".to_owned() } else { format_time(end) };
+        let end = if end == Time::MAX { "the end".to_owned() } else { seconds(end) };
         let dropped = match fault.is_cut() {
             false => String::new(),
             true if *drop_count == 1 => ": 1 message dropped".to_owned(),
             true => format!(": {drop_count} messages dropped"),
         };
-        format!("{} to {}, {}{dropped}", format_time(begin), end, descriptions::fault(index, fault))
+        format!("{} to {}, {}{dropped}", seconds(begin), end, descriptions::fault(index, fault))
     };
     let mut lines: Vec<String> =
         faults.iter().zip(drops_per_fault).enumerate().take(MAX_LISTED_FAULTS).map(describe).collect();
@@ -68,8 +73,4 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
         lines.push(format!("and {} more (--json lists them)", faults.len() - MAX_LISTED_FAULTS));
     }
     lines
-}
-
-fn format_time(time: Time) -> String {
-    format!("{:.3}s", time.as_nanos() as f64 / 1e9)
 }

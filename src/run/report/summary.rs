@@ -46,11 +46,11 @@ pub struct ReportSummary {
 }
 
 impl ReportSummary {
-    /// Returns the verdict word of the report: a run that misses a bound fails, although its judge found no problem.
+    /// Returns the verdict to display. A run that misses a bound is shown as failed, even if its judge found no problem.
     pub fn word(&self) -> Verdict {
-        let is_bound = |text: &String| !text.starts_with("expected the verdict");
+        let is_missed_bound = |text: &String| !text.starts_with("expected the verdict");
         match self.verdict {
-            Verdict::Pass if self.unmet.iter().any(is_bound) => Verdict::Fail,
+            Verdict::Pass if self.unmet.iter().any(is_missed_bound) => Verdict::Fail,
             verdict => verdict,
         }
     }
@@ -106,7 +106,7 @@ impl Report<'_> {
         let report = ReportSummary {
             sentence: String::new(),
             scenario: self.scenario.name.clone(),
-            subject: self.subject(),
+            subject: self.describe_setup(),
             verdict: self.summary.verdict,
             expected: self.verdict_remark(),
             verdicts: self.describe_verdicts(),

@@ -11,7 +11,8 @@ const MAX_KINDS: usize = 10;
 pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
     let mut kinds: IndexMap<String, (&str, usize), BuildWordHasher> = IndexMap::default();
     for warning in warnings {
-        kinds.entry(kind(warning)).or_insert((warning, 0)).1 += 1;
+        let (_first, count) = kinds.entry(grouping_key(warning)).or_insert((warning, 0));
+        *count += 1;
     }
     let omitted = kinds.len().saturating_sub(MAX_KINDS);
     let describe = |(warning, count): (&str, usize)| match count {
@@ -23,11 +24,12 @@ pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
 }
 
 /// Returns the key that groups similar warnings: the text without its `[index]` and, for a deviation, without the trailing ` (...)`.
-fn kind(warning: &str) -> String {
-    let Some((list, rest)) = warning.split_once('[') else { return warning.to_owned() };
+fn grouping_key(warning: &str) -> String {
+    let Some((list_name, rest)) = warning.split_once('[') else { return warning.to_owned() };
     let rest = rest.split_once(']').map_or(rest, |(_, rest)| rest);
-    let rest = rest.rsplit_once(" (").filter(|_| list == "deviations").map_or(rest, |(reason, _)| reason);
-    format!("{list}{rest}")
+    let rest =
+        rest.rsplit_once(" (").filter(|_| list_name == "deviations").map_or(rest, |(reason, _)| reason);
+    format!("{list_name}{rest}")
 }
 
 #[cfg(test)]
@@ -36,8 +38,9 @@ mod tests {
 
     #[test]
     fn warnings_of_one_kind_are_counted() {
-        let no_effect =
-            |kind: &'static str| (0..300).map(move |index| format!("faults[{index}] ({kind}) had no effect"));
+        let no_effect = |grouping_key: &'static str| {
+            (0..300).map(move |index| format!("faults[{index}] ({grouping_key}) had no effect"))
+        };
         let warnings: Vec<String> =
             no_effect("partition").chain(["too few results".to_owned()]).chain(no_effect("cut")).collect();
         assert_eq!(

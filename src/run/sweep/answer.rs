@@ -11,24 +11,18 @@ use crate::run::report::sentence::format_duration;
 /// Maximum number of settings that the answer names.
 const MAX_NAMED_SETTINGS: usize = 4;
 
-/// Lists settings as in "fanout 2, 3 or 4". A key that all of them share is written once.
+/// Lists settings as in "fanout 2, 3 or 4". If all settings have the same key, it is written only once.
 fn list_alternatives(names: &[String]) -> String {
-    let (Some(first), Some(last)) = (names.first(), names.last()) else {
-        return String::new();
-    };
-    let prefix = first.rsplit_once(' ').map_or("", |(key, _)| key);
-    let value = |name: &String| name.strip_prefix(prefix).map(|value| value.trim_start().to_owned());
-    let values: Option<Vec<String>> = names.iter().map(value).collect();
-    // With several varied settings, each is named in full.
-    let is_short =
-        |values: &Vec<String>| !prefix.contains(' ') && values.iter().all(|value| !value.contains(' '));
-    match values.filter(is_short) {
-        Some(values) if names.len() > 1 => {
-            let list = format!("{} or {}", values[..values.len() - 1].join(", "), values[values.len() - 1]);
-            format!("{prefix} {list}").trim_start().to_owned()
-        }
-        _ if names.len() > 1 => names.join("; "),
-        _ => last.clone(),
+    let [first, _, ..] = names else { return names.concat() };
+    let key = first.rsplit_once(' ').map_or("", |(key, _)| key);
+    let values: Option<Vec<&str>> =
+        names.iter().map(|name| Some(name.strip_prefix(key)?.trim_start())).collect();
+    // More spaces mean that several keys are varied. Then each setting is named in full.
+    let has_one_key =
+        |values: &Vec<&str>| !key.contains(' ') && values.iter().all(|value| !value.contains(' '));
+    match values.filter(has_one_key).as_deref() {
+        Some([rest @ .., last]) => format!("{key} {} or {last}", rest.join(", ")).trim_start().to_owned(),
+        _ => names.join("; "),
     }
 }
 
@@ -36,11 +30,11 @@ fn list_alternatives(names: &[String]) -> String {
 pub(crate) fn describe_no_failure(runs: u64) -> String {
     let percent = 100.0 * Rate::of(0, runs).high;
     // Use enough decimal places for two significant digits, so that a small bound is not printed as 0.
-    let digits = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;
+    let decimals = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;
     match runs {
         1 => "The only run passed.".to_owned(),
         _ => format!(
-            "None of {runs} runs failed, so at most {percent:.digits$} % of all runs fail (with 95 % confidence)."
+            "None of {runs} runs failed, so at most {percent:.decimals$} % of all runs fail (with 95 % confidence)."
         ),
     }
 }
@@ -60,7 +54,7 @@ impl Findings<'_> {
         self.best_by(COST, &(0..self.points.len()).filter(in_environment).collect::<Vec<_>>())
     }
 
-    /// Like [`Self::best`], but minimizes the median of `figure` over the grid points at `indices`.
+    /// Returns the index and the median `figure` of the best passing grid point among `indices`. See [`Self::best`] for the rules.
     pub(super) fn best_by(&self, figure: &str, indices: &[usize]) -> Option<(usize, f64)> {
         let rows = || indices.iter().map(|index| (*index, &self.survey.points[*index]));
         let min_upper_bound = rows().map(|(_, row)| row.rate().high).fold(1.0, f64::min);
@@ -71,11 +65,12 @@ impl Findings<'_> {
 
     /// Groups the indices of the grid points by environment (all settings except protocol and topology), in grid order.
     pub(super) fn environments(&self) -> Vec<(Point, Vec<usize>)> {
-        let (mut environments, mut positions) = (Vec::<(Point, Vec<usize>)>::new(), BTreeMap::new());
+        let mut environments: Vec<(Point, Vec<usize>)> = Vec::new();
+        let mut position_by_json = BTreeMap::new();
         for (index, point) in self.points.iter().enumerate() {
             let environment = point.given();
-            let position =
-                *positions.entry(environment.json().map(|json| json.0)).or_insert(environments.len());
+            let json = environment.json().map(|json| json.0);
+            let position = *position_by_json.entry(json).or_insert(environments.len());
             match environments.get_mut(position) {
                 Some((_, indices)) => indices.push(index),
                 None => environments.push((environment, vec![index])),
@@ -87,11 +82,11 @@ impl Findings<'_> {
     /// Says which settings pass and which fail, without ranking them by cost. `condition` is a clause such as "with which no run fails".
     fn answer_without_cost(&self, condition: &str) -> String {
         let Findings { points, survey, .. } = self;
-        let names = |is_good: bool| {
+        let names_where = |is_good: bool| {
             let rows = points.iter().zip(&survey.points).filter(|(_, row)| self.is_good(row) == is_good);
             rows.map(|(point, _)| point.short()).collect::<Vec<_>>()
         };
-        let (good, bad) = (names(true), names(false));
+        let (good, bad) = (names_where(true), names_where(false));
         let list = |names: &[String]| match names {
             names if names.len() > MAX_NAMED_SETTINGS => {
                 format!("{} of {} settings", names.len(), points.len())
@@ -114,11 +109,11 @@ impl Findings<'_> {
     fn answer_by_environment(&self, condition: &str) -> String {
         // Each cheapest setting, with the environments in which it is the cheapest.
         let mut winners: Vec<(String, Vec<String>)> = Vec::new();
-        let mut unsolved = Vec::new();
+        let mut without_winner = Vec::new();
         let environments = self.environments();
         for (environment, indices) in &environments {
             let Some((best, _)) = self.best_by(COST, indices) else {
-                unsolved.push(environment.short());
+                without_winner.push(environment.short());
                 continue;
             };
             let chosen = self.points[best].0.iter().filter(|setting| !environment.0.contains(setting));
@@ -132,21 +127,21 @@ impl Findings<'_> {
             count if count > MAX_NAMED_SETTINGS => format!("{count} of {} environments", environments.len()),
             _ => list_alternatives(names),
         };
-        let named = winners.iter().map(|(setting, names)| format!("{setting} for {}", list(names)));
+        let winner_phrases = winners.iter().map(|(setting, names)| format!("{setting} for {}", list(names)));
         let cheapest = match winners.len() {
             0 => return self.answer_without_cost(condition),
-            1..=MAX_NAMED_SETTINGS => named.collect::<Vec<_>>().join(", and "),
+            1..=MAX_NAMED_SETTINGS => winner_phrases.collect::<Vec<_>>().join(", and "),
             count => format!("one of {count}, depending on the environment"),
         };
-        let rest = if unsolved.is_empty() {
+        let rest = if without_winner.is_empty() {
             String::new()
         } else {
-            format!(" There is none for {}.", list(&unsolved))
+            format!(" There is none for {}.", list(&without_winner))
         };
         format!("The cheapest setting {condition} is {cheapest}.{rest}")
     }
 
-    /// Compares the first and the last finite median latency of the grid, in a sentence with a leading space.
+    /// Returns a sentence, with a leading space, on the median latency at the first and the last grid point where it is finite.
     fn describe_latency_trend(&self) -> Option<String> {
         let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
             let median = self.quantiles(row, LATENCY)?.p50;
@@ -160,7 +155,7 @@ impl Findings<'_> {
 
     /// Returns the conclusion of the sweep in plain English: the number of failures or, if settings are varied, the cheapest one that passes.
     pub fn answer(&self) -> String {
-        let Findings { manifest, points, survey, within, .. } = self;
+        let Findings { manifest, survey, within, .. } = self;
         let (runs, failures) = (survey.runs(), survey.failures());
         if runs < self.all() {
             return format!(
@@ -184,24 +179,26 @@ impl Findings<'_> {
             None => "with which no run fails".to_owned(),
         };
         let environments = self.environments();
-        let [(_, indices)] = environments.as_slice() else {
-            return match self.has_choices() {
-                true => self.answer_by_environment(&condition),
-                false => {
-                    self.answer_without_cost(&condition) + &self.describe_latency_trend().unwrap_or_default()
-                }
-            };
-        };
+        match environments.as_slice() {
+            [(_, indices)] => self.answer_for_one_environment(&condition, indices),
+            _ if self.has_choices() => self.answer_by_environment(&condition),
+            _ => self.answer_without_cost(&condition) + &self.describe_latency_trend().unwrap_or_default(),
+        }
+    }
+
+    /// Names the cheapest of the grid points at `indices`. `condition` is a clause such as "with which no run fails".
+    fn answer_for_one_environment(&self, condition: &str, indices: &[usize]) -> String {
+        let Findings { points, survey, within, .. } = self;
         let Some((best, cost)) = self.best_by(COST, indices) else {
-            return self.answer_without_cost(&condition);
+            return self.answer_without_cost(condition);
         };
-        let row = &survey.points[best];
+        let best_row = &survey.points[best];
         let mut answer = format!(
             "The cheapest setting {condition} is {}: {cost:.0} messages per value. All {} runs with it passed, which proves a failure rate below {:.1} % \
              (with 95 % confidence).",
             points[best].short(),
-            row.runs,
-            100.0 * row.rate().high
+            best_row.runs,
+            100.0 * best_row.rate().high
         );
         if let Some((other, bytes)) = self.best_by(BYTES_COST, indices).filter(|(other, _)| *other != best) {
             answer += &format!(
@@ -215,9 +212,10 @@ impl Findings<'_> {
             let is_in_time = within.is_none_or(|limit| {
                 self.quantiles(other, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)
             });
-            (1..other.runs).contains(&other.failures)
+            let fails_sometimes = (1..other.runs).contains(&other.failures);
+            fails_sometimes
                 && is_in_time
-                && other.rate().low <= row.rate().high
+                && other.rate().low <= best_row.rate().high
                 && self.quantiles(other, COST).is_some_and(|stats| stats.p50 < cost)
         };
         if let Some((point, other)) = points.iter().zip(&survey.points).find(is_contender) {

@@ -26,12 +26,12 @@ pub struct Column {
 }
 
 impl Column {
-    /// Returns the key used in JSON. For durations it ends with the unit.
+    /// Returns the key used in JSON. For durations it ends with `_ns`.
     pub fn key(&self) -> String {
         key(&self.name, self.unit)
     }
 
-    /// Returns the name with the unit, for tables.
+    /// Returns the column heading: the name, with "(ms)" for durations.
     pub fn head(&self) -> String {
         match self.unit {
             Unit::Span => format!("{} (ms)", self.name),
@@ -39,7 +39,7 @@ impl Column {
         }
     }
 
-    /// Formats a value for tables.
+    /// Formats a value of this figure for a table cell. Durations are converted from nanoseconds to milliseconds.
     pub fn told(&self, value: f64) -> String {
         match self.unit {
             _ if value.is_infinite() => NEVER.to_owned(),
@@ -71,15 +71,15 @@ pub fn columns(
     }
     let column = |name: &String| {
         // Accept JSON keys as well as names.
-        let plain =
+        let figure_name =
             name.strip_suffix("_ns").filter(|_| Figure::find(figures(), name).is_none()).unwrap_or(name);
-        let figure = Figure::find(figures(), plain);
-        let column = figure.map(|figure| Column { name: plain.to_owned(), unit: figure.unit });
+        let figure = Figure::find(figures(), figure_name);
+        let column = figure.map(|figure| Column { name: figure_name.to_owned(), unit: figure.unit });
         column.ok_or_else(|| {
             let names: Vec<String> = figures().map(Figure::shown).collect();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let hint =
-                nearest(name, &names).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+                nearest(name, &names).map_or(String::new(), |similar| format!("; did you mean `{similar}`?"));
             format!("there is no figure `{name}`{hint}\n  figures: {}", names.join(", "))
         })
     };
@@ -96,13 +96,13 @@ pub fn default_columns_of_stored(
     keys: &BTreeSet<String>,
 ) -> Vec<Column> {
     let mut columns = default_columns(scenario, workload);
-    let count = columns.len();
+    let default_count = columns.len();
     columns.retain(|column| keys.contains(&column.key()));
-    if columns.len() < count {
+    if columns.len() < default_count {
         let figures = || workload.iter().chain(METRICS);
-        let earlier = FORMER_HEADLINES.iter().filter_map(|name| Figure::find(figures(), name));
-        let earlier = earlier.map(|figure| Column { name: figure.name.to_owned(), unit: figure.unit });
-        columns.extend(earlier.filter(|column| keys.contains(&column.key())));
+        let former = FORMER_HEADLINES.iter().filter_map(|name| Figure::find(figures(), name));
+        let former = former.map(|figure| Column { name: figure.name.to_owned(), unit: figure.unit });
+        columns.extend(former.filter(|column| keys.contains(&column.key())));
     }
     columns
 }
@@ -120,10 +120,9 @@ fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
         .chain(workload_figures.into_iter().chain(common_figures).map(|figure| figure.name.to_owned()));
     let mut columns: Vec<Column> = Vec::new();
     for name in names {
-        let figure = Figure::find(workload.iter().chain(METRICS), &name);
-        if let Some(Figure { unit, .. }) = figure.filter(|_| columns.iter().all(|column| column.name != name))
-        {
-            columns.push(Column { name, unit: *unit });
+        let is_new = columns.iter().all(|column| column.name != name);
+        if is_new && let Some(figure) = Figure::find(workload.iter().chain(METRICS), &name) {
+            columns.push(Column { name, unit: figure.unit });
         }
     }
     columns
@@ -200,11 +199,11 @@ pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> St
         .iter()
         .zip(values)
         .filter_map(|(column, values)| Some((column, Quantiles::of(column, values)?)));
-    let row = |(column, quantiles): (&Column, Quantiles)| {
+    let table_row = |(column, quantiles): (&Column, Quantiles)| {
         let cells = quantiles.named().map(|(_, value)| Cell::number(column.told(value)));
         std::iter::once(Cell::word(column.head())).chain(cells).collect()
     };
-    let rows: Vec<Vec<Cell>> = quantiles.map(row).collect();
+    let rows: Vec<Vec<Cell>> = quantiles.map(table_row).collect();
     if rows.is_empty() {
         return String::new();
     }

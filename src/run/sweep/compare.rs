@@ -76,18 +76,18 @@ pub struct Comparison {
     pub mended: u64,
 }
 
-/// Significance level (alpha). For figures it is divided by the number of changes tested (Bonferroni correction).
+/// Significance level (alpha) of the sign tests.
 const SIGNIFICANCE_LEVEL: f64 = 0.05;
 
 impl Comparison {
     /// Compares the second sweep with the first.
     pub fn of(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison {
         let mut comparison = Comparison::default();
-        let mut points: BTreeMap<&str, Vec<Pair<'_>>> = BTreeMap::new();
+        let mut pairs_by_point: BTreeMap<&str, Vec<Pair<'_>>> = BTreeMap::new();
         for ((point, seed), later) in &after.runs {
             let Some(earlier) = before.runs.get(&(point.clone(), *seed)) else { continue };
             comparison.pairs += 1;
-            points.entry(point).or_default().push((earlier, later));
+            pairs_by_point.entry(point).or_default().push((earlier, later));
             match (earlier.failed, later.failed) {
                 (false, true) => match comparison.broken.last_mut().filter(|(other, ..)| other == point) {
                     Some((_, count, _)) => *count += 1,
@@ -99,11 +99,12 @@ impl Comparison {
         }
         let position = |point: &str| after.points.iter().position(|other| other == point);
         sort::by_key(&mut comparison.broken, |(point, ..)| position(point));
-        let in_order = after.points.iter().filter_map(|point| Some((point, points.remove(point.as_str())?)));
-        for (point, pairs) in in_order.collect::<Vec<_>>() {
+        for point in &after.points {
+            let Some(pairs) = pairs_by_point.remove(point.as_str()) else { continue };
             for (index, column) in columns.iter().enumerate() {
-                let pairs = pairs.iter().filter_map(|(a, b)| Some((a.figures[index]?, b.figures[index]?)));
-                comparison.changes.extend(compare_column(point, index, column, &pairs.collect::<Vec<_>>()));
+                let values =
+                    pairs.iter().filter_map(|(old, new)| Some((old.figures[index]?, new.figures[index]?)));
+                comparison.changes.extend(compare_column(point, index, column, &values.collect::<Vec<_>>()));
             }
         }
         comparison
@@ -111,19 +112,25 @@ impl Comparison {
 
     /// Returns whether significantly more runs fail in the second sweep. A single new failure is enough if no run was fixed.
     pub fn fails_more(&self) -> bool {
-        let broken = self.broken.iter().map(|(_, count, _)| count).sum();
-        broken > self.mended && (self.mended == 0 || sign_test(broken, self.mended) <= SIGNIFICANCE_LEVEL)
+        let (broken, fixed) = (self.broken.iter().map(|(_, count, _)| count).sum(), self.mended);
+        broken > fixed && (fixed == 0 || sign_test(broken, fixed) <= SIGNIFICANCE_LEVEL)
     }
 
     /// Returns whether a change is statistically significant.
     pub fn is_beyond_chance(&self, change: &Change) -> bool {
-        change.chance <= SIGNIFICANCE_LEVEL / self.changes.len().max(1) as f64
+        change.chance <= self.corrected_significance_level()
     }
 
     /// Returns the minimum number of pairs with which a change can be significant.
     pub fn least_pairs(&self) -> u32 {
-        let threshold = SIGNIFICANCE_LEVEL / self.changes.len().max(1) as f64;
-        (1..200).find(|pairs| sign_test(u64::from(*pairs), 0) <= threshold).unwrap_or(200)
+        const MAX_PAIRS: u32 = 200;
+        let level = self.corrected_significance_level();
+        (1..MAX_PAIRS).find(|pairs| sign_test(u64::from(*pairs), 0) <= level).unwrap_or(MAX_PAIRS)
+    }
+
+    /// Returns the significance level for one change, with the Bonferroni correction for the number of changes tested.
+    fn corrected_significance_level(&self) -> f64 {
+        SIGNIFICANCE_LEVEL / self.changes.len().max(1) as f64
     }
 }
 
@@ -142,17 +149,16 @@ impl Change {
     }
 }
 
-/// Runs a sign test on one figure. `pairs` holds its (before, after) values for each seed, and `index` is the index of `column`.
-fn compare_column(point: &str, index: usize, column: &Column, pairs: &[(f64, f64)]) -> Option<Change> {
+/// Runs a sign test on one figure. `pairs` holds the figure's values (before, after) for each seed.
+fn compare_column(point: &str, column_index: usize, column: &Column, pairs: &[(f64, f64)]) -> Option<Change> {
     let (before, after): (Vec<f64>, Vec<f64>) = pairs.iter().copied().unzip();
-    let (less, more) = (
-        pairs.iter().filter(|(a, b)| b < a).count() as u64,
-        pairs.iter().filter(|(a, b)| b > a).count() as u64,
-    );
-    let (better, worse) = if column.unit.less_is_worse() { (more, less) } else { (less, more) };
+    let decreases = pairs.iter().filter(|(old, new)| new < old).count() as u64;
+    let increases = pairs.iter().filter(|(old, new)| new > old).count() as u64;
+    let (better, worse) =
+        if column.unit.less_is_worse() { (increases, decreases) } else { (decreases, increases) };
     Some(Change {
         point: point.to_owned(),
-        column: index,
+        column: column_index,
         before: Quantiles::of(column, &before)?,
         after: Quantiles::of(column, &after)?,
         better,
@@ -164,15 +170,15 @@ fn compare_column(point: &str, index: usize, column: &Column, pairs: &[(f64, f64
 
 /// Returns the two-sided p-value of a sign test for two counts. Pairs without a difference must not be counted.
 pub fn sign_test(a: u64, b: u64) -> f64 {
-    let (count, min) = (a + b, a.min(b));
+    let (n, min) = (a + b, a.min(b));
     // Logarithm of the binomial probability 2^-n * C(n, k), updated from one k to the next.
-    let mut log = -(count as f64) * libm::log(2.0);
-    let mut sum = 0.0;
+    let mut log_probability = -(n as f64) * libm::log(2.0);
+    let mut tail = 0.0;
     for k in 0..=min {
-        sum += libm::exp(log);
-        log += libm::log((count - k) as f64) - libm::log((k + 1) as f64);
+        tail += libm::exp(log_probability);
+        log_probability += libm::log((n - k) as f64) - libm::log((k + 1) as f64);
     }
-    (2.0 * sum).min(1.0)
+    (2.0 * tail).min(1.0)
 }
 
 #[cfg(test)]

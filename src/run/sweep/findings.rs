@@ -19,7 +19,7 @@ use crate::sim::ENGINE;
 
 /// Format version of the JSON summary.
 pub const FORMAT: u32 = 2;
-/// Name of the figure that measures cost. The cheapest grid point is the one that minimizes it without a failed run.
+/// Name of the figure that measures cost. Among the grid points without a failed run, the cheapest one minimizes this figure.
 pub const COST: &str = "msgs_per_value";
 /// Like [`COST`], but in bytes. Only used if bytes were measured.
 pub(super) const BYTES_COST: &str = "bytes_per_value";
@@ -80,7 +80,7 @@ impl Findings<'_> {
             0 => "PASS",
             _ => "FAIL",
         };
-        // Varied settings are listed in the table instead.
+        // If the protocol or the number of nodes is varied, the table lists its values, and this line omits them.
         let varies = |key: &str| self.manifest.vary.iter().any(|vary| vary.key == key);
         let protocol = if varies("protocol") { "several protocols" } else { self.scenario.nodes_are() };
         let nodes =
@@ -107,37 +107,43 @@ impl Findings<'_> {
             );
             _ = writeln!(text, "{}\n", wrapped(&warning, 6));
         }
-        let mut row = |label: &str, value: &str| {
+        self.write_overview_rows(&mut text);
+        text
+    }
+
+    /// Writes the labelled rows below the verdict: seeds, failure rate, kinds of failures, and how to replay the first failure.
+    fn write_overview_rows(&self, text: &mut String) {
+        let survey = self.survey;
+        let mut write_row = |label: &str, value: &str| {
             let line = format!("{label:<15} {}", printable(value));
             // Do not wrap lines that people copy.
             let is_copied = ["saved", "replay"].contains(&label);
             _ = writeln!(text, "{}", if is_copied { line } else { wrapped(&line, 16) });
         };
-        row("seeds", &self.describe_seeds());
+        write_row("seeds", &self.describe_seeds());
         if !self.manifest.is_of_this_engine() {
             let engines = self.manifest.engine_names(" and ");
-            row(
+            write_row(
                 "engine",
                 &format!(
                     "these runs were made by engine {engines}; this program has engine {ENGINE}, whose runs may differ"
                 ),
             );
         }
-        row("failure rate", &survey.rate().to_string());
-        self.write_failure_kinds(&mut row);
+        write_row("failure rate", &survey.rate().to_string());
+        self.write_failure_kinds(&mut write_row);
         if let Some(first) = &survey.first {
             let settings = self.settings_suffix(first.point);
-            row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
+            write_row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
         }
         match &self.kept {
             Some(Kept::Saved { path, replay }) => {
-                row("saved", path);
-                row("replay", replay);
+                write_row("saved", path);
+                write_row("replay", replay);
             }
-            Some(Kept::Unsaved { why }) => row("not saved", why),
+            Some(Kept::Unsaved { why }) => write_row("not saved", why),
             None => {}
         }
-        text
     }
 
     /// Formats the tables of figures, and the cheapest points.
@@ -157,8 +163,12 @@ impl Findings<'_> {
             text.push_str("\n50 %: the median over the runs of a table row; worst: the worst run\n");
         }
         for (index, cheapest) in self.cheapest().iter().enumerate() {
-            let (space, label) = if index == 0 { ("\n", "cheapest") } else { ("", "") };
-            _ = writeln!(text, "{space}{}", wrapped(&format!("{label:<15} {}", printable(cheapest)), 16));
+            let (blank_line, label) = if index == 0 { ("\n", "cheapest") } else { ("", "") };
+            _ = writeln!(
+                text,
+                "{blank_line}{}",
+                wrapped(&format!("{label:<15} {}", printable(cheapest)), 16)
+            );
         }
         if let Some(fewest) = self.describe_fewest_bytes() {
             _ = writeln!(text, "{}", wrapped(&format!("{:<15} {}", "fewest bytes", printable(&fewest)), 16));
@@ -207,7 +217,7 @@ impl Findings<'_> {
     /// Describes the cheapest passing grid point of `environment`, or says that none passes. `indices` index into `self.points`.
     fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
-        let is_none_good = !indices.iter().any(|index| self.is_good(&survey.points[*index]));
+        let has_no_good_point = !indices.iter().any(|index| self.is_good(&survey.points[*index]));
         let settings = if environment.0.is_empty() { String::new() } else { format!(" with {environment}") };
         let best = self.best_by(COST, indices).map(|(index, cost)| (&points[index], cost));
         Some(match (best, within) {
@@ -220,7 +230,7 @@ impl Findings<'_> {
             (None, Some(limit)) => format!(
                 "none{settings}: at every point a run failed, or needed more than {limit} until 99 % of its values had reached all nodes"
             ),
-            (None, None) if is_none_good => format!("none{settings}: at every point a run failed"),
+            (None, None) if has_no_good_point => format!("none{settings}: at every point a run failed"),
             (None, None) => return None,
         })
     }
@@ -235,7 +245,8 @@ impl Findings<'_> {
     fn describe_seeds(&self) -> String {
         let Manifest { seeds, shard, .. } = self.manifest;
         let shard_seeds = self.manifest.share();
-        let part = shard.map_or(String::new(), |shard| format!(", shard {shard} of {}", format_seeds(seeds)));
+        let shard_text =
+            shard.map_or(String::new(), |shard| format!(", shard {shard} of {}", format_seeds(seeds)));
         let total = self.all();
         let missing = total.saturating_sub(self.survey.runs());
         let missing = if missing == 0 {
@@ -245,33 +256,34 @@ impl Findings<'_> {
         };
         let points = self.points.len();
         let points = if points == 1 { String::new() } else { format!(" at {points} points") };
-        format!("{}{part}{points}{missing}", format_seeds(&shard_seeds))
+        format!("{}{shard_text}{points}{missing}", format_seeds(&shard_seeds))
     }
 
     /// Calls `row(label, text)` for each of the most frequent kinds of failure.
-    fn write_failure_kinds(&self, row: &mut impl FnMut(&str, &str)) {
+    fn write_failure_kinds(&self, write_row: &mut impl FnMut(&str, &str)) {
         let kinds = self.survey.kinds();
         for (index, (fingerprint, kind)) in kinds.iter().take(MAX_PRINTED_KINDS).enumerate() {
             let settings = self.settings_suffix(kind.point);
             let line = format!("{} x {fingerprint} (first: seed {}{settings})", kind.count, kind.seed);
-            row(if index == 0 { "kinds" } else { "" }, &line);
+            write_row(if index == 0 { "kinds" } else { "" }, &line);
         }
         if kinds.len() > MAX_PRINTED_KINDS {
             let more = counted((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
-            row("", &format!("and {more} (--json lists them)"));
+            write_row("", &format!("and {more} (--json lists them)"));
         }
     }
 
     /// Returns the command that repeats one run, or `None` if the command is unknown.
     pub fn replay(&self, point: usize, seed: u64) -> Option<String> {
-        let set: String = self.points[point]
+        let set_options: String = self.points[point]
             .assignments()
             .iter()
             .map(|arg| format!(" --set {}", shell_word(arg)))
             .collect();
-        (!self.command.is_empty()).then(|| format!("{} --seed {seed}{set}", self.command))
+        (!self.command.is_empty()).then(|| format!("{} --seed {seed}{set_options}", self.command))
     }
 
+    /// Returns " with SETTINGS" for the grid point at this index, or "" if nothing is varied.
     fn settings_suffix(&self, point: usize) -> String {
         if self.manifest.vary.is_empty() { String::new() } else { format!(" with {}", self.points[point]) }
     }
@@ -280,11 +292,12 @@ impl Findings<'_> {
     fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
         let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
-        let head = |key: &str| match keys().filter(|other| last_segment(other) == last_segment(key)).count() {
-            1 => last_segment(key),
-            _ => key.to_owned(),
-        };
-        keys().map(head).collect()
+        let heading =
+            |key: &str| match keys().filter(|other| last_segment(other) == last_segment(key)).count() {
+                1 => last_segment(key),
+                _ => key.to_owned(),
+            };
+        keys().map(heading).collect()
     }
 
     /// Builds the human-readable table, with one row per point and the median and the worst value of each figure.
@@ -296,7 +309,7 @@ impl Findings<'_> {
             groups.push((column.head(), 2));
             head.extend(["50 %", "worst"].map(str::to_owned));
         }
-        let row = |(point, row): (&Point, &Row)| {
+        let row_cells = |(point, row): (&Point, &Row)| {
             let rate = row.rate();
             let percent = |share: f64| format!("{:.2}", 100.0 * share);
             let mut cells: Vec<String> = point.0.iter().map(|(_, value)| label(value)).collect();
@@ -306,15 +319,13 @@ impl Findings<'_> {
                 _ => [percent(rate.estimate), format!("{} to {}", percent(rate.low), percent(rate.high))],
             });
             for (column, quantiles) in self.survey.columns.iter().zip(row.quantiles(&self.survey.columns)) {
-                let format = |value: Option<f64>| value.map_or("-".to_owned(), |value| column.told(value));
-                cells.extend([
-                    format(quantiles.map(|stats| stats.p50)),
-                    format(quantiles.map(|stats| stats.worst)),
-                ]);
+                let to_cell = |value: Option<f64>| value.map_or("-".to_owned(), |value| column.told(value));
+                cells.push(to_cell(quantiles.map(|stats| stats.p50)));
+                cells.push(to_cell(quantiles.map(|stats| stats.worst)));
             }
             cells.into_iter().map(Cell::number).collect()
         };
-        let rows = self.points.iter().zip(&self.survey.points).map(row).collect();
+        let rows = self.points.iter().zip(&self.survey.points).map(row_cells).collect();
         Table { groups, keys: self.manifest.vary.len(), head, rows }
     }
 
@@ -333,7 +344,7 @@ impl Findings<'_> {
                     .map(|prefix| format!("{prefix}_{}", column.key())),
             );
         }
-        let row = |(point, row): (&Point, &Row)| {
+        let row_cells = |(point, row): (&Point, &Row)| {
             let rate = row.rate();
             let mut cells: Vec<String> = point.0.iter().map(|(_, value)| format_unquoted(value)).collect();
             cells.extend([row.runs, row.failures].map(|count| count.to_string()));
@@ -345,15 +356,18 @@ impl Findings<'_> {
             }
             cells.into_iter().map(Cell::number).collect()
         };
-        let rows = self.points.iter().zip(&self.survey.points).map(row).collect();
+        let rows = self.points.iter().zip(&self.survey.points).map(row_cells).collect();
         Table { head, rows, ..Table::default() }.csv()
     }
 
     /// Returns the summary as a JSON object.
     pub fn json(&self) -> String {
         let Findings { scenario, manifest, points, survey, kept, .. } = self;
-        let kind = |(fingerprint, kind): (&str, &super::survey::Kind)| json!({ "fingerprint": fingerprint, "count": kind.count, "seed": kind.seed, "set": settings_json(&points[kind.point]) });
-        let row = |(point, row): (&Point, &Row)| {
+        let kind_json = |(fingerprint, kind): (&str, &super::survey::Kind)| {
+            let settings = settings_json(&points[kind.point]);
+            json!({ "fingerprint": fingerprint, "count": kind.count, "seed": kind.seed, "set": settings })
+        };
+        let point_json = |(point, row): (&Point, &Row)| {
             let figures =
                 survey.columns.iter().map(Column::key).zip(row.quantiles(&survey.columns).map(in_json));
             let figures: Map<String, Value> = figures.collect();
@@ -389,9 +403,9 @@ impl Findings<'_> {
             "runs": survey.runs(),
             "failures": survey.failures(),
             "failure_rate": rate_json(survey.rate()),
-            "kinds": survey.kinds().into_iter().map(kind).collect::<Vec<_>>(),
+            "kinds": survey.kinds().into_iter().map(kind_json).collect::<Vec<_>>(),
             "first_failure": first,
-            "points": points.iter().zip(&survey.points).map(row).collect::<Vec<_>>(),
+            "points": points.iter().zip(&survey.points).map(point_json).collect::<Vec<_>>(),
         });
         format!("{json:#}\n")
     }

@@ -1,8 +1,8 @@
 //! The folder in which a sweep stores its runs: `manifest.json` describes the sweep, and `runs.jsonl` has one line per run, in order.
 //!
-//! Until all runs are there, the lines are in `runs.jsonl.part`, which is renamed at the end. Each line is written as soon as its turn
-//! comes, and a partial last line is removed on the next start. So a sweep can be killed at any time: the next process continues it, and
-//! the file ends up with the same bytes. This module does not run scenarios.
+//! While the sweep is incomplete, the lines are in `runs.jsonl.part`, which is renamed at the end. A partial last line is removed on the
+//! next start. So a sweep can be killed at any time: the next process continues it, and the file ends up with the same bytes.
+//! This module does not run scenarios.
 
 use std::collections::BTreeSet;
 use std::fs::{File, OpenOptions, TryLockError};
@@ -26,7 +26,7 @@ pub const RUNS: &str = "runs.jsonl";
 const PARTIAL_RUNS: &str = "runs.jsonl.part";
 /// Names of all files in a folder.
 pub const FILES: [&str; 3] = [MANIFEST, RUNS, PARTIAL_RUNS];
-/// Number of bytes written between two syncs to disk. This much can be lost in a power failure.
+/// Number of bytes written between two syncs to disk, and thus the most that a power failure can lose.
 const SYNC_BYTES: u64 = 1 << 20;
 
 /// Error for a folder that cannot be used.
@@ -111,8 +111,8 @@ pub enum FolderState {
 pub struct Folder {
     path: PathBuf,
     file: File,
-    length: u64,
-    unsynced: u64,
+    file_len: u64,
+    unsynced_bytes: u64,
     /// Number of runs in the folder.
     pub runs: u64,
     /// Number of damaged or incomplete bytes that were removed from the end of the file when it was opened.
@@ -165,14 +165,14 @@ impl Folder {
             // Some file systems do not support locks. There, users must not start the same sweep twice.
             Ok(()) | Err(TryLockError::Error(_)) => true,
         };
-        // Another process may have finished the sweep since the first check. Then the file opened here is the complete one, or a new
-        // empty one, and must not be written to.
-        let complete = is_complete(path, expected);
+        // Another process may have finished the sweep since the first check. Then `file` must not be written to, and is removed if the
+        // `open` above has just created it.
+        let finished_meanwhile = is_complete(path, expected);
         let is_empty = || part_path.metadata().is_ok_and(|metadata| metadata.len() == 0);
         if has_lock && path.join(RUNS).exists() && is_empty() {
             _ = std::fs::remove_file(&part_path);
         }
-        if complete? {
+        if finished_meanwhile? {
             read_all(path, &stored_manifest(path, expected)?, points, visit)?;
             return Ok(FolderState::Complete);
         }
@@ -203,48 +203,59 @@ impl Folder {
         }
         let mut reader = RunReader::open(&part_path, manifest.format)?;
         for (index, (point, seed)) in order(expected, points).enumerate() {
-            let Some(record) = reader.next(seed, &points[point])? else { break };
+            let Some(record) = reader.next_run(seed, &points[point])? else { break };
             debug_assert_eq!(reader.line_count, index as u64 + 1);
             visit(point, &record);
         }
-        let (length, runs) = (reader.bytes, reader.line_count);
+        let (file_len, runs) = (reader.valid_bytes, reader.line_count);
         let behind = reader.count_intact_lines()?;
-        let cut_off = file.metadata().map_err(io_error(&*part_name))?.len() - length;
-        file.set_len(length).map_err(io_error(part_name))?;
+        let cut_off = file.metadata().map_err(io_error(&*part_name))?.len() - file_len;
+        file.set_len(file_len).map_err(io_error(part_name))?;
         let path = path.to_owned();
-        Ok(FolderState::Open(Folder { path, file, length, unsynced: 0, runs, cut_off, behind, manifest }))
+        Ok(FolderState::Open(Folder {
+            path,
+            file,
+            file_len,
+            unsynced_bytes: 0,
+            runs,
+            cut_off,
+            behind,
+            manifest,
+        }))
     }
 
-    /// Removes all runs, so that the sweep can start again. The old runs, made by another engine, are first copied to a second file,
-    /// whose path is returned.
+    /// Removes all runs, so that the sweep can start again with the current engine. Returns the path of a backup of the old runs.
     ///
     /// # Errors
     /// Fails if a file operation fails. The old runs are then still in at least one of the two files.
     pub fn begin_again(&mut self, current: &Manifest) -> Result<PathBuf, FolderError> {
-        let part = self.path.join(PARTIAL_RUNS);
+        let part_path = self.path.join(PARTIAL_RUNS);
         let engine = self.manifest.engine_names("-");
-        let name = |number: u32| match number {
+        let backup_path = |attempt: u32| match attempt {
             1 => self.path.join(format!("runs.engine-{engine}.jsonl")),
-            _ => self.path.join(format!("runs.engine-{engine}-{number}.jsonl")),
+            _ => self.path.join(format!("runs.engine-{engine}-{attempt}.jsonl")),
         };
-        let backup = (1..).map(name).find(|path| !path.exists()).expect("an unused file name exists");
+        let backup = (1..).map(backup_path).find(|path| !path.exists()).expect("an unused file name exists");
         // Copy before truncating, so that a crash never loses runs. Renaming is not an option, because the lock is on the original file.
-        let result = std::fs::copy(&part, &backup).and_then(|_| File::open(&backup)?.sync_all());
+        let result = std::fs::copy(&part_path, &backup).and_then(|_| File::open(&backup)?.sync_all());
         result.map_err(io_error(format!("{}: cannot be written", backup.display())))?;
         sync_folder(&self.path);
-        self.file.set_len(0).map_err(io_error(part.display().to_string()))?;
+        self.file.set_len(0).map_err(io_error(part_path.display().to_string()))?;
         let current = Manifest { engines: vec![ENGINE], ..current.clone() };
         write_manifest(&self.path, &current)?;
-        (self.length, self.runs, self.unsynced, self.manifest) = (0, 0, 0, Box::new(current));
+        (self.file_len, self.runs, self.unsynced_bytes) = (0, 0, 0);
+        *self.manifest = current;
         Ok(backup)
     }
 
-    /// Adds the current engine to the manifest, before runs of this engine follow those of an earlier one.
+    /// Adds the current engine to the manifest. Call it before appending runs to a sweep that another engine began.
     ///
     /// # Errors
     /// Fails if the manifest cannot be written.
     pub fn add_this_engine(&mut self) -> Result<(), FolderError> {
-        self.manifest.engines.retain(|_| self.runs > 0);
+        if self.runs == 0 {
+            self.manifest.engines.clear();
+        }
         self.manifest.engines.push(ENGINE);
         write_manifest(&self.path, &self.manifest)
     }
@@ -256,12 +267,12 @@ impl Folder {
     pub fn append(&mut self, record: &impl Line) -> Result<(), FolderError> {
         let bytes = record.line().as_bytes();
         let result = self.file.write_all(bytes).and_then(|()| {
-            self.unsynced += bytes.len() as u64;
-            if self.unsynced >= SYNC_BYTES { self.sync() } else { Ok(()) }
+            self.unsynced_bytes += bytes.len() as u64;
+            if self.unsynced_bytes >= SYNC_BYTES { self.sync() } else { Ok(()) }
         });
         if let Err(error) = result {
             // If truncating the file fails, too, the next process removes the partial line.
-            _ = self.file.set_len(self.length);
+            _ = self.file.set_len(self.file_len);
             let context = format!(
                 "{}: cannot write the run of seed {} ({} runs are saved; free some disk space, and repeat the command \
                  to continue)",
@@ -271,7 +282,7 @@ impl Folder {
             );
             return Err(io_error(context)(error));
         }
-        self.length += bytes.len() as u64;
+        self.file_len += bytes.len() as u64;
         self.runs += 1;
         Ok(())
     }
@@ -281,7 +292,7 @@ impl Folder {
     /// # Errors
     /// Fails if the file cannot be synced.
     pub fn sync(&mut self) -> std::io::Result<()> {
-        self.unsynced = 0;
+        self.unsynced_bytes = 0;
         self.file.sync_data()
     }
 
@@ -290,11 +301,11 @@ impl Folder {
     /// # Errors
     /// Fails if the file cannot be synced or renamed.
     pub fn finish(self) -> Result<(), FolderError> {
-        let (part, runs) = (self.path.join(PARTIAL_RUNS), self.path.join(RUNS));
-        let result = self.file.sync_all().and_then(|()| std::fs::rename(&part, &runs));
+        let (part_path, runs_path) = (self.path.join(PARTIAL_RUNS), self.path.join(RUNS));
+        let result = self.file.sync_all().and_then(|()| std::fs::rename(&part_path, &runs_path));
         result.map_err(io_error(format!(
             "{}: cannot sync this file and rename it to {RUNS}",
-            part.display()
+            part_path.display()
         )))?;
         sync_folder(&self.path);
         Ok(())
@@ -303,16 +314,12 @@ impl Folder {
 
 /// Converts a file to UTF-8 without a BOM, in case an editor changed its encoding. New lines are appended as UTF-8.
 fn convert_to_utf8(path: &Path) -> std::io::Result<()> {
-    let mut start = Vec::new();
-    match File::open(path) {
-        Ok(file) => _ = file.take(3).read_to_end(&mut start)?,
-        Err(_) => return Ok(()),
-    }
-    if to_utf8(start.clone()) == start {
-        Ok(())
-    } else {
-        atomic_file::write(path, &to_utf8(std::fs::read(path)?))
-    }
+    const MAX_BOM_BYTES: u64 = 3;
+    let Ok(file) = File::open(path) else { return Ok(()) };
+    let mut prefix = Vec::new();
+    file.take(MAX_BOM_BYTES).read_to_end(&mut prefix)?;
+    let is_utf8 = to_utf8(prefix.clone()) == prefix;
+    if is_utf8 { Ok(()) } else { atomic_file::write(path, &to_utf8(std::fs::read(path)?)) }
 }
 
 /// Returns the stored manifest, or the given one if there is none yet.
@@ -330,7 +337,7 @@ fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
 
 /// Returns whether the folder holds all runs of this sweep.
 fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
-    // A concurrent writer creates the manifest first, so it must be read last.
+    // A concurrent writer creates the manifest before the runs. Checking in the reverse order never finds runs without a manifest.
     let (has_runs, stored) = (path.join(RUNS).exists(), manifest(path)?);
     let name = || path.display().to_string();
     match stored.map(|stored| stored.differences(expected)) {
@@ -359,7 +366,7 @@ pub fn read_all<L: Line>(
 ) -> Result<(), FolderError> {
     let mut reader = RunReader::open(&folder.join(RUNS), manifest.format)?;
     for (point, seed) in order(manifest, points) {
-        visit(point, &reader.expect(seed, &points[point])?);
+        visit(point, &reader.expect_run(seed, &points[point])?);
     }
     reader.expect_end()
 }
@@ -379,7 +386,7 @@ pub fn read_available<L: Line>(
     }
     let mut reader = RunReader::open(&folder.join(PARTIAL_RUNS), manifest.format)?;
     for (point, seed) in order(manifest, points) {
-        let Some(record) = reader.next(seed, &points[point])? else { break };
+        let Some(record) = reader.next_run(seed, &points[point])? else { break };
         visit(point, &record);
     }
     Ok(())

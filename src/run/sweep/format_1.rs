@@ -20,12 +20,13 @@ const DURATION_PREFIXES: [&str; 2] = ["stable_latency_", "spread_to_"];
 pub(super) fn upgrade_line(line: &str) -> Option<String> {
     let mut fields: StoredFields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
     let figures: StoredFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;
-    let key = |name: Cow<'_, str>| match DURATION_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
-        true => format!("{name}_ns"),
-        false => name.into_owned(),
-    };
+    let add_unit_suffix =
+        |name: Cow<'_, str>| match DURATION_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
+            true => format!("{name}_ns"),
+            false => name.into_owned(),
+        };
     let figures: IndexMap<String, &RawValue> =
-        figures.into_iter().map(|(name, value)| (key(name), value)).collect();
+        figures.into_iter().map(|(name, value)| (add_unit_suffix(name), value)).collect();
     let figures = to_raw_value(&figures).ok()?;
     fields.insert("figures".into(), &figures);
     serde_json::to_string(&fields).ok().map(|object| with_checksum(&object))

@@ -27,21 +27,21 @@ pub struct Manifest {
     pub format: u32,
     /// Version of the program that started the sweep.
     pub version: String,
-    /// The [engines](crate::sim::ENGINE) that made the runs. There are several if another version of the program continued the sweep, or
-    /// if merged parts differ. If the field is missing, the engine number defaults to `format`.
+    /// The [engines](crate::sim::ENGINE) that made the runs. There are several if different versions of the program contributed runs.
+    ///
+    /// Manifests of early versions lack this field. Their engine has the same number as their `format`.
     #[serde(default)]
     pub engines: Vec<u32>,
     /// The [`id`] of the scenario.
     pub id: String,
     /// Seeds of the whole sweep, not only of this shard.
-    #[serde(serialize_with = "write_seeds", deserialize_with = "read_seeds")]
+    #[serde(serialize_with = "serialize_seeds", deserialize_with = "deserialize_seeds")]
     pub seeds: Range<u64>,
     /// Varied settings.
     pub vary: Vec<Vary>,
     /// Which shard of the sweep this is, or `None` for the whole sweep.
     pub shard: Option<Shard>,
-    /// For an exploration, its bounds. Its "seeds" are then the numbers of the partitions, and the varied setting is the number of
-    /// deviations.
+    /// The bounds, if this describes an exploration. Then `seeds` are the indices of its partitions, and `vary` has the number of deviations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explore: Option<Raw>,
     /// The protocol, or the program that replaces it. Missing in manifests of early versions.
@@ -52,11 +52,11 @@ pub struct Manifest {
 }
 
 /// Writes seeds in the same form as the command line.
-fn write_seeds<S: Serializer>(seeds: &Range<u64>, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_str(&format_args!("{}..{}", seeds.start, seeds.end))
+fn serialize_seeds<S: Serializer>(seeds: &Range<u64>, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&format_seeds(seeds))
 }
 
-fn read_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Range<u64>, D::Error> {
+fn deserialize_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Range<u64>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let seeds = text.split_once("..").and_then(|(start, end)| Some(start.parse().ok()?..end.parse().ok()?));
     let seeds = seeds.filter(|seeds: &Range<u64>| seeds.start < seeds.end);
@@ -90,7 +90,7 @@ impl Manifest {
     /// Parses a manifest. `name` is its name in error messages.
     ///
     /// # Errors
-    /// Returns the place and the reason if the manifest is invalid, damaged or too new.
+    /// Returns the position and the reason if the manifest is invalid, damaged or too new.
     pub fn read(name: &str, text: &str) -> Result<Manifest, ScenarioError> {
         let mut document = Document::parse(name, text)?;
         match document.get::<u32>("format") {
@@ -157,24 +157,25 @@ impl Manifest {
     /// Returns the differences to another manifest, one per line, ignoring the shards.
     pub fn differences_of_the_whole(&self, current: &Manifest) -> Vec<String> {
         let mut lines = Vec::new();
-        let mut check = |label: &str, stored: String, current: String| {
+        let mut add_if_different = |label: &str, stored: String, current: String| {
             if stored != current {
                 lines.push(format!("{label}: {stored} there, {current} here"));
             }
         };
-        check("seeds", format_seeds(&self.seeds), format_seeds(&current.seeds));
+        add_if_different("seeds", format_seeds(&self.seeds), format_seeds(&current.seeds));
         let is_same_vary = self.vary.len() == current.vary.len()
             && self.vary.iter().zip(&current.vary).all(|(stored, current)| stored.is_same(current));
         if !is_same_vary {
-            check("vary", format_vary(&self.vary), format_vary(&current.vary));
+            add_if_different("vary", format_vary(&self.vary), format_vary(&current.vary));
         }
         let bounds = |manifest: &Manifest| {
-            manifest.explore.as_ref().map_or(serde_json::Value::Null, parse).to_string()
+            manifest.explore.as_ref().map_or(serde_json::Value::Null, parse_json).to_string()
         };
-        check("bounds of the exploration", bounds(self), bounds(current));
-        // Another version of the program may write out the same scenario differently. So different ids alone are not a difference.
+        add_if_different("bounds of the exploration", bounds(self), bounds(current));
+        // Another version of the program may compute another id for the same scenario, so compare the scenarios themselves.
         if self.id != current.id {
-            add_scenario_differences(&self.scenario, &current.scenario, &mut lines);
+            let (stored_json, current_json) = (parse_json(&self.scenario), parse_json(&current.scenario));
+            diff_json("", Some(&stored_json), Some(&current_json), &mut lines);
             if let (Some(stored), Some(current)) = (&self.protocol, &current.protocol)
                 && stored != current
             {
@@ -214,17 +215,12 @@ fn format_vary(vary: &[Vary]) -> String {
 const IGNORED_KEYS: [&str; 8] =
     ["$schema", "format", "name", "about", "seed", "expect.verdict", "expect.digest", "expect.engine"];
 
-/// Adds a line for each key whose value differs between two scenarios.
-fn add_scenario_differences(stored: &Raw, current: &Raw, lines: &mut Vec<String>) {
-    compare("", Some(&parse(stored)), Some(&parse(current)), lines);
-}
-
-fn parse(raw: &Raw) -> serde_json::Value {
+fn parse_json(raw: &Raw) -> serde_json::Value {
     serde_json::from_str(&raw.0).unwrap_or(serde_json::Value::Null)
 }
 
 /// Diffs two JSON values recursively, and adds a line for each difference. `path` is their dotted key; `None` is a missing key.
-fn compare(
+fn diff_json(
     path: &str,
     stored: Option<&serde_json::Value>,
     current: Option<&serde_json::Value>,
@@ -244,7 +240,7 @@ fn compare(
     let added = current.keys().filter(|key| !stored.contains_key(*key));
     for key in stored.keys().chain(added) {
         let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-        compare(&path, stored.get(key), current.get(key), lines);
+        diff_json(&path, stored.get(key), current.get(key), lines);
     }
 }
 

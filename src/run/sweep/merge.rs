@@ -97,9 +97,9 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
         }
     }
     for pair in parts.windows(2) {
-        let (a, b) = (pair[0].manifest.share(), pair[1].manifest.share());
-        if b.start < a.end {
-            let seeds = format_seeds(&(b.start..a.end.min(b.end)));
+        let (earlier, later) = (pair[0].manifest.share(), pair[1].manifest.share());
+        if later.start < earlier.end {
+            let seeds = format_seeds(&(later.start..earlier.end.min(later.end)));
             return Err(MergeError::Overlap { one: pair[0].name(), other: pair[1].name(), seeds });
         }
     }
@@ -114,12 +114,12 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
 
 /// Returns the seeds that are in none of the ranges. The ranges must be sorted and must not overlap.
 fn gaps(seeds: &Range<u64>, ranges: impl Iterator<Item = Range<u64>>) -> Vec<Range<u64>> {
-    let (mut gaps, mut expected) = (Vec::new(), seeds.start);
+    let (mut gaps, mut covered_until) = (Vec::new(), seeds.start);
     for range in ranges {
-        gaps.push(expected..range.start);
-        expected = range.end;
+        gaps.push(covered_until..range.start);
+        covered_until = range.end;
     }
-    gaps.push(expected..seeds.end);
+    gaps.push(covered_until..seeds.end);
     gaps.retain(|gap| !gap.is_empty());
     gaps
 }
@@ -141,7 +141,7 @@ fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
         .collect()
 }
 
-/// Returns advice on how to get the missing runs. It names the missing shards if all folders belong to the same number of shards.
+/// Returns advice on how to get the missing runs. It names the missing shards if all folders agree on the number of shards.
 fn advice(parts: &[Part]) -> String {
     let shard = |part: &Part| part.manifest.shard;
     let Some(count) = parts.iter().find_map(shard).map(Shard::count) else {
@@ -191,18 +191,18 @@ pub fn merge<L: Line>(
         Ok((part.manifest.share(), RunReader::open(&part.path.join(folder::RUNS), part.manifest.format)?))
     };
     let mut sources = parts.iter().map(open).collect::<Result<Vec<_>, FolderError>>()?;
-    let mut count = 0;
-    for (index, point) in points.iter().enumerate() {
+    let mut runs_read = 0;
+    for (point_index, point) in points.iter().enumerate() {
         for (seeds, reader) in &mut sources {
             for seed in seeds.clone() {
                 if stop.load(Ordering::Relaxed) {
                     return Ok(Merged::Stopped(folder.runs));
                 }
-                let record: L = reader.expect(seed, point)?;
-                count += 1;
-                if count > already_merged {
+                let record: L = reader.expect_run(seed, point)?;
+                runs_read += 1;
+                if runs_read > already_merged {
                     folder.append(&record)?;
-                    visit(index, &record);
+                    visit(point_index, &record);
                 }
             }
         }

@@ -64,8 +64,9 @@ struct ParsedRunLine<'a> {
 }
 
 impl RunLine {
-    /// Creates the line for a run at a point of the grid. Figures such as `time_to_all_within_400ms` are only stored if the scenario bounds them or
-    /// `requested` lists them.
+    /// Creates the line for a run at a point of the grid.
+    ///
+    /// Figures with a parameter, such as `time_to_all_within_400ms`, are stored only if `expect` bounds them or `requested` lists them.
     pub fn new(scenario: &Scenario, point: &Point, summary: &Summary, requested: &[Column]) -> RunLine {
         let fingerprint = summary.fingerprint(scenario);
         let reason = fingerprint.as_ref().map(|kind| {
@@ -96,7 +97,7 @@ impl Line for RunLine {
         if parsed.seed != seed || !point.is_stored_as(parsed.set) {
             return None;
         }
-        let figure = |(key, value): (Cow<'_, str>, &RawValue)| {
+        let parse_figure = |(key, value): (Cow<'_, str>, &RawValue)| {
             let is_never = value.get().trim_matches('"') == NEVER;
             let value = if is_never { Some(f64::INFINITY) } else { value.get().parse().ok() };
             (key.into_owned(), value)
@@ -104,7 +105,7 @@ impl Line for RunLine {
         Some(RunLine {
             seed,
             line: line.to_owned(),
-            figures: parsed.figures.into_iter().map(figure).collect(),
+            figures: parsed.figures.into_iter().map(parse_figure).collect(),
             fingerprint: parsed.fingerprint,
             reason: parsed.reason,
             digest: parsed.digest,

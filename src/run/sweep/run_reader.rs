@@ -24,23 +24,30 @@ pub(super) struct RunReader {
     /// Number of valid lines read so far.
     pub(super) line_count: u64,
     /// Length in bytes of the valid lines read so far.
-    pub(super) bytes: u64,
+    pub(super) valid_bytes: u64,
 }
 
 impl RunReader {
     pub(super) fn open(path: &Path, format: u32) -> Result<RunReader, FolderError> {
         let reader =
             File::open(path).and_then(decode::utf8_reader).map_err(io_error(path.display().to_string()))?;
-        Ok(RunReader { path: path.to_owned(), format, reader, buffer: Vec::new(), line_count: 0, bytes: 0 })
+        Ok(RunReader {
+            path: path.to_owned(),
+            format,
+            reader,
+            buffer: Vec::new(),
+            line_count: 0,
+            valid_bytes: 0,
+        })
     }
 
     /// Reads the next run. Returns `None` at the end of the file, or if the line is damaged or belongs to another run.
-    pub(super) fn next<L: Line>(&mut self, seed: u64, point: &Point) -> Result<Option<L>, FolderError> {
+    pub(super) fn next_run<L: Line>(&mut self, seed: u64, point: &Point) -> Result<Option<L>, FolderError> {
         let length = self.read_line()?;
-        let record = self.line().and_then(|line| L::read(&line, seed, point));
+        let record = self.normalized_line().and_then(|line| L::read(&line, seed, point));
         if record.is_some() {
             self.line_count += 1;
-            self.bytes += length;
+            self.valid_bytes += length;
         }
         Ok(record)
     }
@@ -59,14 +66,15 @@ impl RunReader {
         }
     }
 
-    /// Returns the current line in the current format, ending with `\n`. Accepts `\r\n`, which Git and editors on Windows write, and in
-    /// complete files a missing last line end, which some editors remove.
-    fn line(&self) -> Option<Cow<'_, str>> {
+    /// Returns the buffered line, converted to the current format and ending with `\n`.
+    ///
+    /// Tolerates changes by editors and Git: `\r\n`, and a missing line end on the last line of a complete file.
+    fn normalized_line(&self) -> Option<Cow<'_, str>> {
         let line = std::str::from_utf8(&self.buffer).ok()?;
-        let is_finished = self.path.ends_with(RUNS);
+        let is_complete_file = self.path.ends_with(RUNS);
         let line = match line.strip_suffix('\n') {
             Some(text) if text.ends_with('\r') => Cow::Owned(format!("{}\n", text.trim_end_matches('\r'))),
-            None if is_finished && !line.is_empty() => Cow::Owned(format!("{line}\n")),
+            None if is_complete_file && !line.is_empty() => Cow::Owned(format!("{line}\n")),
             Some(_) | None => Cow::Borrowed(line),
         };
         if self.format == 1 { format_1::upgrade_line(&line).map(Cow::Owned) } else { Some(line) }
@@ -79,7 +87,9 @@ impl RunReader {
             if self.read_line()? == 0 {
                 return Ok(count);
             }
-            count += u64::from(self.line().is_some_and(|line| checksum::verify_checksum(&line).is_some()));
+            count += u64::from(
+                self.normalized_line().is_some_and(|line| checksum::verify_checksum(&line).is_some()),
+            );
         }
     }
 
@@ -90,25 +100,25 @@ impl RunReader {
             figures: BTreeMap<String, IgnoredAny>,
         }
         self.read_line().ok()?;
-        let run: FigureKeys = serde_json::from_str(&self.line()?).ok()?;
+        let run: FigureKeys = serde_json::from_str(&self.normalized_line()?).ok()?;
         Some(run.figures.into_keys().collect())
     }
 
     /// Reads the next run, and fails if it is missing or damaged.
-    pub(super) fn expect<L: Line>(&mut self, seed: u64, point: &Point) -> Result<L, FolderError> {
+    pub(super) fn expect_run<L: Line>(&mut self, seed: u64, point: &Point) -> Result<L, FolderError> {
         let settings = point.to_string();
         let suffix = if settings.is_empty() { settings } else { format!(" with {settings}") };
-        self.next(seed, point)?.ok_or_else(|| self.damaged(format!("seed {seed}{suffix}")))
+        self.next_run(seed, point)?.ok_or_else(|| self.damaged_line_error(format!("seed {seed}{suffix}")))
     }
 
     /// Checks that the file has no further lines.
     pub(super) fn expect_end(mut self) -> Result<(), FolderError> {
         self.read_line()?;
         let is_at_end = self.buffer.is_empty();
-        if is_at_end { Ok(()) } else { Err(self.damaged("any seed of this sweep".to_owned())) }
+        if is_at_end { Ok(()) } else { Err(self.damaged_line_error("any seed of this sweep".to_owned())) }
     }
 
-    fn damaged(&self, run: String) -> FolderError {
+    fn damaged_line_error(&self, run: String) -> FolderError {
         FolderError::Damaged { path: self.path.display().to_string(), line: self.line_count + 1, run }
     }
 }

@@ -41,7 +41,7 @@ impl Shard {
             let offset = length * u128::from(number) / u128::from(self.count);
             seeds.start
                 + u64::try_from(offset)
-                    .expect("the place is at most the number of seeds, which fits into 64 bits")
+                    .expect("the offset is at most the number of seeds, which fits into 64 bits")
         };
         boundary(self.number - 1)..boundary(self.number)
     }

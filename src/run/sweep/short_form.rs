@@ -12,7 +12,7 @@ pub(crate) struct ShortForm<'a> {
 }
 
 impl<'a> ShortForm<'a> {
-    /// Parses `NAME` or `NAME:KEY=VALUE,...`. A value is JSON, or else a string.
+    /// Parses `NAME` or `NAME:KEY=VALUE,...`. A value that is not valid JSON is taken as a string.
     pub(crate) fn parse(text: &'a str) -> Result<Self, String> {
         let (name, list) = text.split_once(':').unwrap_or((text, ""));
         let mut settings = Map::new();

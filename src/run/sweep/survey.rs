@@ -15,7 +15,7 @@ pub use crate::former_names::survey::*;
 pub struct SweepSummary {
     /// Figures shown in tables and charts.
     pub columns: Vec<Column>,
-    /// Figures shown in charts only. Their values follow those of `columns` in each row.
+    /// Figures shown only in charts. In each row, their values come after the values of `columns`.
     pub more: Vec<Column>,
     /// Statistics for each point of the grid.
     pub points: Vec<Row>,
@@ -84,29 +84,27 @@ impl SweepSummary {
     /// Adds figures that are shown in charts only.
     #[must_use]
     pub fn with(mut self, extra: Vec<Column>) -> SweepSummary {
-        let new: Vec<Column> = extra.into_iter().filter(|column| !self.columns.contains(column)).collect();
-        self.points.iter_mut().for_each(|row| row.values.resize(self.columns.len() + new.len(), Vec::new()));
-        self.more = new;
+        self.more = extra.into_iter().filter(|column| !self.columns.contains(column)).collect();
+        let column_count = self.all_columns().count();
+        self.points.iter_mut().for_each(|row| row.values.resize(column_count, Vec::new()));
         self
     }
 
-    /// Returns the figures of tables and charts, then those of charts only.
+    /// Returns the figures shown in tables and charts, followed by the figures shown only in charts.
     pub fn all_columns(&self) -> impl Iterator<Item = &Column> {
         self.columns.iter().chain(&self.more)
     }
 
-    /// Adds a run at a point.
+    /// Adds a run to the statistics of the grid point with index `point`.
     pub fn add(&mut self, point: usize, record: &RunLine) {
         let row = &mut self.points[point];
         row.runs += 1;
         // Runs of earlier versions only have `warnings`.
         let warnings = record.figures.get("all_warnings").or_else(|| record.figures.get("warnings"));
         self.warned += u64::from(warnings.is_some_and(|count| *count > Some(0.0)));
-        for (index, (values, column)) in
-            row.values.iter_mut().zip(self.columns.iter().chain(&self.more)).enumerate()
-        {
+        for (index, column) in self.columns.iter().chain(&self.more).enumerate() {
             match record.figures.get(&column.key()) {
-                Some(figure) => values.extend(figure),
+                Some(figure) => row.values[index].extend(figure),
                 None if index < self.columns.len() => self.lacking = Some(column.name.clone()),
                 None => {}
             }

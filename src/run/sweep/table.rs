@@ -49,10 +49,10 @@ impl Table {
             widths.iter_mut().zip(row).for_each(|(widest, cell)| *widest = width(&cell.text).max(*widest));
         }
         let mut start = 0;
-        for (group, count) in &self.groups {
-            let available = widths[start..start + count].iter().sum::<usize>() + GAP * (count - 1);
-            widths[start] += width(group).saturating_sub(available);
-            start += count;
+        for (heading, span) in &self.groups {
+            let available = widths[start..start + span].iter().sum::<usize>() + GAP * (span - 1);
+            widths[start] += width(heading).saturating_sub(available);
+            start += span;
         }
         widths
     }
@@ -68,16 +68,15 @@ impl Table {
         if self.groups.is_empty() {
             return Table { groups: vec![(String::new(), 1); self.head.len()], ..self.clone() }.aligned();
         }
-        let ungrouped = self.groups.iter().take_while(|(group, _)| group.is_empty()).count();
-        let mut parts = Vec::new();
+        // Each part lists the groups of one narrower table. The first group with a heading always begins a new part.
+        let first_with_heading = self.groups.iter().take_while(|(heading, _)| heading.is_empty()).count();
+        let mut parts: Vec<Vec<usize>> = Vec::new();
         for group in self.keys..self.groups.len() {
-            let last: &[usize] = parts.last().map_or(&[], Vec::as_slice);
-            let longer = [last, &[group]].concat();
-            if !last.is_empty() && group != ungrouped && fits(&self.select_groups(&longer).format_unsplit()) {
-                parts.pop();
-                parts.push(longer);
-            } else {
-                parts.push((0..self.keys).chain([group]).collect());
+            let has_room =
+                |part: &[usize]| fits(&self.select_groups(&[part, &[group]].concat()).format_unsplit());
+            match parts.last_mut() {
+                Some(part) if group != first_with_heading && has_room(part) => part.push(group),
+                _ => parts.push((0..self.keys).chain([group]).collect()),
             }
         }
         let parts = parts.iter().map(|groups| self.select_groups(groups).format_unsplit());
@@ -86,9 +85,9 @@ impl Table {
 
     /// Returns a table with the columns of these groups only.
     fn select_groups(&self, groups: &[usize]) -> Table {
-        let begin = |group: usize| self.groups[..group].iter().map(|(_, count)| count).sum::<usize>();
-        let columns = |group: &usize| begin(*group)..begin(*group + 1);
-        let columns: Vec<usize> = groups.iter().flat_map(columns).collect();
+        let first_column = |group: usize| self.groups[..group].iter().map(|(_, count)| count).sum::<usize>();
+        let columns_of = |group: &usize| first_column(*group)..first_column(*group + 1);
+        let columns: Vec<usize> = groups.iter().flat_map(columns_of).collect();
         Table {
             groups: groups.iter().map(|index| self.groups[*index].clone()).collect(),
             keys: self.keys,
@@ -101,46 +100,40 @@ impl Table {
         }
     }
 
+    /// Formats the table with aligned columns, however wide it gets.
     fn format_unsplit(&self) -> String {
         let widths = self.widths();
         let mut text = String::new();
-        let mut line = |cells: Vec<String>| {
+        let mut push_line = |cells: Vec<String>| {
             text.push_str(cells.join(&" ".repeat(GAP)).trim_end());
             text.push('\n');
         };
         if self.groups.iter().any(|(group, _)| !group.is_empty()) {
             let mut start = 0;
-            let group = |(group, count): &(String, usize)| {
-                let width = widths[start..start + count].iter().sum::<usize>() + GAP * (count - 1);
-                start += count;
-                format!("{group:>width$}")
+            let pad_heading = |(heading, span): &(String, usize)| {
+                let width = widths[start..start + span].iter().sum::<usize>() + GAP * (span - 1);
+                start += span;
+                format!("{heading:>width$}")
             };
-            line(self.groups.iter().map(group).collect());
+            push_line(self.groups.iter().map(pad_heading).collect());
         }
-        let is_left_aligned =
-            |index: usize| self.rows.first().is_some_and(|row| row[index].alignment == CellAlignment::Left);
-        let aligned = |index: usize, cell: &str, alignment: CellAlignment| {
-            let width = widths[index];
-            if alignment == CellAlignment::Left {
-                format!("{cell:<width$}")
-            } else {
-                format!("{cell:>width$}")
-            }
+        let pad = |text: &str, alignment, width: usize| match alignment {
+            CellAlignment::Left => format!("{text:<width$}"),
+            CellAlignment::Right => format!("{text:>width$}"),
         };
+        // A heading is aligned like the first cell below it.
         let alignment =
-            |index| if is_left_aligned(index) { CellAlignment::Left } else { CellAlignment::Right };
-        line(
-            self.head
-                .iter()
-                .enumerate()
-                .map(|(index, head)| aligned(index, head, alignment(index)))
+            |column: usize| self.rows.first().map_or(CellAlignment::Right, |row| row[column].alignment);
+        push_line(
+            (0..self.head.len())
+                .map(|column| pad(&self.head[column], alignment(column), widths[column]))
                 .collect(),
         );
         for row in &self.rows {
-            line(
+            push_line(
                 row.iter()
-                    .enumerate()
-                    .map(|(index, cell)| aligned(index, &cell.text, cell.alignment))
+                    .zip(&widths)
+                    .map(|(cell, width)| pad(&cell.text, cell.alignment, *width))
                     .collect(),
             );
         }
@@ -154,7 +147,7 @@ impl Table {
 
     /// Formats the table as Markdown.
     pub fn markdown(&self) -> String {
-        let line = |row: Vec<&str>| {
+        let format_row = |row: Vec<&str>| {
             let cells: Vec<String> = row.iter().map(|cell| cell.replace('|', "\\|")).collect();
             format!("| {} |\n", cells.join(" | "))
         };
@@ -164,16 +157,18 @@ impl Table {
         let head =
             group_names.zip(&self.head).map(|(group, head)| format!("{group} {head}").trim().to_owned());
         let head: Vec<String> = head.collect();
-        let rule = format!("|{}\n", "---:|".repeat(self.head.len()));
-        let rows = self.rows.iter().map(|row| line(row.iter().map(|cell| cell.text.as_str()).collect()));
-        line(head.iter().map(String::as_str).collect()) + &rule + &rows.collect::<String>()
+        let separator_row = format!("|{}\n", "---:|".repeat(self.head.len()));
+        let rows =
+            self.rows.iter().map(|row| format_row(row.iter().map(|cell| cell.text.as_str()).collect()));
+        format_row(head.iter().map(String::as_str).collect()) + &separator_row + &rows.collect::<String>()
     }
 
     /// Formats the table as CSV (RFC 4180, but with `\n` as line end).
     pub fn csv(&self) -> String {
-        let line = |row: Vec<String>| row.join(",") + "\n";
-        let rows = self.rows.iter().map(|row| line(row.iter().map(|cell| csv_field(&cell.text)).collect()));
-        line(self.head.iter().map(|head| csv_field(head)).collect()) + &rows.collect::<String>()
+        let format_row = |row: Vec<String>| row.join(",") + "\n";
+        let rows =
+            self.rows.iter().map(|row| format_row(row.iter().map(|cell| csv_field(&cell.text)).collect()));
+        format_row(self.head.iter().map(|head| csv_field(head)).collect()) + &rows.collect::<String>()
     }
 }
 

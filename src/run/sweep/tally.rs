@@ -27,7 +27,7 @@ pub struct SeedOutcome {
     pub figures: Vec<Option<f64>>,
 }
 
-/// Effects of faults, as (description, name of the figure that counts it). A passing test in which none occurs proves little.
+/// Effects of faults, as (description, name of the figure that counts the effect). A test that passes without any of them proves little.
 pub const FAULT_EVENTS: [(&str, &str); 8] = [
     ("a message was lost", "dropped_by_loss"),
     ("a cut link dropped a message", "dropped_by_cut"),

@@ -1,6 +1,6 @@
 //! The settings that a sweep varies, and the grid of all their combinations.
 //!
-//! A value is JSON, or otherwise a string, as with `--set`. Values are compared by their normal form: `{"gossip":{}}` and
+//! As with `--set`, a value that is not JSON is a string. Values are compared by their normal form: `{"gossip":{}}` and
 //! `{ "gossip": {} }` are the same value. This module does not know which keys a scenario has.
 
 use std::collections::BTreeSet;
@@ -85,14 +85,15 @@ impl FromStr for Vary {
 impl Vary {
     /// Returns the first duplicate value, comparing values as canonical JSON.
     pub fn repeated(&self) -> Option<&Raw> {
-        let mut earlier = BTreeSet::new();
-        self.values.iter().find(|value| !earlier.insert(normal_form(&value.0)))
+        let mut seen = BTreeSet::new();
+        self.values.iter().find(|value| !seen.insert(normal_form(&value.0)))
     }
 
     /// Returns whether the same values are tried for the same key.
     pub(super) fn is_same(&self, other: &Vary) -> bool {
-        let normal = |vary: &Vary| vary.values.iter().map(|value| normal_form(&value.0)).collect::<Vec<_>>();
-        self == other || self.key == other.key && normal(self) == normal(other)
+        let normalized_values =
+            |vary: &Vary| vary.values.iter().map(|value| normal_form(&value.0)).collect::<Vec<_>>();
+        self == other || self.key == other.key && normalized_values(self) == normalized_values(other)
     }
 }
 
@@ -158,16 +159,16 @@ fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     Ok(Some((i128::from(first)..end).map(|value| Raw(value.to_string())).collect()))
 }
 
-/// Parses a comma-separated list as the contents of a JSON array. If that fails, splits at every comma and treats each item that is not valid
-/// JSON as a string.
+/// Parses a comma-separated list of JSON values. If that fails, splits at every comma, and takes items that are not JSON as strings.
 fn parse_list(text: &str) -> Vec<Raw> {
     // Replace line ends inside JSON, because each run is stored on one line.
-    let json = |raw: &RawValue| Raw(raw.get().replace(['\n', '\r'], " "));
+    let to_single_line = |raw: &RawValue| Raw(raw.get().replace(['\n', '\r'], " "));
     if let Ok(values) = serde_json::from_str::<Vec<&RawValue>>(&format!("[{text}]")) {
-        return values.into_iter().map(json).collect();
+        return values.into_iter().map(to_single_line).collect();
     }
-    let value = |word| serde_json::from_str::<&RawValue>(word).map_or_else(|_| Raw(quoted(word)), json);
-    text.split(',').map(str::trim).map(value).collect()
+    let parse_item =
+        |item| serde_json::from_str::<&RawValue>(item).map_or_else(|_| Raw(quoted(item)), to_single_line);
+    text.split(',').map(str::trim).map(parse_item).collect()
 }
 
 fn quoted(text: &str) -> String {
@@ -194,7 +195,7 @@ impl Point {
         values.collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the environment of this point: its settings without `protocol` and `topology`, the two that an operator can choose.
+    /// Returns the environment of this point: all settings except `protocol` and `topology`, which an operator can choose.
     pub fn given(&self) -> Point {
         let is_environment =
             |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
@@ -238,14 +239,14 @@ pub fn format_unquoted(value: &Raw) -> String {
 
 /// Formats a JSON value for display. `{"gossip":{"fanout":3}}` becomes the short form `gossip:fanout=3`.
 pub fn label(value: &Raw) -> String {
-    let choice = serde_json::from_str::<serde_json::Map<String, serde_json::Value>>(&value.0);
+    let object = serde_json::from_str::<serde_json::Map<String, serde_json::Value>>(&value.0);
     let only_entry =
-        choice.ok().filter(|choice| choice.len() == 1).and_then(|choice| choice.into_iter().next());
+        object.ok().filter(|object| object.len() == 1).and_then(|object| object.into_iter().next());
     let Some((name, serde_json::Value::Object(settings))) = only_entry else { return format_unquoted(value) };
-    let setting = |(key, value): (&String, &serde_json::Value)| {
+    let format_setting = |(key, value): (&String, &serde_json::Value)| {
         format!("{key}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned))
     };
-    let settings: Vec<String> = settings.iter().map(setting).collect();
+    let settings: Vec<String> = settings.iter().map(format_setting).collect();
     if settings.is_empty() { name } else { format!("{name}:{}", settings.join(",")) }
 }
 

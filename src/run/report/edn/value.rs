@@ -6,11 +6,13 @@
 use super::{Edn, truncate};
 
 /// The part of a JSON text that is not converted yet.
-struct JsonToEdn<'a>(std::iter::Peekable<std::str::Chars<'a>>);
+struct JsonToEdn<'a> {
+    chars: std::iter::Peekable<std::str::Chars<'a>>,
+}
 
 /// Converts a JSON value. Lists become vectors, and objects maps with keywords, as in Maelstrom.
 pub(super) fn convert(json: &str) -> Edn {
-    JsonToEdn(json.chars().peekable()).value()
+    JsonToEdn { chars: json.chars().peekable() }.parse_value()
 }
 
 /// Formats a text as an EDN string. Characters that a terminal does not show are escaped.
@@ -26,64 +28,65 @@ pub(super) fn is_keyword(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "*+!-_?.$%&=<>".contains(c))
 }
 
-/// Returns whether the text is a number in JSON. Each of these is one in EDN, too.
+/// Returns whether the text is a JSON number. Every JSON number is also a valid EDN number.
 pub(super) fn is_number(text: &str) -> bool {
     text.parse::<f64>().is_ok() && serde_json::from_str::<serde_json::Number>(text).is_ok()
 }
 
 impl JsonToEdn<'_> {
-    fn value(&mut self) -> Edn {
+    fn parse_value(&mut self) -> Edn {
         match self.next_non_space() {
-            Some('"') => Edn::Scalar(format!("\"{}\"", self.string())),
+            Some('"') => Edn::Scalar(format!("\"{}\"", self.parse_string())),
             Some('[') => {
                 let mut items = Vec::new();
                 while self.has_next_element(']') {
-                    items.push((None, self.value()));
+                    items.push((None, self.parse_value()));
                 }
                 Edn::Collection("[", truncate(items.into_iter()), "]")
             }
             Some('{') => {
                 let mut fields = Vec::new();
                 while self.has_next_element('}') {
-                    let key = self.key();
-                    self.next_non_space();
-                    fields.push((Some(key), self.value()));
+                    let key = self.parse_key();
+                    let _colon = self.next_non_space();
+                    fields.push((Some(key), self.parse_value()));
                 }
                 Edn::map(fields)
             }
             first => {
-                let mut word: String = first.into_iter().collect();
-                while let Some(c) = self.0.next_if(|c| c.is_ascii_alphanumeric() || "+-.".contains(*c)) {
-                    word.push(c);
+                let mut literal: String = first.into_iter().collect();
+                while let Some(c) = self.chars.next_if(|c| c.is_ascii_alphanumeric() || "+-.".contains(*c)) {
+                    literal.push(c);
                 }
-                Edn::Scalar(scalar(word))
+                Edn::Scalar(convert_literal(literal))
             }
         }
     }
 
     fn next_non_space(&mut self) -> Option<char> {
-        while self.0.next_if(|c| c.is_ascii_whitespace()).is_some() {}
-        self.0.next()
+        while self.chars.next_if(|c| c.is_ascii_whitespace()).is_some() {}
+        self.chars.next()
     }
 
     /// Returns whether another element follows before the closing bracket, and moves to it.
     fn has_next_element(&mut self, close: char) -> bool {
-        while self.0.next_if(|c| c.is_ascii_whitespace() || *c == ',').is_some() {}
-        self.0.peek().is_some() && self.0.next_if_eq(&close).is_none()
+        while self.chars.next_if(|c| c.is_ascii_whitespace() || *c == ',').is_some() {}
+        self.chars.peek().is_some() && self.chars.next_if_eq(&close).is_none()
     }
 
-    fn key(&mut self) -> Edn {
-        self.next_non_space();
-        let name = self.string();
+    /// Consumes the key of an object. Returns it as a keyword if possible, otherwise as a string.
+    fn parse_key(&mut self) -> Edn {
+        let _opening_quote = self.next_non_space();
+        let name = self.parse_string();
         Edn::Scalar(if is_keyword(&name) { format!(":{name}") } else { format!("\"{name}\"") })
     }
 
-    /// Converts the rest of a string, without the quotes.
-    fn string(&mut self) -> String {
+    /// Consumes a JSON string after its opening quote. Returns its content with EDN escapes.
+    fn parse_string(&mut self) -> String {
         let mut edn = String::new();
-        while let Some(c) = self.0.next().filter(|c| *c != '"') {
-            match (c, if c == '\\' { self.0.next() } else { None }) {
-                ('\\', Some('u')) => self.unicode_escape(&mut edn),
+        while let Some(c) = self.chars.next().filter(|c| *c != '"') {
+            match (c, if c == '\\' { self.chars.next() } else { None }) {
+                ('\\', Some('u')) => self.parse_unicode_escape(&mut edn),
                 ('\\', Some('n')) => edn.push_str("\\n"),
                 ('\\', Some('r')) => edn.push_str("\\r"),
                 ('\\', Some('t')) => edn.push_str("\\t"),
@@ -97,13 +100,14 @@ impl JsonToEdn<'_> {
     }
 
     /// Converts the digits of a `\u` escape. After a high surrogate it also consumes the following escape.
-    fn unicode_escape(&mut self, edn: &mut String) {
-        let mut units = vec![self.code_unit()];
-        let mut rest = self.0.clone();
-        let is_pair = (rest.next(), rest.next()) == (Some('\\'), Some('u'));
-        if is_pair && (0xd800..0xdc00).contains(&units[0]) {
-            self.0.nth(1);
-            units.push(self.code_unit());
+    fn parse_unicode_escape(&mut self, edn: &mut String) {
+        let mut units = vec![self.parse_code_unit()];
+        let mut rest = self.chars.clone();
+        let has_second_escape = (rest.next(), rest.next()) == (Some('\\'), Some('u'));
+        let is_high_surrogate = (0xd800..0xdc00).contains(&units[0]);
+        if is_high_surrogate && has_second_escape {
+            self.chars = rest;
+            units.push(self.parse_code_unit());
         }
         for c in char::decode_utf16(units) {
             match c {
@@ -114,9 +118,9 @@ impl JsonToEdn<'_> {
     }
 
     /// Reads the four digits of a UTF-16 code unit.
-    fn code_unit(&mut self) -> u16 {
-        let digits: String = self.0.by_ref().take(4).collect();
-        u16::from_str_radix(&digits, 16).unwrap_or(0xfffd)
+    fn parse_code_unit(&mut self) -> u16 {
+        let digits: String = self.chars.by_ref().take(4).collect();
+        u16::from_str_radix(&digits, 16).unwrap_or(char::REPLACEMENT_CHARACTER as u16)
     }
 }
 
@@ -138,7 +142,7 @@ fn push_escaped(c: char, edn: &mut String) {
 }
 
 /// Converts `null`, a boolean or a number.
-fn scalar(json: String) -> String {
+fn convert_literal(json: String) -> String {
     let is_float = json.contains(['.', 'e', 'E']);
     match json.parse::<f64>() {
         _ if json == "null" => "nil".to_owned(),
