@@ -17,6 +17,7 @@ pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     let (tag, mut fields) = tag_and_fields(&body);
     if packet_kind(&body).is_some() {
+        // Of a socket packet, show only the data: the decoded content, or else the raw text.
         fields.retain(|(key, _)| key == "content" || key == "text");
         fields.truncate(1);
     }
@@ -30,11 +31,11 @@ pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
     cut_short(&printable(&text), max_chars).into_owned()
 }
 
-/// How informative a packet from a program's socket is.
+/// What a packet from a program's socket reveals about the values that it carries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PacketKind {
     /// A TCP control packet: acknowledgement, accept or close.
-    Bookkeeping,
+    TcpControl,
     /// A packet without data, or with data in an unknown encoding.
     Opaque,
     /// A packet whose data was decoded, so the values in it are known.
@@ -46,7 +47,7 @@ pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
     let fields: Fields<'_> = serde_json::from_str(body).ok()?;
     fields.get("packet_header")?;
     Some(match fields.get("type")?.get().trim_matches('"').split_once(':')?.0 {
-        "tcp_ack" | "tcp_accept" | "tcp_close" => PacketKind::Bookkeeping,
+        "tcp_ack" | "tcp_accept" | "tcp_close" => PacketKind::TcpControl,
         _ if fields.contains_key("content") => PacketKind::Decoded,
         _ => PacketKind::Opaque,
     })
@@ -70,6 +71,7 @@ fn tag_and_fields(body: &str) -> (String, Vec<(String, String)>) {
     (tag, data_fields(fields))
 }
 
+/// Returns the non-null fields other than `type`, as (key, compact value).
 fn data_fields(fields: Fields<'_>) -> Vec<(String, String)> {
     let fields = fields.into_iter().filter(|(key, value)| key != "type" && value.get() != "null");
     fields.map(|(key, value)| (key, compact_json(value.get()))).collect()
@@ -97,15 +99,16 @@ fn compact_json(json: &str) -> String {
     }
 }
 
-/// Returns a fault's index in the schedule, its kind, and the nodes that it affects.
+/// Describes a fault by its index in the schedule, its kind and the affected nodes: "fault 2, crash n1".
 pub fn fault(index: usize, fault: &Fault) -> String {
+    const MAX_TARGET_CHARS: usize = 60;
     let targets = match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => {
-            let group = |group: &Group| match group {
+            let describe_group = |group: &Group| match group {
                 Group::Nodes(nodes) => nodes.to_string(),
                 Group::Rest => "the rest".to_owned(),
             };
-            groups.iter().map(group).collect::<Vec<_>>().join(" | ")
+            groups.iter().map(describe_group).collect::<Vec<_>>().join(" | ")
         }
         FaultKind::Partition(Partition::Ring { ring }) => format!("ring {ring}"),
         FaultKind::Partition(Partition::Drawn(_)) => "drawn".to_owned(),
@@ -133,9 +136,10 @@ pub fn fault(index: usize, fault: &Fault) -> String {
             format!("{nodes}, offset {offset}, rate {rate}")
         }
     };
-    format!("fault {index}, {} {}", fault.fault.name(), cut_short(&targets, 60))
+    format!("fault {index}, {} {}", fault.fault.name(), cut_short(&targets, MAX_TARGET_CHARS))
 }
 
+/// Describes why a message was dropped, including the case that it never left its sender.
 pub(super) fn describe_drop_of(message: &dyn Payload, cause: Cause) -> String {
     if message.was_sent() { describe_drop(cause) } else { "waited too long for bandwidth".to_owned() }
 }

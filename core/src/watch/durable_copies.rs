@@ -23,18 +23,21 @@ use crate::workload::counter::{self, Slot};
 #[derive(Debug)]
 pub struct DurableCopies<'a> {
     values: Vec<ValueCopies<'a>>,
-    /// For each counter slot (the increments that one node accepted) and each node: the extent, which is the sum of the absolute values of
-    /// the slot's increments that the node knows.
+    /// For each counter slot, the extent that each node knows.
+    ///
+    /// A slot holds the increments that one node accepted. Its extent is the sum of their absolute values, so it only grows.
     slots: IndexMap<Slot, BTreeMap<NodeId, u64>, BuildWordHasher>,
     /// Whether an increment was lost with the last disk that held it.
-    lost_increment: bool,
+    has_lost_increment: bool,
 }
 
-/// The nodes that hold a value: according to their reports, and according to the messages and requests that they received.
+/// The nodes that hold a value, tracked in two ways.
 #[derive(Debug)]
 struct ValueCopies<'a> {
     value: &'a Value,
-    announced: Holders,
+    /// Nodes that emitted an event with the value.
+    reported: Holders,
+    /// Nodes that received the value in a message or request.
     received: Holders,
 }
 
@@ -55,27 +58,24 @@ impl<'a> DurableCopies<'a> {
     /// Creates an observer for these values, or for the increments of counters if `values` is empty.
     pub fn new(values: &'a [Value]) -> DurableCopies<'a> {
         let copies =
-            |value| ValueCopies { value, announced: Holders::default(), received: Holders::default() };
+            |value| ValueCopies { value, reported: Holders::default(), received: Holders::default() };
         DurableCopies {
             values: values.iter().map(copies).collect(),
             slots: IndexMap::default(),
-            lost_increment: false,
+            has_lost_increment: false,
         }
     }
 
-    /// Returns whether every value lost its last durable copy at some point. If no values are tracked, returns whether any increment of a counter
-    /// did.
+    /// Returns whether every tracked value lost its last durable copy at some time. For a counter: whether any increment was lost that way.
     pub fn all_gone(&self) -> bool {
-        let is_lost =
-            |copies: &ValueCopies<'_>| match (copies.announced.was_lost, copies.announced.nodes.is_empty()) {
-                (true, _) => true,
-                (false, false) => false,
-                (false, true) => copies.received.was_lost,
-            };
-        if self.values.is_empty() { self.lost_increment } else { self.values.iter().all(is_lost) }
+        // Received messages count only if no node has reported the value.
+        let is_lost = |ValueCopies { reported, received, .. }: &ValueCopies<'_>| {
+            reported.was_lost || (reported.nodes.is_empty() && received.was_lost)
+        };
+        if self.values.is_empty() { self.has_lost_increment } else { self.values.iter().all(is_lost) }
     }
 
-    /// Records how many increments of a counter a node knows, from an event of this node.
+    /// Records the extent of a counter slot that `node` reports in `event`. Other events are ignored.
     fn record_increments(&mut self, node: NodeId, event: &dyn Payload) {
         let body = event.body();
         let (slot, extent) = match decode::<counter::Event>(&tag(&body), &body) {
@@ -88,26 +88,28 @@ impl<'a> DurableCopies<'a> {
         *max_extent = extent.max(*max_extent);
     }
 
+    /// Removes the copies on the disk of `node`, and records whether any of them was the last one.
     fn wipe(&mut self, node: NodeId) {
         for copies in &mut self.values {
-            copies.announced.wipe(node);
+            copies.reported.wipe(node);
             copies.received.wipe(node);
         }
         for extents in self.slots.values_mut() {
             let wiped_extent = extents.remove(&node).unwrap_or(0);
-            self.lost_increment |= wiped_extent > 0 && extents.values().all(|other| *other < wiped_extent);
+            self.has_lost_increment |=
+                wiped_extent > 0 && extents.values().all(|other| *other < wiped_extent);
         }
     }
 
-    /// For each tracked value in `payload`, adds `node` to the set that `holders` selects (`announced` or `received`).
+    /// For each tracked value in `payload`, adds `node` to the set that `select_holders` selects (`reported` or `received`).
     fn add_holder(
         &mut self,
         node: NodeId,
         payload: &dyn Payload,
-        holders: for<'b> fn(&'b mut ValueCopies<'a>) -> &'b mut Holders,
+        select_holders: for<'b> fn(&'b mut ValueCopies<'a>) -> &'b mut Holders,
     ) {
         for copies in self.values.iter_mut().filter(|copies| payload.mentions(copies.value)) {
-            holders(copies).nodes.insert(node);
+            select_holders(copies).nodes.insert(node);
         }
     }
 }
@@ -116,11 +118,11 @@ impl Observer for DurableCopies<'_> {
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
         match event {
             TraceEvent::Event(node, event) if self.values.is_empty() => self.record_increments(*node, *event),
-            TraceEvent::Event(node, event) => self.add_holder(*node, *event, |copies| &mut copies.announced),
+            TraceEvent::Event(node, event) => self.add_holder(*node, *event, |copies| &mut copies.reported),
             TraceEvent::Deliver(envelope, message) => {
                 self.add_holder(envelope.dst, *message, |copies| &mut copies.received)
             }
-            // A node that acknowledges a value has this value.
+            // The target of a client's request counts as a holder, because it may acknowledge the value.
             TraceEvent::Invoke(_, _, node, request, _) => {
                 self.add_holder(*node, *request, |copies| &mut copies.received)
             }

@@ -24,59 +24,68 @@ pub(super) struct EventFields<'a> {
 }
 
 impl<'a> EventFields<'a> {
+    /// Returns the name of the event's kind, and the common fields that the event has.
     #[inline]
     pub(super) fn of(event: &TraceEvent<'a>) -> Self {
         use Endpoint::{Client, Node, Service};
         let global = |kind| Self { kind, ..Self::default() };
-        let local = |kind, node| Self { src: Some(Node(node)), ..global(kind) };
+        let at_node = |kind, node| Self { src: Some(Node(node)), ..global(kind) };
         let between = |kind, src, dst| Self { src: Some(src), dst: Some(dst), ..global(kind) };
         let message = |kind, Envelope { src, dst, .. }| between(kind, Node(src), Node(dst));
-        let call = |kind, op, src, dst| Self { operation: Some(op), ..between(kind, src, dst) };
-        let request = |kind, op, client, node| call(kind, op, Client(client), Node(node));
-        let response = |kind, op, client, node| call(kind, op, Node(node), Client(client));
+        let client_op = |kind, op, src, dst| Self { operation: Some(op), ..between(kind, src, dst) };
+        let request = |kind, op, client, node| client_op(kind, op, Client(client), Node(node));
+        let response = |kind, op, client, node| client_op(kind, op, Node(node), Client(client));
         match *event {
             TraceEvent::Deviates(..) => global("deviation"),
             TraceEvent::FaultBegins(..) => global("fault_begins"),
             TraceEvent::FaultEnds(..) => global("fault_ends"),
-            TraceEvent::Start(node, _) => local("start", node),
-            TraceEvent::Crash(node) => local("crash", node),
-            TraceEvent::Wipe(node) => local("wipe", node),
-            TraceEvent::Pause(node) => local("pause", node),
-            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => local("resume", node),
-            TraceEvent::Invoke(op, client, node, body, _) => request("invoke", op, client, node).body(body),
+            TraceEvent::Start(node, _) => at_node("start", node),
+            TraceEvent::Crash(node) => at_node("crash", node),
+            TraceEvent::Wipe(node) => at_node("wipe", node),
+            TraceEvent::Pause(node) => at_node("pause", node),
+            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => at_node("resume", node),
+            TraceEvent::Invoke(op, client, node, body, _) => {
+                request("invoke", op, client, node).with_body(body)
+            }
             TraceEvent::Request(op, client, node) => request("request", op, client, node),
             TraceEvent::RequestDropped(op, client, node) => {
-                request("drop_request", op, client, node).dropped(Cause::Down)
+                request("drop_request", op, client, node).dropped_by(Cause::Down)
             }
             TraceEvent::RequestUnread(op, client, node) => {
-                request("drop_request", op, client, node).dropped(Cause::Unread)
+                request("drop_request", op, client, node).dropped_by(Cause::Unread)
             }
-            TraceEvent::Response(op, client, node, Ok(body)) => response("ok", op, client, node).body(body),
+            TraceEvent::Response(op, client, node, Ok(body)) => {
+                response("ok", op, client, node).with_body(body)
+            }
             TraceEvent::Response(op, client, node, Err(_)) => response("error", op, client, node),
             TraceEvent::Late(op, client, node) => response("late", op, client, node),
             TraceEvent::TimedOut(op, client, node) => request("timeout", op, client, node),
-            TraceEvent::Deliver(envelope, body) => message("deliver", envelope).body(body),
-            TraceEvent::Drop(envelope, cause, body) => message("drop", envelope).body(body).dropped(cause),
-            TraceEvent::Asks(node, service, body) => between("ask", Node(node), Service(service)).body(body),
+            TraceEvent::Deliver(envelope, body) => message("deliver", envelope).with_body(body),
+            TraceEvent::Drop(envelope, cause, body) => {
+                message("drop", envelope).with_body(body).dropped_by(cause)
+            }
+            TraceEvent::Asks(node, service, body) => {
+                between("ask", Node(node), Service(service)).with_body(body)
+            }
             TraceEvent::Told(node, service, body) => {
-                between("answer", Service(service), Node(node)).body(body)
+                between("answer", Service(service), Node(node)).with_body(body)
             }
             TraceEvent::AnswerDropped(node, service, body) => {
-                between(DROP_ANSWER, Service(service), Node(node)).body(body).dropped(Cause::Down)
+                between(DROP_ANSWER, Service(service), Node(node)).with_body(body).dropped_by(Cause::Down)
             }
-            TraceEvent::Sync { node, .. } => local("sync", node),
-            TraceEvent::Synced { node, .. } => local("synced", node),
-            TraceEvent::WritesLost(node) => local("writes_lost", node),
-            TraceEvent::Timer(node, _) => local("timer", node),
-            TraceEvent::Event(node, body) => local("event", node).body(body),
+            TraceEvent::Sync { node, .. } => at_node("sync", node),
+            TraceEvent::Synced { node, .. } => at_node("synced", node),
+            TraceEvent::WritesLost(node) => at_node("writes_lost", node),
+            TraceEvent::Timer(node, _) => at_node("timer", node),
+            TraceEvent::Event(node, body) => at_node("event", node).with_body(body),
         }
     }
 
-    fn body(self, body: &'a dyn Payload) -> Self {
+    fn with_body(self, body: &'a dyn Payload) -> Self {
         Self { body: Some(body), ..self }
     }
 
-    fn dropped(self, cause: Cause) -> Self {
+    fn dropped_by(self, cause: Cause) -> Self {
         Self { dropped: Some(cause), ..self }
     }
 

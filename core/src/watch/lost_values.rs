@@ -27,9 +27,9 @@ const MAX_LISTED_LOSSES: usize = 3;
 pub struct LostValueTraces<'a> {
     histories: Vec<ValueHistory<'a>>,
     /// The time at which the final reads begin.
-    end: Time,
+    final_reads_from: Time,
     /// The time at which each open read was sent, by operation.
-    reads: BTreeMap<usize, Time>,
+    open_reads: BTreeMap<usize, Time>,
 }
 
 #[derive(Debug)]
@@ -42,8 +42,7 @@ struct ValueHistory<'a> {
     operations: Vec<usize>,
     /// What happened to the value at each node, indexed by node.
     nodes: Vec<ValueAtNode>,
-    /// Whether messages may have carried the value undetected. Set if a message is partly undecodable, or if a node has the value although no
-    /// message to it mentioned the value.
+    /// Whether messages may have carried the value undetected, for example in an encoding that cannot be decoded.
     may_be_hidden: bool,
 }
 
@@ -61,7 +60,7 @@ struct ValueAtNode {
     /// The last crash while the node had the value, and whether the disk was lost, too.
     last_crash: Option<(Time, DiskAfterCrash)>,
     /// Send time of the node's final read, if the response did not contain the value.
-    lacking_at: Option<Time>,
+    failed_read_at: Option<Time>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,6 +71,7 @@ enum DiskAfterCrash {
 }
 
 impl<'a> LostValueTraces<'a> {
+    /// Creates an observer for these values. `end` is the time at which the final reads begin.
     pub fn new(values: &'a [Value], members: &'a Members, end: Time) -> LostValueTraces<'a> {
         let nodes = vec![ValueAtNode::default(); members.id_count() as usize];
         let history = |value| ValueHistory {
@@ -82,7 +82,11 @@ impl<'a> LostValueTraces<'a> {
             nodes: nodes.clone(),
             may_be_hidden: false,
         };
-        LostValueTraces { histories: values.iter().map(history).collect(), end, reads: BTreeMap::new() }
+        LostValueTraces {
+            histories: values.iter().map(history).collect(),
+            final_reads_from: end,
+            open_reads: BTreeMap::new(),
+        }
     }
 
     /// Returns an explanation for each value.
@@ -95,9 +99,9 @@ impl<'a> LostValueTraces<'a> {
         let mut seen_reasons: Vec<Option<String>> = Vec::new();
         let (mut distinct, mut repeats) = (Vec::new(), Vec::new());
         for history in &self.histories {
-            let is_new = !seen_reasons.contains(&reason(history));
+            let group = if seen_reasons.contains(&reason(history)) { &mut repeats } else { &mut distinct };
+            group.push(history.explain(faults));
             seen_reasons.push(reason(history));
-            if is_new { &mut distinct } else { &mut repeats }.push(history.explain(faults));
         }
         distinct.append(&mut repeats);
         distinct
@@ -112,6 +116,7 @@ impl ValueHistory<'_> {
     /// Records that a node received the value or reported it.
     fn record_arrival(&mut self, node: NodeId, time: Time, evidence: Evidence) {
         let state = &mut self.nodes[node.index()];
+        // If a node shows a value that no visible message brought, some message carried it undetected.
         self.may_be_hidden |= evidence == Evidence::Shown && state.reached_at.is_none();
         state.reached_at.get_or_insert(time);
         state.holds = true;
@@ -137,7 +142,7 @@ impl ValueHistory<'_> {
 
     /// Returns the nodes that never received the value, or whose final read did not contain it.
     fn lacking_nodes(&self) -> impl Iterator<Item = NodeId> {
-        let lacks = |state: &ValueAtNode| state.lacking_at.is_some() || state.reached_at.is_none();
+        let lacks = |state: &ValueAtNode| state.failed_read_at.is_some() || state.reached_at.is_none();
         self.members.iter().filter(move |node| lacks(self.state(*node)))
     }
 
@@ -177,28 +182,30 @@ impl ValueHistory<'_> {
             let more = counted((drops.len() - MAX_LISTED_LOSSES) as u64, "more node");
             lines.push(format!("  the last messages to {more} were dropped, too"));
         }
-        let unsent: Vec<NodeId> =
+        let never_sent_to: Vec<NodeId> =
             self.unreached_nodes().filter(|node| self.state(*node).last_drop.is_none()).collect();
         if self.may_be_hidden {
             let caveat = "  messages can contain values without showing them, so others may have carried it";
             lines.push(caveat.to_owned());
-        } else if !unsent.is_empty() {
-            lines.push(format!("  no message with it was ever sent to {}", abbreviate_nodes(&unsent)));
+        } else if !never_sent_to.is_empty() {
+            lines.push(format!("  no message with it was ever sent to {}", abbreviate_nodes(&never_sent_to)));
         }
-        let lost = reached.into_iter().filter(|node| self.state(*node).lacking_at.is_some());
+        let lost_at_nodes = reached.into_iter().filter(|node| self.state(*node).failed_read_at.is_some());
         lines.extend(
-            lost.take(MAX_LISTED_LOSSES).map(|node| format!("  {node} {}", self.state(node).explain_loss())),
+            lost_at_nodes
+                .take(MAX_LISTED_LOSSES)
+                .map(|node| format!("  {node} {}", self.state(node).explain_loss())),
         );
         lines.join("\n")
     }
 }
 
 impl ValueAtNode {
-    /// Explains why a node lacks a value that reached it. The caller puts the name of the node in front.
+    /// Explains why a node lacks a value that reached it. The text continues a sentence that begins with the node's name.
     fn explain_loss(&self) -> String {
         let verb = if self.evidence == Some(Evidence::Shown) { "had it" } else { "received it" };
         match (self.last_crash, self.evidence, self.reached_at) {
-            (_, _, Some(time)) if self.lacking_at.is_some_and(|read| read < time) => {
+            (_, _, Some(time)) if self.failed_read_at.is_some_and(|read| read < time) => {
                 format!("received it only at {}, after its final read was sent", seconds(time))
             }
             (Some((time, DiskAfterCrash::Kept)), ..) => {
@@ -224,21 +231,25 @@ impl Observer for LostValueTraces<'_> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         match event {
             TraceEvent::Invoke(operation, _, _, _, ReadOrWrite::Reads) => {
-                _ = self.reads.insert(*operation, time)
+                _ = self.open_reads.insert(*operation, time)
             }
             TraceEvent::Response(operation, _, node, Ok(response)) => {
-                if let Some(invoked_at) = self.reads.remove(operation) {
+                if let Some(invoked_at) = self.open_reads.remove(operation) {
+                    let is_final = invoked_at >= self.final_reads_from;
                     for history in &mut self.histories {
                         let has_value = response.mentions(history.value);
                         if has_value {
                             history.record_arrival(*node, time, Evidence::Shown);
                         }
                         let state = &mut history.nodes[node.index()];
-                        // If the read lacks a value that arrived earlier, the value is already lost, and a later crash is not the cause.
-                        state.holds &=
-                            has_value || state.reached_at.is_none_or(|reached_at| reached_at >= invoked_at);
-                        if invoked_at >= self.end {
-                            state.lacking_at = (!has_value).then_some(invoked_at);
+                        let arrived_before_read =
+                            state.reached_at.is_some_and(|reached_at| reached_at < invoked_at);
+                        if arrived_before_read && !has_value {
+                            // The node has already lost the value, so a later crash must not be blamed.
+                            state.holds = false;
+                        }
+                        if is_final {
+                            state.failed_read_at = (!has_value).then_some(invoked_at);
                         }
                     }
                 }
@@ -321,7 +332,7 @@ mod tests {
         let at_secs = |secs| Time::ZERO + Span::from_secs(secs);
         let mut traces = LostValueTraces::new(std::slice::from_ref(&value), &members, at_secs(30));
         let history = &mut traces.histories[0];
-        history.nodes[0].lacking_at = Some(at_secs(30));
+        history.nodes[0].failed_read_at = Some(at_secs(30));
         history.record_arrival(NodeId(0), at_secs(1), Evidence::Shown);
         history.record_crash(NodeId(0), at_secs(2), DiskAfterCrash::Lost);
         history.record_crash(NodeId(0), at_secs(3), DiskAfterCrash::Kept);

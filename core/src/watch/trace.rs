@@ -1,6 +1,6 @@
 //! The trace of a run as JSON lines: a header that identifies the run, then one object for each event.
 //!
-//! Lines have the order in which events are folded into the digest. docs/formats.md describes the format, and
+//! Events appear in the order in which the digest hashes them. docs/formats.md describes the format, and
 //! [`trace_reader`](super::trace_reader) reads it. This module knows no protocol.
 
 use std::io::{self, Write};
@@ -85,7 +85,7 @@ impl<W: Write> Tracer<W> {
         tracer
     }
 
-    /// Writes the last line: the result of the run, which is already JSON.
+    /// Writes the last line, with the result of the run. `result` must be valid JSON.
     pub fn result(&mut self, now: Time, result: &str) {
         self.begin_line(now, RESULT);
         self.line.extend_from_slice(format!(", \"result\": {result}}}").as_bytes());
@@ -192,11 +192,12 @@ impl<W: Write> Tracer<W> {
         self.push_u64(envelope.sent.as_nanos());
     }
 
-    /// Fills the line buffer, except for the closing brace, for any event other than a message, a timer or an event emitted by a node.
+    /// Writes an event that has no fast path into the line buffer, without the closing brace.
     fn push_rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
         let EventFields { kind, src, dst, operation, dropped, body } = EventFields::of(event);
         self.begin_line(now, kind);
-        for (key, endpoint) in [(if dst.is_some() { "src" } else { "node" }, src), ("dst", dst)] {
+        let src_key = if dst.is_some() { "src" } else { "node" };
+        for (key, endpoint) in [(src_key, src), ("dst", dst)] {
             if let Some(endpoint) = endpoint {
                 self.push_key(key);
                 self.push_str("\"");
@@ -218,8 +219,8 @@ impl<W: Write> Tracer<W> {
             }
             TraceEvent::Start(_, incarnation) => self.push_u64_field("incarnation", incarnation.into()),
             TraceEvent::PauseEnds(_) => self.push_json_field("down", &true),
-            TraceEvent::Invoke(.., effects) => {
-                self.push_json_field("changes", &(effects == ReadOrWrite::Changes))
+            TraceEvent::Invoke(.., access) => {
+                self.push_json_field("changes", &(access == ReadOrWrite::Changes))
             }
             TraceEvent::Response(.., Err(rejection)) => {
                 let (code, text) = rejection.code_and_text();
@@ -290,7 +291,7 @@ impl<W: Write> Observer for Tracer<W> {
                 self.push_cached_body(CacheKind::Message, *message);
             }
             TraceEvent::Sync { node, blocks } | TraceEvent::Synced { node, blocks } => {
-                self.begin_node_line(now, super::event_fields::EventFields::of(event).kind, *node);
+                self.begin_node_line(now, EventFields::of(event).kind, *node);
                 self.push_json_field("blocks", blocks);
             }
             TraceEvent::WritesLost(node) => self.begin_node_line(now, "writes_lost", *node),

@@ -121,7 +121,7 @@ pub struct TraceReader {
 }
 
 impl TraceReader {
-    /// Returns a text with one line for each kind of information that the trace lacks.
+    /// Describes what the trace lacks (unrecorded faults, a truncated end), one line each. Returns `None` if it is complete.
     pub fn missing(&self) -> Option<String> {
         let faults = counted(self.unnamed_faults, "fault");
         let unnamed = (self.unnamed_faults > 0)
@@ -142,7 +142,8 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
     let mut text = String::new();
     trace.read_line(&mut text)?;
     let header = header(&text)?;
-    let (members, mut result, mut unnamed_faults, mut cut_off) = (header.members(), None, 0, None);
+    let members = header.members();
+    let (mut result, mut unnamed_faults, mut cut_off) = (None, 0, None);
     for line_number in 2.. {
         text.clear();
         if trace.read_line(&mut text)? == 0 {
@@ -179,7 +180,7 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
     Ok(TraceReader { header, result, cut_off, unnamed_faults })
 }
 
-/// Returns the message of a JSON error without its position, because the position refers to a single line.
+/// Returns the message of a JSON error without its position, which would always say "line 1".
 fn json_error_message(error: &serde_json::Error) -> String {
     error.to_string().split(" at line ").next().unwrap_or_default().to_owned()
 }

@@ -11,7 +11,7 @@ use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{brief, describe_drop, describe_drop_of, fault};
 use crate::watch::event_fields::EventFields;
 
-const MAX_CHARS: usize = 100;
+const MAX_BODY_CHARS: usize = 100;
 
 /// A filter for events: a time window, and optionally a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,13 +41,13 @@ pub struct Transcript<W: Write> {
     window: Window,
     error: Option<io::Error>,
     lines_written: u64,
-    events: u64,
+    events_seen: u64,
 }
 
 impl<W: Write> Transcript<W> {
     /// Creates a transcript of the events in a window.
     pub fn new(out: W, window: Window) -> Transcript<W> {
-        Transcript { out, window, error: None, lines_written: 0, events: 0 }
+        Transcript { out, window, error: None, lines_written: 0, events_seen: 0 }
     }
 
     /// Flushes the output. Returns the number of events written, and the number of all events.
@@ -57,16 +57,16 @@ impl<W: Write> Transcript<W> {
     pub fn finish(mut self) -> io::Result<(u64, u64)> {
         match self.error.take() {
             Some(error) => Err(error),
-            None => self.out.flush().map(|()| (self.lines_written, self.events)),
+            None => self.out.flush().map(|()| (self.lines_written, self.events_seen)),
         }
     }
 }
 
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
-        self.events += 1;
+        self.events_seen += 1;
         let Window { from, until, node } = self.window;
-        let matches_node = node.is_none_or(|node| concerns(event, node));
+        let matches_node = node.is_none_or(|node| involves_node(event, node));
         if time < from || time > until || !matches_node {
             return;
         }
@@ -83,7 +83,7 @@ impl<W: Write> Observer for Transcript<W> {
 
 /// Returns the last column of an event's line.
 fn detail(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String {
-    let body = fields.body.map(|body| brief(body, MAX_CHARS)).unwrap_or_default();
+    let body = fields.body.map(|body| brief(body, MAX_BODY_CHARS)).unwrap_or_default();
     match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),
@@ -114,7 +114,7 @@ fn format_time(time: Time) -> String {
 }
 
 /// Returns whether an event concerns this node. Beginnings and ends of faults concern every node.
-fn concerns(event: &TraceEvent<'_>, node: NodeId) -> bool {
+fn involves_node(event: &TraceEvent<'_>, node: NodeId) -> bool {
     match event {
         TraceEvent::Deviates(_, deviation) => deviation.nodes().any(|other| other == node),
         _ => EventFields::of(event).involves(node),

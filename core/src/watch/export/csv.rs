@@ -11,10 +11,12 @@ use crate::watch::trace::{cause_name, drop_cause_name};
 
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 
+/// Formats an event as a row with the columns of [`HEADER`].
 pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
     let EventFields { kind, src, dst, dropped, body, .. } = EventFields::of(event);
-    let [src, dst] = [src, dst].map(|end| end.map(|end| end.to_string()).unwrap_or_default());
-    let sent = match event {
+    let [src, dst] =
+        [src, dst].map(|endpoint| endpoint.map(|endpoint| endpoint.to_string()).unwrap_or_default());
+    let sent_ns = match event {
         TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
             envelope.sent.as_nanos().to_string()
         }
@@ -35,5 +37,10 @@ pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::Timer(_, timer) => format!("{timer:?}"),
         _ => body.unwrap_or_default(),
     };
-    format!("{},{kind},{src},{dst},{sent},{why},{},{}\n", now.as_nanos(), csv_field(&tag), csv_field(&body))
+    format!(
+        "{},{kind},{src},{dst},{sent_ns},{why},{},{}\n",
+        now.as_nanos(),
+        csv_field(&tag),
+        csv_field(&body)
+    )
 }

@@ -9,7 +9,7 @@ use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{brief, describe_drop_of, fault, seconds};
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
-const MAX_CHARS: usize = 48;
+const MAX_LABEL_CHARS: usize = 48;
 
 /// The lines of a diagram so far, and the nodes and clients that they name.
 #[derive(Debug, Default)]
@@ -18,18 +18,18 @@ pub(super) struct Diagram {
     clients: BTreeSet<ClientId>,
     lines: Vec<String>,
     /// Number of lines added, including those discarded beyond the limit.
-    count: usize,
+    line_count: usize,
 }
 
 impl Diagram {
     fn push(&mut self, line: String) {
-        self.count += 1;
-        if self.count <= MAX_DIAGRAM_EVENTS {
+        self.line_count += 1;
+        if self.line_count <= MAX_DIAGRAM_EVENTS {
             self.lines.push(line);
         }
     }
 
-    fn note(&mut self, now: Time, node: NodeId, text: &str) {
+    fn add_note(&mut self, now: Time, node: NodeId, text: &str) {
         self.nodes.insert(node);
         self.push(format!("Note over {node}: {} {text}", seconds(now)));
     }
@@ -39,7 +39,8 @@ impl Diagram {
         self.push(format!("{}{arrow}{}: {}", envelope.src, envelope.dst, escape(text)));
     }
 
-    fn note_over_all(&mut self, now: Time, label: &str, text: &str) {
+    /// Adds a note that spans all participants. `ALL` is a placeholder that [`Self::render`] replaces.
+    fn add_note_over_all(&mut self, now: Time, label: &str, text: &str) {
         self.push(format!("Note over ALL: {} {label}: {}", seconds(now), escape(text)));
     }
 
@@ -49,24 +50,27 @@ impl Diagram {
         self.push(line);
     }
 
+    /// Adds the arrow or note for an event.
     pub(super) fn add(&mut self, now: Time, event: &TraceEvent<'_>) {
-        let label = |payload| escape(&brief(payload, MAX_CHARS));
+        let label = |payload| escape(&brief(payload, MAX_LABEL_CHARS));
         match event {
             TraceEvent::Deviates(index, deviation) => {
-                self.note_over_all(now, &format!("deviation {index}"), &deviation.to_string())
+                self.add_note_over_all(now, &format!("deviation {index}"), &deviation.to_string())
             }
-            TraceEvent::FaultBegins(index, spec) => self.note_over_all(now, "begins", &fault(*index, spec)),
-            TraceEvent::FaultEnds(index, spec) => self.note_over_all(now, "ends", &fault(*index, spec)),
+            TraceEvent::FaultBegins(index, spec) => {
+                self.add_note_over_all(now, "begins", &fault(*index, spec))
+            }
+            TraceEvent::FaultEnds(index, spec) => self.add_note_over_all(now, "ends", &fault(*index, spec)),
             TraceEvent::Start(_, 0) if now == Time::ZERO => {}
-            TraceEvent::Start(node, _) => self.note(now, *node, "starts"),
-            TraceEvent::Crash(node) => self.note(now, *node, "crashes"),
-            TraceEvent::Wipe(node) => self.note(now, *node, "loses its disk"),
-            TraceEvent::Sync { node, .. } => self.note(now, *node, "begins a sync"),
-            TraceEvent::Synced { node, .. } => self.note(now, *node, "has synced"),
-            TraceEvent::WritesLost(node) => self.note(now, *node, "loses unsynced writes"),
-            TraceEvent::Pause(node) => self.note(now, *node, "is paused"),
-            TraceEvent::Resume(node) => self.note(now, *node, "resumes"),
-            TraceEvent::PauseEnds(node) => self.note(now, *node, "is not paused any more, but is down"),
+            TraceEvent::Start(node, _) => self.add_note(now, *node, "starts"),
+            TraceEvent::Crash(node) => self.add_note(now, *node, "crashes"),
+            TraceEvent::Wipe(node) => self.add_note(now, *node, "loses its disk"),
+            TraceEvent::Sync { node, .. } => self.add_note(now, *node, "begins a sync"),
+            TraceEvent::Synced { node, .. } => self.add_note(now, *node, "has synced"),
+            TraceEvent::WritesLost(node) => self.add_note(now, *node, "loses unsynced writes"),
+            TraceEvent::Pause(node) => self.add_note(now, *node, "is paused"),
+            TraceEvent::Resume(node) => self.add_note(now, *node, "resumes"),
+            TraceEvent::PauseEnds(node) => self.add_note(now, *node, "is not paused any more, but is down"),
             TraceEvent::Invoke(_, client, node, request, _) => {
                 self.add_client_line(*client, *node, format!("{client}->>{node}: {}", label(*request)));
             }
@@ -92,45 +96,49 @@ impl Diagram {
                 self.add_client_line(*client, *node, format!("{node}--x{client}: answer after the timeout"));
             }
             TraceEvent::Deliver(envelope, message) => {
-                self.add_message(envelope, "->>", &brief(*message, MAX_CHARS))
+                self.add_message(envelope, "->>", &brief(*message, MAX_LABEL_CHARS))
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 let label =
-                    format!("{} ({})", brief(*message, MAX_CHARS), describe_drop_of(*message, *cause));
+                    format!("{} ({})", brief(*message, MAX_LABEL_CHARS), describe_drop_of(*message, *cause));
                 self.add_message(envelope, "-x", &label);
             }
             TraceEvent::Asks(node, service, request) => {
-                self.note(now, *node, &format!("asks {service}: {}", label(*request)));
+                self.add_note(now, *node, &format!("asks {service}: {}", label(*request)));
             }
             TraceEvent::Told(node, service, answer) => {
-                self.note(now, *node, &format!("gets an answer from {service}: {}", label(*answer)));
+                self.add_note(now, *node, &format!("gets an answer from {service}: {}", label(*answer)));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                self.note(now, *node, &format!("is down, answer of {service} dropped: {}", label(*answer)));
+                self.add_note(
+                    now,
+                    *node,
+                    &format!("is down, answer of {service} dropped: {}", label(*answer)),
+                );
             }
-            // Timers and node events would be most of the diagram.
+            // Omitted, because these frequent events would crowd out the messages.
             TraceEvent::Request(..) | TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
         }
     }
 
     /// Returns the diagram, or the number of its lines if there are more than [`MAX_DIAGRAM_EVENTS`].
     pub(super) fn render(&self) -> Result<String, usize> {
-        if self.count > MAX_DIAGRAM_EVENTS {
-            return Err(self.count);
+        if self.line_count > MAX_DIAGRAM_EVENTS {
+            return Err(self.line_count);
         }
         let mut text = String::from("sequenceDiagram\n");
         let names =
             self.clients.iter().map(ClientId::to_string).chain(self.nodes.iter().map(NodeId::to_string));
         let names: Vec<String> = names.collect();
         names.iter().for_each(|name| _ = writeln!(text, "  participant {name}"));
-        let span = match (names.first(), names.last()) {
+        let all_participants = match (names.first(), names.last()) {
             (Some(first), Some(last)) if first != last => format!("{first},{last}"),
             (Some(name), _) => name.clone(),
             (None, _) => return Ok(text + "  participant no_events\n"),
         };
-        self.lines
-            .iter()
-            .for_each(|line| _ = writeln!(text, "  {}", line.replace("over ALL:", &format!("over {span}:"))));
+        for line in &self.lines {
+            _ = writeln!(text, "  {}", line.replace("over ALL:", &format!("over {all_participants}:")));
+        }
         Ok(text)
     }
 }

@@ -24,21 +24,31 @@ const FAULTS: u32 = 3;
 pub(super) struct PerfettoEncoder {
     /// The (process id, thread id) of each track in use.
     tracks: BTreeSet<(u32, u64)>,
-    /// Open operations by index: (invocation time, client id, slice name, request body).
-    pending: BTreeMap<usize, (Time, u64, String, String)>,
+    /// Operations without a response, by index.
+    pending: BTreeMap<usize, PendingOp>,
+    /// The start time and the description of each active fault, by index.
     faults: BTreeMap<usize, (Time, String)>,
     /// Start times of the open "down" and "paused" slices, by node.
-    down: BTreeMap<NodeId, Time>,
-    paused: BTreeMap<NodeId, Time>,
-    arrows: u64,
+    down_since: BTreeMap<NodeId, Time>,
+    paused_since: BTreeMap<NodeId, Time>,
+    /// Number of message arrows so far. It is also the id of the latest arrow.
+    arrow_count: u64,
     last_time: Time,
+}
+
+#[derive(Debug)]
+struct PendingOp {
+    invoked_at: Time,
+    client: u64,
+    name: String,
+    request: String,
 }
 
 fn micros(time: Time) -> f64 {
     time.as_nanos() as f64 / 1e3
 }
 
-fn line(event: &Json) -> String {
+fn json_line(event: &Json) -> String {
     format!("{event},\n")
 }
 
@@ -47,7 +57,7 @@ impl PerfettoEncoder {
     fn slice(&mut self, group: u32, track: u64, name: &str, [from, until]: [Time; 2], args: Json) -> String {
         self.tracks.insert((group, track));
         let duration = micros(until) - micros(from);
-        line(&json!({
+        json_line(&json!({
             "ph": "X", "pid": group, "tid": track, "name": name, "ts": micros(from), "dur": duration.max(0.001), "args": args
         }))
     }
@@ -59,15 +69,16 @@ impl PerfettoEncoder {
 
     /// Encodes a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
     fn encode_message(&mut self, now: Time, envelope: &Envelope, name: &str, body: &str) -> String {
-        self.arrows += 1;
+        self.arrow_count += 1;
         let Envelope { src, dst, sent } = *envelope;
         let (from, to) = (u64::from(src.0), u64::from(dst.0));
-        let flow_event = |ph: &str, track: u64, time: Time| {
-            line(&json!({
-                "ph": ph, "bp": "e", "pid": NODES, "tid": track, "name": "message", "cat": "message", "id": self.arrows,
+        let flow_event = |phase: &str, track: u64, time: Time| {
+            json_line(&json!({
+                "ph": phase, "bp": "e", "pid": NODES, "tid": track, "name": "message", "cat": "message", "id": self.arrow_count,
                 "ts": micros(time)
             }))
         };
+        // The phases "s" and "f" are the start and the finish of an arrow.
         let arrow = flow_event("s", from, sent) + &flow_event("f", to, now);
         let send =
             self.slice(NODES, from, &format!("sends {name}"), [sent, sent], json!({ "to": dst.to_string() }));
@@ -76,8 +87,9 @@ impl PerfettoEncoder {
         send + &receive + &arrow
     }
 
+    /// Encodes the slice of a client operation that ends now. Returns "" if the operation has already ended.
     fn finish_op(&mut self, now: Time, operation: usize, outcome: &str, answer: &str) -> String {
-        let Some((invoked_at, client, name, request)) = self.pending.remove(&operation) else {
+        let Some(PendingOp { invoked_at, client, name, request }) = self.pending.remove(&operation) else {
             return String::new();
         };
         let args = json!({ "request": request, "how it ended": outcome, "answer": answer });
@@ -107,30 +119,31 @@ impl PerfettoEncoder {
                 None => String::new(),
             },
             TraceEvent::Crash(node) | TraceEvent::Wipe(node) => {
-                self.down.entry(*node).or_insert(now);
+                self.down_since.entry(*node).or_insert(now);
                 // A crash ends a pause, because slices of one track must not overlap.
-                let since = self.paused.remove(node);
+                let since = self.paused_since.remove(node);
                 self.finish_slice(now, *node, since, "paused")
             }
             TraceEvent::Start(node, _) => {
-                // If the node was paused while it was down, the pause is split: a part while the node was down, and the rest.
-                let paused = self.paused.get_mut(node).map(|since| std::mem::replace(since, now));
-                let since = self.down.remove(node);
-                self.finish_slice(now, *node, paused, "paused")
-                    + &self.finish_slice(now, *node, since, "down")
+                // A pause that began while the node was down is split here, because slices of one track must nest.
+                let paused_since = self.paused_since.get_mut(node).map(|since| std::mem::replace(since, now));
+                let down_since = self.down_since.remove(node);
+                self.finish_slice(now, *node, paused_since, "paused")
+                    + &self.finish_slice(now, *node, down_since, "down")
             }
             TraceEvent::Pause(node) => {
-                self.paused.entry(*node).or_insert(now);
+                self.paused_since.entry(*node).or_insert(now);
                 String::new()
             }
             TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => {
-                let since = self.paused.remove(node);
+                let since = self.paused_since.remove(node);
                 self.finish_slice(now, *node, since, "paused")
             }
             TraceEvent::Invoke(operation, client, node, request, _) => {
                 let body = request.body();
                 let name = format!("{} {node}", tag(&body));
-                self.pending.insert(*operation, (now, client.0.into(), name, body));
+                let op = PendingOp { invoked_at: now, client: client.0.into(), name, request: body };
+                self.pending.insert(*operation, op);
                 String::new()
             }
             TraceEvent::Response(operation, _, _, Ok(answer)) => {
@@ -191,38 +204,42 @@ impl PerfettoEncoder {
         let end = self.last_time;
         let mut text = String::new();
         let open: Vec<usize> = self.pending.keys().copied().collect();
-        open.into_iter().for_each(|operation| {
-            text += &self.finish_op(end, operation, "no answer by the end of the run", "")
-        });
+        for operation in open {
+            text += &self.finish_op(end, operation, "no answer by the end of the run", "");
+        }
         for (index, (from, name)) in std::mem::take(&mut self.faults) {
             text += &self.slice(FAULTS, index as u64, &name, [from, end], json!({}));
         }
-        for (nodes, name) in
-            [(std::mem::take(&mut self.down), "down"), (std::mem::take(&mut self.paused), "paused")]
-        {
+        for (nodes, name) in [
+            (std::mem::take(&mut self.down_since), "down"),
+            (std::mem::take(&mut self.paused_since), "paused"),
+        ] {
             for (node, since) in nodes {
                 text += &self.finish_slice(end, node, Some(since), name);
             }
         }
-        let groups = [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
-        for (group, name, _) in groups {
-            let sort = json!({ "ph": "M", "pid": group, "tid": 0, "name": "process_sort_index", "args": { "sort_index": group } });
-            text += &line(
-                &json!({ "ph": "M", "pid": group, "tid": 0, "name": "process_name", "args": { "name": name } }),
-            );
-            text += &line(&sort);
-        }
-        for (group, track) in &self.tracks {
-            let (.., prefix) = groups[*group as usize - 1];
-            let name = format!("{prefix}{track}");
-            text += &line(
-                &json!({ "ph": "M", "pid": group, "tid": track, "name": "thread_name", "args": { "name": name } }),
-            );
-            text += &line(
-                &json!({ "ph": "M", "pid": group, "tid": track, "name": "thread_sort_index", "args": { "sort_index": track } }),
-            );
-        }
+        text += &self.encode_track_names();
         text.truncate(text.trim_end_matches([',', '\n']).len());
         text + "\n]}\n"
+    }
+
+    /// Encodes the metadata events (phase "M") that name and sort the groups and their tracks.
+    fn encode_track_names(&self) -> String {
+        let metadata = |group: u32, track: u64, name: &str, args: Json| {
+            json_line(&json!({ "ph": "M", "pid": group, "tid": track, "name": name, "args": args }))
+        };
+        let groups = [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
+        let mut text = String::new();
+        for (group, name, _) in groups {
+            text += &metadata(group, 0, "process_name", json!({ "name": name }));
+            text += &metadata(group, 0, "process_sort_index", json!({ "sort_index": group }));
+        }
+        for &(group, track) in &self.tracks {
+            let (.., track_prefix) = groups[group as usize - 1];
+            text +=
+                &metadata(group, track, "thread_name", json!({ "name": format!("{track_prefix}{track}") }));
+            text += &metadata(group, track, "thread_sort_index", json!({ "sort_index": track }));
+        }
+        text
     }
 }

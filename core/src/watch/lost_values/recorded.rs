@@ -21,8 +21,8 @@ enum ValueSighting {
 }
 
 impl From<UpdateKind> for ValueSighting {
-    fn from(how: UpdateKind) -> ValueSighting {
-        match how {
+    fn from(kind: UpdateKind) -> ValueSighting {
+        match kind {
             UpdateKind::New | UpdateKind::Repair | UpdateKind::Known => ValueSighting::Arrives,
             UpdateKind::Ignored => ValueSighting::IsIgnored,
             UpdateKind::Gone => ValueSighting::IsGone,
@@ -43,7 +43,9 @@ impl<'a> LostValueTraces<'a> {
             let name = label(&history.value.text());
             let exact_match = run.given.iter().position(|value| value == history.value);
             let index = exact_match.or_else(|| run.values.iter().position(|value| *value == name));
-            index.inspect(|index| history.load(run, *index as u32, end)).is_some()
+            let Some(index) = index else { return false };
+            history.fill_from(run, index as u32, end);
+            true
         });
         traces
     }
@@ -51,19 +53,21 @@ impl<'a> LostValueTraces<'a> {
 
 impl ValueHistory<'_> {
     /// Fills in this history from a recording. `value` is an index into `run.values`, and the final reads begin at `end`.
-    fn load(&mut self, run: &Recording, value: u32, end: Time) {
+    fn fill_from(&mut self, run: &Recording, value: u32, end: Time) {
         let first_write = run.operations.iter().find(|operation| operation.value == Some(value));
         self.origin = first_write.map(|operation| (operation.client, operation.node, operation.asked));
-        let updates = run.news.iter().filter(|updates| updates.value == value);
-        let updates = updates.map(|updates| (updates.at, updates.node, ValueSighting::from(updates.how)));
+        let updates = run.news.iter().filter(|update| update.value == value);
+        let updates = updates.map(|update| (update.at, update.node, ValueSighting::from(update.how)));
         let shown = run.shown.iter().filter(|(.., shown)| *shown == value);
         let mut sightings: Vec<_> =
             updates.chain(shown.map(|(time, node, _)| (*time, *node, ValueSighting::IsShown))).collect();
         sightings.sort_by_key(|(time, ..)| *time);
-        let mut changes = run.lives.iter().peekable();
+        let mut lifecycle_changes = run.lives.iter().peekable();
         for (time, node, sighting) in sightings {
-            while let Some((time, node, change)) = changes.next_if(|(changed_at, ..)| *changed_at <= time) {
-                self.apply_node_event(run, *time, *node, *change);
+            while let Some((time, node, change)) =
+                lifecycle_changes.next_if(|(changed_at, ..)| *changed_at <= time)
+            {
+                self.apply_lifecycle_change(run, *time, *node, *change);
             }
             match sighting {
                 ValueSighting::Arrives => self.record_arrival(node, time, Evidence::Sent),
@@ -75,7 +79,8 @@ impl ValueHistory<'_> {
                 ValueSighting::IsGone => self.nodes[node.index()].holds = false,
             }
         }
-        changes.for_each(|(time, node, change)| self.apply_node_event(run, *time, *node, *change));
+        lifecycle_changes
+            .for_each(|(time, node, change)| self.apply_lifecycle_change(run, *time, *node, *change));
         for (index, _) in run.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &run.messages[*index as usize];
             if let Some(cause) = message.dropped {
@@ -87,11 +92,13 @@ impl ValueHistory<'_> {
         for (node, LastRead { asked: invoked_at, shown }) in
             run.last_reads.iter().filter(|(_, read)| read.asked >= end)
         {
-            self.nodes[node.index()].lacking_at = shown.binary_search(&value).is_err().then_some(*invoked_at);
+            self.nodes[node.index()].failed_read_at =
+                shown.binary_search(&value).is_err().then_some(*invoked_at);
         }
     }
 
-    fn apply_node_event(&mut self, run: &Recording, time: Time, node: NodeId, change: Lifecycle) {
+    /// Records a crash or a wipe of `node`. Other changes do not affect the value.
+    fn apply_lifecycle_change(&mut self, run: &Recording, time: Time, node: NodeId, change: Lifecycle) {
         // Real-time runs also record a `crash` as `IsWiped`, although no files are deleted. So check for an actual wipe fault.
         let is_wipe = |period: &RecordedFault| match &period.fault.fault {
             FaultKind::Wipe(nodes) => period.from == time && nodes.contains(node),

@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use super::{DiagramLine, DiagramRow, LaneState, LineKind, format_time};
+use super::{DiagramLine, DiagramRow, LaneState, LineKind};
 use crate::base::id::NodeId;
 use crate::watch::descriptions::seconds;
 
@@ -16,36 +16,39 @@ const MAX_COLUMN_WIDTH: usize = 20;
 /// Width of the last column in characters: its line, and the gap before the note.
 const LAST_COLUMN_WIDTH: usize = 3;
 
-/// Draws lines in columns, or as a list if there are more than `MAX_DIAGRAM_LANES` nodes.
-pub(super) fn draw(nodes: &[NodeId], up: &[NodeId], rows: &[DiagramRow<'_>]) -> String {
+/// Draws the rows with a lane for each node, or as a plain list if there are more than `MAX_DIAGRAM_LANES` nodes.
+pub(super) fn draw(nodes: &[NodeId], initially_up: &[NodeId], rows: &[DiagramRow<'_>]) -> String {
     let lanes = if nodes.len() > MAX_DIAGRAM_LANES { &[] } else { nodes };
-    let state = |node| if up.contains(node) { LaneState::Up } else { LaneState::Down };
-    let width = (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_COLUMN_WIDTH);
+    let state = |node| if initially_up.contains(node) { LaneState::Up } else { LaneState::Down };
+    let lane_width = (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_COLUMN_WIDTH);
     let lanes = lanes.iter().map(|node| (*node, state(node))).collect();
-    let mut picture = Picture { lanes, width, text: String::new() };
-    picture.draw_header();
-    rows.iter().for_each(|row| picture.draw_row(row));
-    picture.text
+    let mut canvas = Canvas { lanes, lane_width, text: String::new() };
+    canvas.draw_header();
+    rows.iter().for_each(|row| canvas.draw_row(row));
+    canvas.text
 }
 
-struct Picture {
+struct Canvas {
     lanes: Vec<(NodeId, LaneState)>,
-    width: usize,
+    lane_width: usize,
     text: String,
 }
 
-impl Picture {
+impl Canvas {
     fn draw_header(&mut self) {
         if !self.lanes.is_empty() {
-            let names: Vec<String> =
-                self.lanes.iter().map(|(node, _)| format!("{:<1$}", node.to_string(), self.width)).collect();
+            let names: Vec<String> = self
+                .lanes
+                .iter()
+                .map(|(node, _)| format!("{:<1$}", node.to_string(), self.lane_width))
+                .collect();
             _ = writeln!(self.text, "{:9}  {}", "", names.concat().trim_end());
         }
     }
 
     fn draw_row(&mut self, row: &DiagramRow<'_>) {
         match row {
-            DiagramRow::DiagramLine(line) => self.draw_line(line),
+            DiagramRow::Line(line) => self.draw_line(line),
             DiagramRow::Folded(count, until) => {
                 let pronoun = if *count == 1 { "this" } else { "these" };
                 let note = format!("... {count} more like {pronoun}, until {}", seconds(*until));
@@ -57,20 +60,21 @@ impl Picture {
         }
     }
 
+    /// Draws an event: its symbol or arrow in the lanes, and its note at the right.
     fn draw_line(&mut self, line: &DiagramLine) {
         let mut cells = self.empty_cells();
         let note = match &line.kind {
             LineKind::Fault(text) => text.clone(),
             LineKind::State(node, state, text) => {
                 if let Some(lane) = self.lane_index(*node) {
-                    cells[lane * self.width] = state_symbol(*state);
+                    cells[lane * self.lane_width] = state_symbol(*state);
                     self.lanes[lane].1 = *state;
                 }
                 text.clone()
             }
-            LineKind::Client(node, text) => {
+            LineKind::Note(node, text) => {
                 if let Some(lane) = self.lane_index(*node) {
-                    cells[lane * self.width] = '●';
+                    cells[lane * self.lane_width] = '●';
                 }
                 text.clone()
             }
@@ -78,7 +82,7 @@ impl Picture {
                 let mut notes = Vec::new();
                 match (self.lane_index(*src), self.lane_index(*dst)) {
                     (Some(src), Some(dst)) if src != dst => {
-                        let (from, to) = (src * self.width, dst * self.width);
+                        let (from, to) = (src * self.lane_width, dst * self.lane_width);
                         if !draw_arrow(&mut cells, from, to, label, dropped.is_some()) {
                             notes.push(label.clone());
                         }
@@ -86,13 +90,13 @@ impl Picture {
                     (_, _) => notes.push(format!("{src} to {dst}: {label}")),
                 }
                 notes.extend(dropped.clone());
-                if sent.0 != line.at {
+                if sent.0 != line.time {
                     notes.push(format!("sent {}", seconds(sent.0)));
                 }
                 notes.join(", ")
             }
         };
-        self.write(&format_time(line.at), cells, &note);
+        self.write(&seconds(line.time), cells, &note);
     }
 
     fn lane_index(&self, node: NodeId) -> Option<usize> {
@@ -101,11 +105,11 @@ impl Picture {
 
     /// Returns the cells of a line without events.
     fn empty_cells(&self) -> Vec<char> {
-        let last_lane_offset = self.width * self.lanes.len().saturating_sub(1);
+        let last_lane_offset = self.lane_width * self.lanes.len().saturating_sub(1);
         let mut cells =
             vec![' '; if self.lanes.is_empty() { 0 } else { last_lane_offset + LAST_COLUMN_WIDTH }];
         for (lane, (_, state)) in self.lanes.iter().enumerate() {
-            cells[lane * self.width] = match state {
+            cells[lane * self.lane_width] = match state {
                 LaneState::Up => '│',
                 LaneState::Paused => '┊',
                 LaneState::Down => ' ',
@@ -116,7 +120,7 @@ impl Picture {
 
     fn write(&mut self, time: &str, cells: Vec<char>, note: &str) {
         let cells: String = cells.into_iter().collect();
-        _ = writeln!(self.text, "{}", format!("{time:9}  {cells}{note}").trim_end());
+        _ = writeln!(self.text, "{}", format!("{time:>9}  {cells}{note}").trim_end());
     }
 }
 
@@ -128,25 +132,26 @@ const fn state_symbol(state: LaneState) -> char {
     }
 }
 
-/// Draws an arrow between two columns. Returns whether its label fitted.
-fn draw_arrow(cells: &mut [char], from: usize, to: usize, label: &str, dropped: bool) -> bool {
-    let (low, high) = (from.min(to), from.max(to));
+/// Draws an arrow between the cells `from` and `to`, with the label centred on it. Returns false if the label did not fit.
+fn draw_arrow(cells: &mut [char], from: usize, to: usize, label: &str, is_dropped: bool) -> bool {
+    let (left, right) = (from.min(to), from.max(to));
     let rightwards = from < to;
-    cells[low + 1..high].fill('─');
+    cells[left + 1..right].fill('─');
     cells[from] = if rightwards { '├' } else { '┤' };
-    let head = if rightwards { high - 1 } else { low + 1 };
-    cells[head] = match (dropped, rightwards) {
+    let head = if rightwards { right - 1 } else { left + 1 };
+    cells[head] = match (is_dropped, rightwards) {
         (true, _) => '╳',
         (false, true) => '▶',
         (false, false) => '◀',
     };
-    let room = high - low - 2;
-    let length = label.chars().count();
-    if length + 2 > room {
+    let shaft_len = right - left - 2;
+    let label_len = label.chars().count();
+    // At least one cell of the shaft stays visible on each side of the label.
+    if label_len + 2 > shaft_len {
         return false;
     }
-    let first = low + 1 + usize::from(!rightwards) + (room - length) / 2;
-    for (cell, letter) in cells[first..].iter_mut().zip(label.chars()) {
+    let label_start = left + 1 + usize::from(!rightwards) + (shaft_len - label_len) / 2;
+    for (cell, letter) in cells[label_start..].iter_mut().zip(label.chars()) {
         *cell = letter;
     }
     true

@@ -8,21 +8,20 @@ const FOLD_WINDOW: usize = 6;
 /// Drops the lines that are less relevant than `cutoff`, and collapses repeats of recent messages into `Folded` rows.
 pub(super) fn fold_repeats(lines: &[DiagramLine], cutoff: Relevance) -> Vec<DiagramRow<'_>> {
     let mut rows: Vec<DiagramRow<'_>> = Vec::new();
-    let mut recent: Vec<&LineKind> = Vec::new();
-    for line in lines.iter().filter(|line| line.rank <= cutoff) {
-        if recent.iter().rev().take(FOLD_WINDOW).any(|kind| **kind == line.kind) {
+    let mut recent_messages: Vec<&LineKind> = Vec::new();
+    for line in lines.iter().filter(|line| line.relevance <= cutoff) {
+        if recent_messages.iter().rev().take(FOLD_WINDOW).any(|kind| **kind == line.kind) {
             match rows.last_mut() {
-                Some(DiagramRow::Folded(count, until)) => (*count, *until) = (*count + 1, line.at),
-                _ => rows.push(DiagramRow::Folded(1, line.at)),
+                Some(DiagramRow::Folded(count, until)) => (*count, *until) = (*count + 1, line.time),
+                _ => rows.push(DiagramRow::Folded(1, line.time)),
             }
             continue;
         }
-        if !matches!(line.kind, LineKind::Message { .. }) {
-            recent.clear();
-        } else {
-            recent.push(&line.kind);
+        match line.kind {
+            LineKind::Message { .. } => recent_messages.push(&line.kind),
+            _ => recent_messages.clear(),
         }
-        rows.push(DiagramRow::DiagramLine(line));
+        rows.push(DiagramRow::Line(line));
     }
     rows
 }

@@ -10,22 +10,24 @@ use crate::watch::trace::DROP_ANSWER;
 /// If one of the lines has format 1, fields that this format lacks are ignored.
 pub fn is_same_event(a: &str, b: &str) -> bool {
     let parse = |line: &str| serde_json::from_str::<Map<String, Json>>(line).ok();
+    if a == b {
+        return true;
+    }
+    let (Some(mut a), Some(mut b)) = (parse(a), parse(b)) else { return false };
+    let (a_is_v1, b_is_v1) = (rename_fields_of_format_1(&mut a), rename_fields_of_format_1(&mut b));
+    if a_is_v1 || b_is_v1 {
+        for key in ["changes", "what"] {
+            a.remove(key);
+            b.remove(key);
+        }
+    }
     a == b
-        || parse(a).zip(parse(b)).is_some_and(|(mut a, mut b)| {
-            let (a_is_v1, b_is_v1) = (rename_fields_of_format_1(&mut a), rename_fields_of_format_1(&mut b));
-            if a_is_v1 || b_is_v1 {
-                for key in ["changes", "what"] {
-                    a.remove(key);
-                    b.remove(key);
-                }
-            }
-            a == b
-        })
 }
 
 /// Returns whether the line's kind of event was added to traces after this [engine](crate::sim::ENGINE) version.
 pub fn is_newer_than(engine: u32, line: &str) -> bool {
     let line = serde_json::from_str::<TraceLine<'_>>(line);
+    // Engine 3 added two events: a dropped answer of a service, and the end of a pause while the node is down.
     engine <= 2 && line.is_ok_and(|line| line.kind == DROP_ANSWER || (line.kind == "resume" && line.down))
 }
 

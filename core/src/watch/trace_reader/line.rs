@@ -123,8 +123,8 @@ impl TraceLine<'_> {
             "resume" => TraceEvent::Resume(node()?),
             "invoke" => {
                 let (operation, client, node) = request_ids()?;
-                let effects = if self.changes? { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
-                TraceEvent::Invoke(operation, client, node, body()?, effects)
+                let access = if self.changes? { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
+                TraceEvent::Invoke(operation, client, node, body()?, access)
             }
             "request" => {
                 let (operation, client, node) = request_ids()?;

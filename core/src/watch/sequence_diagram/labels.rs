@@ -1,0 +1,96 @@
+//! The label and the relevance of each message and response in a sequence diagram. Both depend on the values that the diagram follows.
+
+use super::{MAX_LABEL_CHARS, Relevance, SequenceDiagram};
+use crate::base::text::{cut_short, printable};
+use crate::base::value::Value;
+use crate::node::wire::Payload;
+use crate::sim::Envelope;
+use crate::watch::descriptions::{PacketKind, brief, kind_of, packet_kind};
+use crate::workload::ReadOrWrite;
+
+impl SequenceDiagram<'_> {
+    /// Returns the followed values that a payload mentions, as text.
+    pub(super) fn followed_values_in(&self, payload: &dyn Payload) -> Option<String> {
+        let values: Vec<&Value> = self.values.iter().filter(|value| payload.mentions(value)).collect();
+        (!values.is_empty()).then(|| format_values(values))
+    }
+
+    /// Returns a message's label and relevance: `Essential` if it carries a followed value, otherwise `default`.
+    fn label_payload(&self, message: &dyn Payload, default: Relevance) -> (String, Relevance) {
+        match self.followed_values_in(message) {
+            Some(values) => (format!("{} {values}", kind_of(message)), Relevance::Essential),
+            None if self.values.is_empty() => (brief(message, MAX_LABEL_CHARS), default),
+            None => (kind_of(message), default),
+        }
+    }
+
+    /// Returns the relevance of a request or response between a node and a service.
+    pub(super) fn relevance_of_service_call(&self, payload: &dyn Payload) -> Relevance {
+        if self.followed_values_in(payload).is_some() { Relevance::Essential } else { Relevance::Message }
+    }
+
+    /// Returns a message's label and relevance. The first message back after one with a followed value counts as its `Reply`.
+    pub(super) fn label_message(
+        &mut self,
+        envelope: &Envelope,
+        message: &dyn Payload,
+        default: Relevance,
+    ) -> (String, Relevance) {
+        let (label, relevance) = self.label_payload(message, default);
+        let Envelope { src, dst, .. } = *envelope;
+        match packet_kind(&message.body()) {
+            Some(PacketKind::TcpControl) => return (label, Relevance::TcpControl),
+            Some(PacketKind::Opaque) => return (label, relevance),
+            Some(_) | None => {}
+        }
+        if relevance == Relevance::Essential {
+            *self.unanswered.entry((src, dst)).or_default() += 1;
+        } else if let Some(count) = self.unanswered.get_mut(&(dst, src)).filter(|count| **count > 0) {
+            *count -= 1;
+            return (brief(message, MAX_LABEL_CHARS), Relevance::Reply);
+        }
+        (label, relevance)
+    }
+
+    /// Returns a delivered message's label and relevance, and tracks which nodes hold a followed value.
+    pub(super) fn label_delivery(
+        &mut self,
+        envelope: &Envelope,
+        message: &dyn Payload,
+    ) -> (String, Relevance) {
+        let (label, relevance) = self.label_message(envelope, message, Relevance::Message);
+        let Envelope { src, dst, .. } = *envelope;
+        if relevance == Relevance::Essential {
+            self.holders.insert(dst);
+            return (label, relevance);
+        }
+        let is_readable = packet_kind(&message.body()).is_none_or(|kind| kind == PacketKind::Decoded);
+        if is_readable
+            && !self.values.is_empty()
+            && self.holders.contains(&src)
+            && !self.holders.contains(&dst)
+        {
+            return (format!("{label} without {}", format_values(self.values)), Relevance::CouldCarry);
+        }
+        (label, relevance)
+    }
+
+    /// Returns a response's label and relevance. A read that lacks the followed values is `Essential`, too.
+    pub(super) fn label_response(&self, response: &dyn Payload, access: ReadOrWrite) -> (String, Relevance) {
+        match (self.followed_values_in(response), access) {
+            (Some(values), _) => (format!("{} with {values}", kind_of(response)), Relevance::Essential),
+            (None, _) if self.values.is_empty() => (brief(response, MAX_LABEL_CHARS), Relevance::Request),
+            (None, ReadOrWrite::Reads) => (
+                format!("{} without {}", kind_of(response), format_values(self.values)),
+                Relevance::Essential,
+            ),
+            (None, ReadOrWrite::Changes) => (brief(response, MAX_LABEL_CHARS), Relevance::Request),
+        }
+    }
+}
+
+/// Formats values as a comma-separated list that fits into a label.
+fn format_values<'a>(values: impl IntoIterator<Item = &'a Value>) -> String {
+    let values: Vec<String> = values.into_iter().map(|value| printable(&value.text())).collect();
+    cut_short(&values.join(", "), MAX_LABEL_CHARS).into_owned()
+}
