@@ -7,9 +7,8 @@
 //! no other node proposes, the promises also cover the next change.
 //!
 //! Any node may propose, but concurrent proposals defeat each other. So each key has a leader, and the other nodes submit their clients'
-//! requests to it. If the leader does not answer, they submit the requests to the next leader (core/src/protocol/caspaxos/client_side.rs). So
-//! two nodes may propose the same change, and a change may be decided although its proposer was defeated. To prevent a change from being
-//! applied twice, the register records which requests it has served.
+//! requests to it. If the leader does not answer, they submit the requests to the next leader (see `client_side`). Two nodes may therefore
+//! propose the same change. To apply it only once, the register records which requests it has served.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -131,7 +130,7 @@ pub struct Proposed {
     pub register: Register,
 }
 
-/// Timers of caspaxos. The number is the index of the key in `keys`.
+/// Timers of caspaxos. Each holds the index of its key in `keys`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// The leader has not answered: submit the requests to the next leader.
@@ -152,8 +151,9 @@ struct KeyState {
     /// As a proposer: batches for the next proposal.
     queue: Vec<Batch>,
     proposal: Option<Proposal>,
-    /// The last proposal of this node, if a majority accepted it. Its promises still hold unless another node has proposed since, so the
-    /// next proposal can skip phase 1.
+    /// This node's last proposal, if a majority accepted it.
+    ///
+    /// The next proposal reuses its promises and skips phase 1. If another node has proposed since, the acceptors refuse.
     last_decided: Option<(Ballot, Register)>,
     /// The greatest round number seen so far.
     round: u64,
@@ -187,55 +187,55 @@ impl Node for CasPaxos {
             Request::Write { key, value } => (key, Ask::Write(value)),
             Request::Cas { key, from, to } => (key, Ask::Cas(from, to)),
         };
-        let index = self.key_index(key);
-        self.keys[index].client_requests.push(ask, call);
-        self.submit_waiting(index, ctx);
+        let key_index = self.intern_key(key);
+        self.keys[key_index].client_requests.push(ask, call);
+        self.submit_waiting(key_index, ctx);
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Submit(submitted) => {
                 let Submitted { key, batch } = *submitted;
-                let index = self.key_index(key);
-                self.enqueue(index, batch, ctx);
+                let key_index = self.intern_key(key);
+                self.enqueue(key_index, batch, ctx);
             }
             Message::Served { key, number, life, answers } => {
-                let index = self.key_index(key);
-                self.handle_answers(index, (life, number), &answers, ctx);
+                let key_index = self.intern_key(key);
+                self.handle_answers(key_index, (life, number), &answers, ctx);
             }
             Message::Prepare { key, ballot } => {
-                let answer = match self.acceptor.promise(&key, ballot) {
+                let reply = match self.acceptor.promise(&key, ballot) {
                     Ok((accepted, register)) => {
                         Message::Promise(Box::new(Promise { key, ballot, accepted, register }))
                     }
                     Err(promised) => Message::Refused { key, ballot, promised },
                 };
-                ctx.send(from, answer);
+                ctx.send(from, reply);
             }
             Message::Accept(proposed) => {
                 let Proposed { key, ballot, register } = *proposed;
-                let answer = match self.acceptor.accept(&key, ballot, &register) {
+                let reply = match self.acceptor.accept(&key, ballot, &register) {
                     Ok(()) => Message::Accepted { key, ballot },
                     Err(promised) => Message::Refused { key, ballot, promised },
                 };
-                ctx.send(from, answer);
+                ctx.send(from, reply);
             }
             Message::Promise(promise) => {
                 let Promise { key, ballot, accepted, register } = *promise;
-                if let Some((index, proposal)) = self.proposal(&key, ballot) {
+                if let Some((key_index, proposal)) = self.find_proposal(&key, ballot) {
                     proposal.record_promise(from, accepted, register);
-                    self.advance_phase(index, ctx);
+                    self.advance_phase(key_index, ctx);
                 }
             }
             Message::Accepted { key, ballot } => {
-                if let Some((index, proposal)) = self.proposal(&key, ballot) {
+                if let Some((key_index, proposal)) = self.find_proposal(&key, ballot) {
                     proposal.record_acceptance(from);
-                    self.advance_phase(index, ctx);
+                    self.advance_phase(key_index, ctx);
                 }
             }
             Message::Refused { key, ballot, promised } => {
-                if let Some((index, _)) = self.proposal(&key, ballot) {
-                    self.handle_refusal(index, from, promised, ctx);
+                if let Some((key_index, _)) = self.find_proposal(&key, ballot) {
+                    self.handle_refusal(key_index, from, promised, ctx);
                 }
             }
         }
@@ -243,22 +243,22 @@ impl Node for CasPaxos {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
-            Timer::Submit(index) => self.submit_to_next_leader(index as usize, ctx),
-            Timer::GiveUp(index) => self.give_up(index as usize, ctx),
-            Timer::Propose(index) => {
-                let proposal = self.keys[index as usize].proposal.as_ref();
+            Timer::Submit(key_index) => self.submit_to_next_leader(key_index as usize, ctx),
+            Timer::GiveUp(key_index) => self.time_out_requests(key_index as usize, ctx),
+            Timer::Propose(key_index) => {
+                let proposal = self.keys[key_index as usize].proposal.as_ref();
                 match proposal.map(|proposal| &proposal.phase) {
-                    Some(PaxosPhase::Defeated) => self.prepare(index as usize, ctx),
+                    Some(PaxosPhase::Defeated) => self.start_phase_1(key_index as usize, ctx),
                     Some(PaxosPhase::Preparing { .. } | PaxosPhase::Accepting { .. }) => {
-                        self.send_proposal(index as usize, ctx)
+                        self.send_proposal(key_index as usize, ctx)
                     }
                     None => {}
                 }
             }
-            Timer::Leave(index) => {
-                ctx.cancel_timer(Timer::Propose(index));
-                self.keys[index as usize].proposal = None;
-                self.propose(index as usize, ctx);
+            Timer::Leave(key_index) => {
+                ctx.cancel_timer(Timer::Propose(key_index));
+                self.keys[key_index as usize].proposal = None;
+                self.propose(key_index as usize, ctx);
             }
         }
     }
@@ -270,63 +270,65 @@ impl Node for CasPaxos {
 
 impl CasPaxos {
     /// Returns the index of the key in `keys`, and adds the key if it is new.
-    fn key_index(&mut self, key: Value) -> usize {
+    fn intern_key(&mut self, key: Value) -> usize {
         let entry = self.keys.entry(key);
-        let index = entry.index();
+        let key_index = entry.index();
         entry.or_default();
-        index
+        key_index
     }
 
     /// Returns the index of the key and its proposal in progress, or `None` if no such proposal has this ballot.
-    fn proposal(&mut self, key: &Value, ballot: Ballot) -> Option<(usize, &mut Proposal)> {
-        let (index, _, state) = self.keys.get_full_mut(key)?;
+    fn find_proposal(&mut self, key: &Value, ballot: Ballot) -> Option<(usize, &mut Proposal)> {
+        let (key_index, _, state) = self.keys.get_full_mut(key)?;
         let proposal = state.proposal.as_mut().filter(|proposal| proposal.ballot == ballot)?;
-        Some((index, proposal))
+        Some((key_index, proposal))
     }
 
     /// Queues a batch for the next proposal, unless it is already queued or proposed.
-    fn enqueue(&mut self, index: usize, batch: Batch, ctx: &mut Context<'_, Self>) {
-        let KeyState { queue, proposal, .. } = &mut self.keys[index];
+    fn enqueue(&mut self, key_index: usize, batch: Batch, ctx: &mut Context<'_, Self>) {
+        let KeyState { queue, proposal, .. } = &mut self.keys[key_index];
         let is_proposed = proposal.as_ref().is_some_and(|proposal| proposal.batches.contains(&batch));
         if !is_proposed && !queue.contains(&batch) {
             queue.push(batch);
-            self.propose(index, ctx);
+            self.propose(key_index, ctx);
         }
     }
 
     /// Proposes all queued batches, unless a proposal is in progress.
-    fn propose(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let KeyState { queue, proposal, last_decided, .. } = &mut self.keys[index];
+    fn propose(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let KeyState { queue, proposal, last_decided, .. } = &mut self.keys[key_index];
         if proposal.is_some() || queue.is_empty() {
             return;
         }
-        ctx.set_timer(Timer::Leave(index as u32), ctx.config().patience);
-        let mut new = Proposal::new(std::mem::take(queue));
+        ctx.set_timer(Timer::Leave(key_index as u32), ctx.config().patience);
+        let mut new_proposal = Proposal::new(std::mem::take(queue));
         let Some((ballot, register)) = last_decided.take() else {
-            *proposal = Some(new);
-            return self.prepare(index, ctx);
+            *proposal = Some(new_proposal);
+            return self.start_phase_1(key_index, ctx);
         };
-        new.skip_phase_1(ballot, register);
-        *proposal = Some(new);
-        self.accept(index, ctx);
+        new_proposal.skip_phase_1(ballot, register);
+        *proposal = Some(new_proposal);
+        self.start_phase_2(key_index, ctx);
     }
 
     /// Starts phase 1 with a ballot that is greater than all seen so far.
-    fn prepare(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, state)) = self.keys.get_index_mut(index) else { return };
+    fn start_phase_1(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
         let Some(proposal) = &mut state.proposal else { return };
         state.round = state.round.max(self.acceptor.promised(key).round) + 1;
-        proposal.prepare(Ballot { round: state.round, node: ctx.me(), life: self.incarnation, step: 0 });
-        if let Ok((accepted, register)) = self.acceptor.promise(key, proposal.ballot) {
+        let ballot = Ballot { round: state.round, node: ctx.me(), life: self.incarnation, step: 0 };
+        proposal.start_phase_1(ballot);
+        if let Ok((accepted, register)) = self.acceptor.promise(key, ballot) {
             proposal.record_promise(ctx.me(), accepted, register);
         }
-        self.send_proposal(index, ctx);
-        self.advance_phase(index, ctx);
+        self.send_proposal(key_index, ctx);
+        self.advance_phase(key_index, ctx);
     }
 
-    /// Starts phase 2. This node accepts first, then the proposal goes to all others.
-    fn accept(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index_mut(index) else {
+    /// Starts phase 2: this node votes on its own proposal, and then sends the proposal to all other nodes.
+    fn start_phase_2(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index_mut(key_index)
+        else {
             return;
         };
         let PaxosPhase::Accepting { register, .. } = &proposal.phase else { return };
@@ -334,16 +336,16 @@ impl CasPaxos {
         if vote.is_ok() {
             proposal.record_acceptance(ctx.me());
         }
-        self.send_proposal(index, ctx);
+        self.send_proposal(key_index, ctx);
         match vote {
-            Ok(()) => self.advance_phase(index, ctx),
-            Err(promised) => self.handle_refusal(index, ctx.me(), promised, ctx),
+            Ok(()) => self.advance_phase(key_index, ctx),
+            Err(promised) => self.handle_refusal(key_index, ctx.me(), promised, ctx),
         }
     }
 
     /// Sends the current message of the proposal to all nodes that have not answered it.
-    fn send_proposal(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index(index) else {
+    fn send_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index(key_index) else {
             return;
         };
         let Some((message, answered)) = proposal.message(key) else { return };
@@ -351,30 +353,31 @@ impl CasPaxos {
         for peer in ctx.nodes().iter().filter(|peer| *peer != me && !answered.contains(peer)) {
             ctx.send(peer, message.clone());
         }
-        ctx.set_timer(Timer::Propose(index as u32), ctx.config().retry);
+        ctx.set_timer(Timer::Propose(key_index as u32), ctx.config().retry);
     }
 
     /// Continues with the next phase once a majority has answered.
-    fn advance_phase(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some(proposal) = &mut self.keys[index].proposal else { return };
+    fn advance_phase(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let Some(proposal) = &mut self.keys[key_index].proposal else { return };
         let majority = majority(ctx.nodes().present() as usize);
         if proposal.try_start_phase_2(majority) {
-            self.accept(index, ctx);
+            self.start_phase_2(key_index, ctx);
         } else if proposal.is_accepted(majority) {
-            self.finish(index, ctx);
+            self.complete_proposal(key_index, ctx);
         }
     }
 
     /// Completes a decided proposal: sends each batch's answers to the node that submitted it, then proposes the queued batches.
-    fn finish(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, state)) = self.keys.get_index_mut(index) else { return };
+    fn complete_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
         let Some(Proposal { batches, ballot, phase: PaxosPhase::Accepting { register, .. }, .. }) =
             state.proposal.take()
         else {
             return;
         };
         let key = key.clone();
-        [Timer::Propose, Timer::Leave].into_iter().for_each(|timer| ctx.cancel_timer(timer(index as u32)));
+        ctx.cancel_timer(Timer::Propose(key_index as u32));
+        ctx.cancel_timer(Timer::Leave(key_index as u32));
         let mut own_answers = None;
         for Batch { node, life, number, .. } in batches {
             let Some(answers) = register.answers((node, life, number)) else { continue };
@@ -385,24 +388,30 @@ impl CasPaxos {
             }
         }
         state.last_decided = Some((ballot, register));
-        self.propose(index, ctx);
+        self.propose(key_index, ctx);
         if let Some((batch_id, answers)) = own_answers {
-            self.handle_answers(index, batch_id, &answers, ctx);
+            self.handle_answers(key_index, batch_id, &answers, ctx);
         }
     }
 
     /// Handles a refusal. If a majority is no longer possible, retries with a greater ballot after a random backoff.
-    fn handle_refusal(&mut self, index: usize, from: NodeId, promised: Ballot, ctx: &mut Context<'_, Self>) {
-        let state = &mut self.keys[index];
+    fn handle_refusal(
+        &mut self,
+        key_index: usize,
+        from: NodeId,
+        promised: Ballot,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        let state = &mut self.keys[key_index];
         state.round = state.round.max(promised.round);
         let Some(proposal) = &mut state.proposal else { return };
-        let nodes = ctx.nodes().present() as usize;
-        let Some(max_backoff) = proposal.record_refusal(from, nodes - majority(nodes), ctx.config().retry)
-        else {
+        let node_count = ctx.nodes().present() as usize;
+        let max_refusals = node_count - majority(node_count);
+        let Some(max_backoff) = proposal.record_refusal(from, max_refusals, ctx.config().retry) else {
             return;
         };
         let backoff = ctx.rng().span(Span::from_nanos(1), max_backoff);
-        ctx.set_timer(Timer::Propose(index as u32), backoff);
+        ctx.set_timer(Timer::Propose(key_index as u32), backoff);
     }
 }
 

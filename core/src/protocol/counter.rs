@@ -2,7 +2,7 @@
 //!
 //! This is the state-based PN-counter of Shapiro et al., "A comprehensive study of convergent and commutative replicated data types"
 //! (2011). The module also implements the G-counter, which accepts no decrements. A node sends each changed slot to `fanout` peers, which
-//! forward it, but never back to the sender. Periodically a node compares a hash of all its slots with a random peer's; if the hashes
+//! forward it, but never back to the sender. Periodically a node and a random peer compare hashes of all their slots; if the hashes
 //! differ, each node sends the slots that the other one lacks. A node that loses its disk draws a new nonce and counts in a new slot,
 //! because other nodes may have a newer state of the old slot.
 
@@ -70,6 +70,7 @@ impl Tallies {
         self.0.iter().filter(is_newer).copied().collect()
     }
 
+    /// Returns the value of the counter: all increments minus all decrements, clamped to 64 bits.
     fn sum(&self) -> i64 {
         clamp(self.0.iter().map(|tally| i128::from(tally.up) - i128::from(tally.down)).sum())
     }
@@ -156,7 +157,7 @@ impl<D: Deltas> Node for Counter<D> {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::News(tally) => {
-                if let Some(tally) = self.learn(*tally, ctx) {
+                if let Some(tally) = self.merge_from_peer(*tally, ctx) {
                     self.gossip(tally, Some(from), ctx);
                 }
             }
@@ -166,7 +167,9 @@ impl<D: Deltas> Node for Counter<D> {
                 }
             }
             Message::Differ { tallies } => self.repair(from, tallies, ctx),
-            Message::Repair { tallies } => tallies.into_iter().for_each(|tally| _ = self.learn(tally, ctx)),
+            Message::Repair { tallies } => {
+                tallies.into_iter().for_each(|tally| _ = self.merge_from_peer(tally, ctx))
+            }
         }
     }
 
@@ -193,7 +196,11 @@ impl<D: Deltas> Counter<D> {
             ctx.reject(call, ErrorCode::Abort, format!("{delta} is more than this node can still count"));
             return;
         };
-        *if delta < 0 { &mut tally.down } else { &mut tally.up } += magnitude;
+        if delta < 0 {
+            tally.down += magnitude;
+        } else {
+            tally.up += magnitude;
+        }
         if self.disk.tallies.merge(tally).is_some() {
             self.gossip(tally, None, ctx);
         }
@@ -202,12 +209,13 @@ impl<D: Deltas> Counter<D> {
     }
 
     /// Merges totals from a peer. If this changes the totals of the slot, emits an event and returns the new totals.
-    fn learn(&mut self, tally: Tally, ctx: &mut Context<'_, Self>) -> Option<Tally> {
+    fn merge_from_peer(&mut self, tally: Tally, ctx: &mut Context<'_, Self>) -> Option<Tally> {
         let merged = self.disk.tallies.merge(tally)?;
         ctx.emit(Event::Learned { slot: merged.slot, extent: merged.extent() });
         Some(merged)
     }
 
+    /// Sends the new totals of a slot to `fanout` random peers other than `except`.
     fn gossip(&self, tally: Tally, except: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         ctx.send_to_peers(self.config.fanout as usize, except, Message::News(Box::new(tally)));
     }
@@ -217,7 +225,7 @@ impl<D: Deltas> Counter<D> {
         let mut theirs = Tallies::default();
         for tally in tallies {
             theirs.merge(tally);
-            self.learn(tally, ctx);
+            self.merge_from_peer(tally, ctx);
         }
         let newer = self.disk.tallies.newer_than(&theirs);
         if !newer.is_empty() {

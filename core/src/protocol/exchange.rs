@@ -64,7 +64,8 @@ impl Step {
 
 /// Returns a digest of the set: the sum of the fingerprints in each hash bucket, with about eight values per bucket.
 pub(super) fn sums(seen: &mut ValueSet) -> Vec<u64> {
-    seen.sums((seen.len() as u64 / 8).next_power_of_two().clamp(1, MAX_DIGEST_BUCKETS))
+    let bucket_count = (seen.len() as u64 / 8).next_power_of_two().clamp(1, MAX_DIGEST_BUCKETS);
+    seen.sums(bucket_count)
 }
 
 /// Compares the sums of a peer with those of this node. Returns the fingerprints in the buckets that differ, if there are any.
@@ -77,21 +78,21 @@ pub(super) fn compare(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> {
     if buckets.is_empty() {
         return None;
     }
-    let mut have = seen.fingerprints_in(bucket_count, &buckets);
-    // To fit the limit, drop whole buckets: the peer would treat an omitted fingerprint as a missing value. The sums are pseudorandom, so they choose
-    // which half to drop, and no bucket is always dropped.
+    let mut fingerprints = seen.fingerprints_in(bucket_count, &buckets);
+    // If there are too many fingerprints, drop whole buckets, because the peer would take an omitted fingerprint for a missing value.
+    // The half to drop is chosen by the pseudorandom sums, so that every bucket gets its turn.
     let mut random_bits = sums.iter().fold(0, |bits, sum| bits ^ sum);
-    while have.len() > MAX_FINGERPRINTS && buckets.len() > 1 {
+    while fingerprints.len() > MAX_FINGERPRINTS && buckets.len() > 1 {
         let half = buckets.len() / 2;
         match random_bits % 2 {
             0 => buckets.truncate(half),
             _ => _ = buckets.drain(..half),
         }
         random_bits /= 2;
-        have = seen.fingerprints_in(bucket_count, &buckets);
+        fingerprints = seen.fingerprints_in(bucket_count, &buckets);
     }
-    have.truncate(MAX_FINGERPRINTS);
-    Some(Differ { of: bucket_count, buckets, have })
+    fingerprints.truncate(MAX_FINGERPRINTS);
+    Some(Differ { of: bucket_count, buckets, have: fingerprints })
 }
 
 /// Returns the positions at which two lists of equal length differ.
@@ -101,11 +102,12 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
         // Build a bit mask of the differences, because a branch for each comparison would often be mispredicted.
         let bits =
             ours.iter().zip(theirs).fold(0, |bits, (ours, theirs)| bits << 1 | u64::from(ours != theirs));
-        let mut rest = bits << (64 - ours.len());
-        while rest != 0 {
-            let bit = rest.leading_zeros();
+        // Align the mask so that its highest bit stands for the first element of the chunk.
+        let mut mask = bits << (64 - ours.len());
+        while mask != 0 {
+            let bit = mask.leading_zeros();
             indices.push(offset + u64::from(bit));
-            rest ^= 1 << (63 - bit);
+            mask ^= 1 << (63 - bit);
         }
     }
     indices
@@ -125,20 +127,20 @@ pub(super) fn repair(
     bounded_repair(values, want)
 }
 
-/// Returns the values that a peer asked for.
+/// Returns a repair with the values whose fingerprints a peer asked for in `want`.
 pub(super) fn requested_values(seen: &mut ValueSet, want: &[u64]) -> Option<Repair> {
     bounded_repair(seen.with_prints(want), Vec::new())
 }
 
-/// Returns a repair of limited size, or `None` if it would be empty.
-fn bounded_repair(mut messages: Vec<Value>, want: Vec<u64>) -> Option<Repair> {
+/// Returns a repair with as many of `values` as fit, and the requested fingerprints `want`. Returns `None` if it would be empty.
+fn bounded_repair(mut values: Vec<Value>, want: Vec<u64>) -> Option<Repair> {
     let mut bytes = 0;
-    messages.retain(|value| {
+    values.retain(|value| {
         let is_first = bytes == 0;
         bytes += value.size();
         is_first || bytes < MAX_REPAIR_BYTES
     });
-    (!messages.is_empty() || !want.is_empty()).then_some(Repair { messages, want })
+    (!values.is_empty() || !want.is_empty()).then_some(Repair { messages: values, want })
 }
 
 /// Maximum number of buckets in a digest.

@@ -2,16 +2,15 @@
 //!
 //! If `retry` is null, the flood is unreliable: there are no acknowledgements and no retransmissions, and lost messages stay lost.
 //! Otherwise each Tell (a message with values) has sequence numbers, and the sender repeats it until an Ack names them. A node writes
-//! values to disk before it sends the Ack. So acknowledged values survive a crash of the receiver, and the sender keeps unacknowledged
-//! values.
+//! values to disk before it sends the Ack. So a crash of the receiver loses nothing: a value is on its disk, or the sender
+//! still retransmits it.
 //!
 //! Three faults need more than that:
 //! - *The sender crashes* and forgets which values are unacknowledged. A node that restarts with values on disk sends all of them to all
 //!   neighbours.
-//! - *A disk is lost* with acknowledged values. A node that starts with a blank disk after time zero may have lost one. It sends Hello to
-//!   each neighbour until that neighbour replies with Welcome, and each neighbour that receives a Hello sends it all values. The disk
-//!   records that some neighbours have not replied, so the node continues after a crash. At time zero the whole cluster starts, so a run
-//!   without faults has no Hello. On stdio, where a killed process loses its disk, each process sends Hello at its start.
+//! - *A disk is lost* with acknowledged values. A node that starts with a blank disk after time zero sends Hello to each neighbour until
+//!   that neighbour replies with Welcome. A neighbour that receives a Hello resends all its values. This recovery is recorded on disk,
+//!   so it continues after a crash. On stdio, a killed process loses its disk, so each process sends Hello at its start.
 //! - *Messages from before the loss of a disk arrive late.* Hello invalidates the sequence numbers of earlier messages, so a late Ack for
 //!   them is ignored. A Welcome names the disk that sent the Hello, so a late Welcome for an earlier disk is ignored, too. A Tell from an
 //!   old disk does not prove that the sender still has the values, so the receiver also sends new values back to the sender.
@@ -96,7 +95,7 @@ pub struct Flood {
     /// The neighbours in the overlay. Empty if the topology defines them, or if all nodes are neighbours.
     overlay_peers: Vec<NodeId>,
     durable: Durable,
-    /// Values for the next flush, each with the neighbour to skip because the value came from there.
+    /// Values for the next flush. Each has the neighbour that it came from, which is skipped.
     pending: Vec<(Told, Option<NodeId>)>,
     /// Neighbours that get a full resync (all stored values) at the next flush.
     needs_all_values: BTreeSet<NodeId>,
@@ -120,7 +119,8 @@ impl Node for Flood {
 
     fn start(config: &Config, durable: Durable, ctx: &mut Context<'_, Flood>) -> Flood {
         let me = ctx.me();
-        let batch = config.hub_batch.filter(|_| Some(me) == hub(ctx.nodes())).unwrap_or(config.batch);
+        let is_hub = Some(me) == hub(ctx.nodes());
+        let batch = config.hub_batch.filter(|_| is_hub).unwrap_or(config.batch);
         let mut node = Flood {
             batch,
             retry: config.retry,
@@ -138,7 +138,7 @@ impl Node for Flood {
             tells_sent: 0,
         };
         if config.retry.is_some() {
-            node.start_reliable_mode(ctx);
+            node.start_recovery(ctx);
         }
         node
     }
@@ -147,7 +147,7 @@ impl Node for Flood {
         match request {
             Request::Broadcast { message } => {
                 self.broadcasts_received += 1;
-                self.learn(Told { message, hops: Some(0) }, None, ctx);
+                self.store_and_queue(Told { message, hops: Some(0) }, None, ctx);
                 self.flush_unless_batching(ctx);
                 ctx.reply(call, Response::BroadcastOk);
             }
@@ -162,13 +162,14 @@ impl Node for Flood {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
             Message::Tell { messages, receipt } => {
+                // A sender that has lost its disk since it sent this message needs the values back.
                 let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
                     || receipt
                         .as_ref()
                         .is_none_or(|receipt| self.durable.is_current_disk(from, receipt.disk));
                 for entry in messages {
                     let value = entry.message.clone();
-                    if !self.learn(entry, sender_has_values.then_some(from), ctx) {
+                    if !self.store_and_queue(entry, sender_has_values.then_some(from), ctx) {
                         ctx.emit(Event::Redundant { value });
                     }
                 }
@@ -227,7 +228,7 @@ impl Flood {
     }
 
     /// Adds a value and queues it for all neighbours except `except`. Returns `false` if the value is already known.
-    fn learn(&mut self, entry: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
+    fn store_and_queue(&mut self, entry: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
         let Told { message: value, hops } = entry;
         let (_, is_new) = self.durable.values.learn(&value);
         if !is_new {
@@ -248,7 +249,7 @@ impl Flood {
         true
     }
 
-    /// Flushes at the end of each handler if there is no batching. With batching, the timer flushes.
+    /// Flushes now if batching is off. With batching, [`Timer::Flush`] does it later.
     fn flush_unless_batching(&mut self, ctx: &mut Context<'_, Flood>) {
         if self.batch == Span::ZERO {
             self.flush(ctx);
@@ -262,14 +263,10 @@ impl Flood {
         }
         let mut outbox = std::mem::take(&mut self.outbox);
         for peer in self.neighbours(ctx).iter() {
+            let pending = self.pending.iter().filter(|(_, except)| *except != Some(peer));
             let messages: InlineList<Told> = match self.needs_all_values.contains(&peer) {
                 true => self.all_values().collect(),
-                false => self
-                    .pending
-                    .iter()
-                    .filter(|(_, except)| *except != Some(peer))
-                    .map(|(entry, _)| entry.clone())
-                    .collect(),
+                false => pending.map(|(entry, _)| entry.clone()).collect(),
             };
             if !messages.is_empty() {
                 outbox.push((peer, messages));
@@ -320,16 +317,16 @@ impl Flood {
 
 /// Acknowledgements and retransmissions.
 impl Flood {
-    /// Handles an Ack: the neighbour has these messages on disk. Ignores sequence numbers from before a restart or a Hello.
+    /// Handles an Ack, and stops the retry timer if nothing else is unacknowledged. Unknown sequence numbers are ignored.
     fn handle_ack(&mut self, from: NodeId, seqs: &[u64], ctx: &mut Context<'_, Flood>) {
-        match self.unacked.acknowledge(from, seqs) {
-            AckOutcome::Emptied => ctx.cancel_timer(Timer::Retry(from)),
-            AckOutcome::NotEmptied => {}
+        if self.unacked.acknowledge(from, seqs) == AckOutcome::Emptied {
+            ctx.cancel_timer(Timer::Retry(from));
         }
     }
 
-    /// Retransmits the unacknowledged messages that are at least `retry / 2` old, merged into as few messages as possible. Including those
-    /// that are not quite due lets their retries coalesce. Sequence numbers are kept, so a late Ack still counts.
+    /// Retransmits unacknowledged messages to `peer`, merged into as few messages as possible.
+    ///
+    /// A message is due after half of `retry`, so that retries coalesce. It keeps its sequence number, so a late Ack still counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
@@ -366,16 +363,16 @@ impl Flood {
 /// Recovery after a restart.
 impl Flood {
     /// Starts recovery: resends all stored values, and requests the neighbours' values if this node may have lost its disk.
-    fn start_reliable_mode(&mut self, ctx: &mut Context<'_, Flood>) {
+    fn start_recovery(&mut self, ctx: &mut Context<'_, Flood>) {
         // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would round larger numbers.
         let (nonce, first_seq) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
         self.next_seq = first_seq;
         self.durable.disk = match self.durable.disk {
-            Disk::Blank if ctx.now() == Time::ZERO => Disk::Whole(nonce),
-            Disk::Blank => Disk::Asking(nonce),
+            Disk::Blank if ctx.now() == Time::ZERO => Disk::Complete(nonce),
+            Disk::Blank => Disk::Recovering(nonce),
             disk => disk,
         };
-        if let Disk::Asking(_) = self.durable.disk {
+        if let Disk::Recovering(_) = self.durable.disk {
             // Send Hello from a timer, because a host may announce the neighbours only after the start.
             ctx.set_timer(Timer::Hello, Span::ZERO);
         }
@@ -386,10 +383,10 @@ impl Flood {
 
     /// Queues all values for all neighbours, because it is unknown which values the neighbours have.
     fn queue_all_for_neighbours(&mut self, ctx: &mut Context<'_, Flood>) {
-        let neighbours: Vec<NodeId> = match self.durable.values.is_empty() {
-            true => Vec::new(),
-            false => self.neighbours(ctx).iter().collect(),
-        };
+        if self.durable.values.is_empty() {
+            return;
+        }
+        let neighbours: Vec<NodeId> = self.neighbours(ctx).iter().collect();
         neighbours.into_iter().for_each(|peer| self.queue_all_values(peer, ctx));
     }
 
@@ -404,12 +401,12 @@ impl Flood {
         self.needs_all_values.insert(peer);
     }
 
-    /// Sends Hello, the request for all values after a disk loss, to each neighbour that has not replied. Ends recovery if none is left.
+    /// Sends Hello, which requests all values, to each neighbour that has not yet replied. Ends the recovery if all have replied.
     fn send_hellos(&mut self, ctx: &mut Context<'_, Flood>) {
-        let (Some(retry), Disk::Asking(disk)) = (self.retry, self.durable.disk) else { return };
+        let (Some(retry), Disk::Recovering(disk)) = (self.retry, self.durable.disk) else { return };
         let awaited = self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
         if awaited.is_empty() {
-            self.durable.disk = Disk::Whole(disk);
+            self.durable.disk = Disk::Complete(disk);
             return;
         }
         awaited.iter().for_each(|peer| ctx.send(*peer, Message::Hello { disk }));
@@ -417,10 +414,10 @@ impl Flood {
         self.awaiting_welcome = Some(awaited);
     }
 
-    /// Handles a peer's announcement of a blank disk with the nonce `disk`. Acknowledges it, and resends all values once per nonce.
+    /// Handles a Hello from a peer with the blank disk `disk`: replies with Welcome, and resends all values unless the Hello is a repeat.
     fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
-        let is_duplicate = self.durable.asked.insert(from, disk) == Some(disk);
+        let is_duplicate = self.durable.peer_disks.insert(from, disk) == Some(disk);
         let has_values = self.retry.is_some() && !self.durable.values.is_empty();
         let should_refill = has_values && !is_duplicate && self.without != Some(Safeguard::Refill);
         if should_refill && self.neighbours(ctx).contains(from) {
@@ -430,12 +427,13 @@ impl Flood {
 
     /// Handles the acknowledgement of a Hello. Recovery from the disk loss is complete once all neighbours have acknowledged.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
-        let (Some(awaited), Disk::Asking(own_disk)) = (&mut self.awaiting_welcome, self.durable.disk) else {
+        let (Some(awaited), Disk::Recovering(own_disk)) = (&mut self.awaiting_welcome, self.durable.disk)
+        else {
             return;
         };
         if disk == own_disk && awaited.remove(&from) && awaited.is_empty() {
             self.awaiting_welcome = None;
-            self.durable.disk = Disk::Whole(own_disk);
+            self.durable.disk = Disk::Complete(own_disk);
             ctx.cancel_timer(Timer::Hello);
         }
     }

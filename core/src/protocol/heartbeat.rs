@@ -1,5 +1,5 @@
-//! Heartbeats that spread by gossip: each node counts periods, and sends the counters of all nodes to some random peers. A member whose counter
-//! does not increase for too long is removed.
+//! Heartbeats that spread by gossip: each period, a node increments its counter and sends all counters that it knows to some random peers.
+//! A member whose counter does not increase for too long is removed.
 //!
 //! "Too long" is a fixed time, or follows from how regularly the heartbeats of this member have arrived (van Renesse, Minsky and Hayden, "A
 //! gossip-style failure detection service", 1998; Hayashibara et al., "The φ accrual failure detector", 2004).
@@ -36,11 +36,11 @@ pub struct Config {
     pub timeout: Span,
     /// A member is removed if the probability that its heartbeat is only late falls below 10 to the power of -phi. Without this key, the
     /// fixed `timeout` counts.
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "threshold")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "deserialize_phi")]
     pub phi: Option<Rate>,
 }
 
-fn threshold<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Rate>, D::Error> {
+fn deserialize_phi<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Rate>, D::Error> {
     let Some(phi) = Option::<f64>::deserialize(deserializer)? else { return Ok(None) };
     let error =
         || de::Error::custom(format!("{phi} is no threshold; write a number from 0.001 to 1000, such as 8"));
@@ -61,7 +61,7 @@ pub enum Message {
     Heartbeats {
         /// The heartbeat counter of each node, indexed by node id; 0 if it is unknown.
         counters: Vec<u64>,
-        /// Numbers of the nodes that have left.
+        /// Ids of the nodes that have left.
         left: BTreeSet<u32>,
     },
 }
@@ -85,12 +85,13 @@ struct MonitoredPeer {
     arrivals: ArrivalWindow,
 }
 
-/// A node.
+/// A node that detects failures by heartbeats.
 #[derive(Clone, Debug)]
 pub struct Heartbeat {
     counter: u64,
     /// Indexed by node.
     peers: Vec<MonitoredPeer>,
+    /// Ids of the nodes that have left voluntarily.
     departed: BTreeSet<u32>,
     disk: Disk,
 }
@@ -105,6 +106,8 @@ impl Node for Heartbeat {
     type Durable = Disk;
 
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
+        // Continue above all counter values that earlier incarnations may have used, and reserve the next block.
+        let counter = disk.reserved + 1;
         let disk = Disk { reserved: disk.reserved + COUNTERS_PER_WRITE, ..disk };
         let now = ctx.now();
         let is_member = |node: u32| ctx.nodes().contains(NodeId(node));
@@ -114,7 +117,6 @@ impl Node for Heartbeat {
             arrivals: ArrivalWindow::new(now),
         };
         let peers = (0..ctx.nodes().id_count()).map(peer).collect();
-        let counter = disk.reserved - COUNTERS_PER_WRITE + 1;
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });
             let delay = ctx.rng().span(Span::ZERO, config.period);
@@ -137,7 +139,7 @@ impl Node for Heartbeat {
                 self.departed.insert(ctx.me().0);
                 // Announce the departure to more peers than usual.
                 let count = 2 * ctx.config().fanout as usize + 1;
-                ctx.send_to_peers(count, None, self.heartbeats(ctx.me()));
+                ctx.send_to_peers(count, None, self.heartbeat_message(ctx.me()));
                 ctx.reply(call, Response::LeaveOk);
             }
         }
@@ -151,7 +153,7 @@ impl Node for Heartbeat {
         let (me, now) = (ctx.me(), ctx.now());
         for (node, counter) in (0..).map(NodeId).zip(counters).take(self.peers.len()) {
             if node == me {
-                // After the loss of its disk, a node continues above the counter that others know.
+                // If this node has lost its disk, its peers know a higher counter for it. Continue from there.
                 self.counter = self.counter.max(counter);
                 continue;
             }
@@ -159,7 +161,8 @@ impl Node for Heartbeat {
             if counter > peer.counter && !left.contains(&node.0) && !self.departed.contains(&node.0) {
                 peer.counter = counter;
                 peer.arrivals.record(now);
-                if !std::mem::replace(&mut peer.is_member, true) {
+                if !peer.is_member {
+                    peer.is_member = true;
                     peer.arrivals = ArrivalWindow::new(now);
                     ctx.emit(Event::Joined { peer: node });
                 }
@@ -167,7 +170,8 @@ impl Node for Heartbeat {
         }
         for node in left {
             let Some(peer) = self.peers.get_mut(node as usize) else { continue };
-            if self.departed.insert(node) && std::mem::replace(&mut peer.is_member, false) {
+            if self.departed.insert(node) && peer.is_member {
+                peer.is_member = false;
                 ctx.emit(Event::Removed { peer: NodeId(node) });
             }
         }
@@ -185,7 +189,7 @@ impl Node for Heartbeat {
                 ctx.emit(Event::Removed { peer: node });
             }
         }
-        ctx.send_to_peers(config.fanout as usize, None, self.heartbeats(me));
+        ctx.send_to_peers(config.fanout as usize, None, self.heartbeat_message(me));
         ctx.set_timer((), config.period);
     }
 
@@ -205,7 +209,7 @@ impl Heartbeat {
         arrivals::false_alarm_rates(count)
     }
 
-    fn heartbeats(&self, me: NodeId) -> Message {
+    fn heartbeat_message(&self, me: NodeId) -> Message {
         let mut counters: Vec<u64> = self.peers.iter().map(|peer| peer.counter).collect();
         counters[me.index()] = self.counter;
         Message::Heartbeats { counters, left: self.departed.clone() }

@@ -47,7 +47,7 @@ pub(super) fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> R
     Ok(period(deserializer)?.unwrap_or(Span::EVER))
 }
 
-/// Serializes a delay, and [`Span::EVER`] as null.
+/// Serializes a delay. [`Span::EVER`] is written as null.
 pub(super) fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Result<S::Ok, S::Error> {
     Some(delay).filter(|delay| **delay != Span::EVER).serialize(serializer)
 }
@@ -75,7 +75,7 @@ pub enum Timer {
 }
 
 impl Config {
-    /// Sets the first timer, unless anti-entropy is off.
+    /// Schedules the first anti-entropy exchange, unless anti-entropy is off.
     pub(super) fn set_first_timer<N: Node<Timer = Timer>>(&self, ctx: &mut Context<'_, N>) {
         if let Some(period) = self.anti_entropy {
             // Add jitter, so that nodes that start together do not all run anti-entropy at the same time.
@@ -84,7 +84,7 @@ impl Config {
         }
     }
 
-    /// Sends the message to one random peer, if the cluster has another node, and sets the next timer.
+    /// Starts an anti-entropy exchange by sending `message` to one random peer, and schedules the next exchange.
     pub(super) fn start_exchange<N: Node<Timer = Timer>>(
         &self,
         message: N::Message,

@@ -1,10 +1,10 @@
 //! Counters stored in seq-kv: each node has one key for the sum of its own adds, and a read adds up the sums of all nodes.
 //!
-//! seq-kv is only sequentially consistent: it may return old states to a client for ever, until that client writes a state that never
-//! existed before. So each stored sum has a version number, and a node updates its own sum before it reads the others. The sums that it
-//! reads afterwards are at least as new as the client's request. The update is a compare-and-swap, because an update from before a restart
-//! of the node may still be in flight. Then the update that arrives second fails. If that is the update from after the restart, the node
-//! reads its stored sum and tries again.
+//! seq-kv is only sequentially consistent: a client may read stale states until it writes a state that never existed before. So each
+//! stored sum has a version number, and a node updates its own sum before it reads the others. Those reads are then up to date.
+//!
+//! The update is a compare-and-swap, because an update from before a restart may still be in flight. If the compare-and-swap fails, the
+//! node rereads its stored sum and tries again.
 //!
 //! Nodes store nothing themselves and never send messages to each other, so partitions and lost disks do no harm. For this reason nodes
 //! emit no events, and the judge counts every lost acknowledged add as a failure.
@@ -28,8 +28,9 @@ pub use super::unique_ids::{Message, Timer};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct NodeSum {
     sum: i128,
-    /// Version number: how often the sum was updated. This number makes every stored state unique.
-    changes: u64,
+    /// Number of updates so far. It makes every stored state unique.
+    #[serde(rename = "changes")]
+    version: u64,
 }
 
 /// Client requests that wait for the next update of this node's sum.
@@ -60,12 +61,12 @@ const FIRST_FETCH: u64 = 2;
 #[derive(Debug, PartialEq, Eq)]
 pub struct KvCounter<D> {
     /// This node's own sum, as last known.
-    own: NodeSum,
+    own_sum: NodeSum,
     /// The client requests that wait for the update in flight; `None` if no update is in flight.
     in_flight: Option<UpdateBatch>,
     waiting: UpdateBatch,
     fetches: BTreeMap<u64, SumFetch>,
-    next_fetch: u64,
+    next_fetch_id: u64,
     deltas: PhantomData<fn() -> D>,
 }
 
@@ -86,11 +87,11 @@ impl<D: Deltas> Node for KvCounter<D> {
 
     fn start((): &(), (): (), _: &mut Context<'_, Self>) -> Self {
         KvCounter {
-            own: NodeSum::default(),
+            own_sum: NodeSum::default(),
             in_flight: None,
             waiting: UpdateBatch::default(),
             fetches: BTreeMap::new(),
-            next_fetch: FIRST_FETCH,
+            next_fetch_id: FIRST_FETCH,
             deltas: PhantomData,
         }
     }
@@ -121,12 +122,12 @@ impl<D: Deltas> Node for KvCounter<D> {
         match (id, answer) {
             (UPDATE, Ok(_)) => self.finish_update(ctx),
             (UPDATE, Err(error)) if error.code == ErrorCode::PreconditionFailed => {
-                ctx.ask(Service::SeqKv, READ_OWN_SUM, Ask::Read { key: key(ctx.me()) });
+                ctx.ask(Service::SeqKv, READ_OWN_SUM, Ask::Read { key: sum_key(ctx.me()) });
             }
             (UPDATE, Err(error)) => self.reject_update(&error, ctx),
             (READ_OWN_SUM, answer) => match parse_sum(answer) {
                 Ok(stored) => {
-                    self.own = stored;
+                    self.own_sum = stored;
                     self.send_update(ctx);
                 }
                 Err(error) => self.reject_update(&error, ctx),
@@ -149,21 +150,22 @@ impl<D: Deltas> KvCounter<D> {
         }
     }
 
+    /// Sends the compare-and-swap that adds the batch in flight to this node's stored sum.
     fn send_update(&mut self, ctx: &mut Context<'_, Self>) {
         let [from, to] =
-            [self.own, self.updated_sum()].map(|stored| Value::of(&stored).expect("numbers are JSON"));
-        ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: key(ctx.me()), from, to, create: true });
+            [self.own_sum, self.updated_sum()].map(|stored| Value::of(&stored).expect("numbers are JSON"));
+        ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: sum_key(ctx.me()), from, to, create: true });
     }
 
     /// Returns this node's sum after the update in flight.
     fn updated_sum(&self) -> NodeSum {
         let delta = self.in_flight.as_ref().map_or(0, |batch| batch.delta);
-        NodeSum { sum: self.own.sum + delta, changes: self.own.changes + 1 }
+        NodeSum { sum: self.own_sum.sum + delta, version: self.own_sum.version + 1 }
     }
 
-    /// Completes an update. Reads can begin to fetch the other sums: from here on, seq-kv returns nothing older than this update.
+    /// Completes an update: acknowledges its adds, and fetches the other nodes' sums for its reads. These can no longer be stale.
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
-        self.own = self.updated_sum();
+        self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
         adds.into_iter().for_each(|add| ctx.reply(add, Response::AddOk));
         if !reads.is_empty() {
@@ -178,19 +180,20 @@ impl<D: Deltas> KvCounter<D> {
         self.start_update(ctx);
     }
 
+    /// Requests the sums of all other nodes from seq-kv, to answer `reads`.
     fn start_fetch(&mut self, reads: Vec<Call>, ctx: &mut Context<'_, Self>) {
-        let (me, id) = (ctx.me(), self.next_fetch);
-        self.next_fetch += 1;
+        let (me, id) = (ctx.me(), self.next_fetch_id);
+        self.next_fetch_id += 1;
         let mut outstanding = 0;
         for peer in ctx.nodes().iter().filter(|node| *node != me) {
-            ctx.ask(Service::SeqKv, id, Ask::Read { key: key(peer) });
+            ctx.ask(Service::SeqKv, id, Ask::Read { key: sum_key(peer) });
             outstanding += 1;
         }
-        self.fetches.insert(id, SumFetch { sum: self.own.sum, outstanding, reads });
+        self.fetches.insert(id, SumFetch { sum: self.own_sum.sum, outstanding, reads });
         self.try_finish_fetch(id, ctx);
     }
 
-    /// Adds one fetched sum to a read. A read with a failed fetch is rejected.
+    /// Adds one node's sum to the fetch with this id. If the sum could not be read, rejects all reads that wait for the fetch.
     fn add_fetched_sum(&mut self, id: u64, stored: Result<NodeSum, Rejection>, ctx: &mut Context<'_, Self>) {
         match (stored, self.fetches.get_mut(&id)) {
             (Ok(stored), Some(fetch)) => {
@@ -217,7 +220,7 @@ impl<D: Deltas> KvCounter<D> {
 }
 
 /// Returns the key of a node's sum.
-fn key(node: NodeId) -> Value {
+fn sum_key(node: NodeId) -> Value {
     Value::from(i64::from(node.0))
 }
 

@@ -31,7 +31,7 @@ pub enum Timer {}
 /// A node that serves logs.
 #[derive(Debug, Default)]
 pub struct Log {
-    /// The logs that this node's clients have used. A request to `lin-kv` has the index of its log as its id.
+    /// The logs that this node's clients have used. A log's index here is also the id of its requests to `lin-kv`.
     topics: IndexMap<Value, Topic, BuildWordHasher>,
     /// Client requests in progress, by id.
     requests: BTreeMap<u64, LogRequest>,
@@ -82,8 +82,12 @@ enum LogKvRequest {
     #[default]
     None,
     Read,
-    /// A compare-and-set: the new record, its serialized value, and the number of waiting operations that it completes.
-    Cas(Record, Value, usize),
+    /// A compare-and-set that stores `record`, serialized as `value`. It completes the first `op_count` waiting operations.
+    Cas {
+        record: Record,
+        value: Value,
+        op_count: usize,
+    },
 }
 
 impl Node for Log {
@@ -113,21 +117,21 @@ impl Node for Log {
             let entry = self.topics.entry(key);
             let index = entry.index();
             entry.or_default().waiting.push((id, op));
-            self.send_next(index, ctx);
+            self.send_next_kv_request(index, ctx);
         }
     }
 
     fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Log>) {
         let index = id as usize;
-        for (id, offset) in self.topics[index].handle_answer(answer) {
-            if let Some(request) = self.requests.get_mut(&id) {
+        for (request_id, offset) in self.topics[index].handle_answer(answer) {
+            if let Some(request) = self.requests.get_mut(&request_id) {
                 request.ops_left -= 1;
                 if request.ops_left == 0 {
-                    self.reply(id, offset, ctx);
+                    self.reply(request_id, offset, ctx);
                 }
             }
         }
-        self.send_next(index, ctx);
+        self.send_next_kv_request(index, ctx);
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<'_, Log>) {
@@ -164,7 +168,7 @@ impl Log {
     }
 
     /// Sends the next request for a log to `lin-kv`, if operations are waiting and no request is in flight.
-    fn send_next(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
+    fn send_next_kv_request(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
         let (key, topic) =
             self.topics.get_index_mut(index).expect("the first client request for a log adds it to `topics`");
         if topic.waiting.is_empty() || !matches!(topic.in_flight, LogKvRequest::None) {
@@ -178,7 +182,7 @@ impl Log {
         } else if let Some(to) = record.to_value() {
             // To create the key, compare with 0: a stored record is never a number, so this fails if another node has created the log.
             let from = topic.stored.clone().unwrap_or(Value::from(0));
-            topic.in_flight = LogKvRequest::Cas(record, to.clone(), topic.waiting.len());
+            topic.in_flight = LogKvRequest::Cas { record, value: to.clone(), op_count: topic.waiting.len() };
             Ask::Cas { key: key.clone(), from, to, create: topic.stored.is_none() }
         } else {
             return self.reject_writes(index, ctx);
@@ -197,10 +201,10 @@ impl Log {
                 ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the log of this key is full");
             }
         }
-        self.send_next(index, ctx);
+        self.send_next_kv_request(index, ctx);
     }
 
-    /// Replies to a client request whose operations are all complete. `offset` is that of the appended message, for `Send` only.
+    /// Replies to a client request whose operations are all complete. `offset` is used only for `Send`: the offset of its message.
     fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
         let LogRequest { request, call, .. } =
             self.requests.remove(&id).expect("each client request is answered only once");
@@ -217,9 +221,8 @@ impl Log {
             }
             Request::CommitOffsets { .. } => Response::CommitOffsetsOk,
             Request::ListCommittedOffsets { keys } => {
-                let committed = |key: String| Some((record(&key)?.committed?, key));
-                let offsets = keys.into_iter().filter_map(committed).map(|(offset, key)| (key, offset));
-                Response::ListCommittedOffsetsOk { offsets: offsets.collect() }
+                let committed = |key: String| record(&key)?.committed.map(|offset| (key, offset));
+                Response::ListCommittedOffsetsOk { offsets: keys.into_iter().filter_map(committed).collect() }
             }
         };
         ctx.reply(call, response);
@@ -227,13 +230,14 @@ impl Log {
 }
 
 impl Topic {
-    /// Handles a reply of `lin-kv`. Returns the ids of the requests whose operation is complete, with the offset of the appended message.
+    /// Handles a reply of `lin-kv`. Returns (client request id, offset of the appended message) for each operation that is now complete.
     fn handle_answer(&mut self, answer: Result<Answer, Rejection>) -> Vec<(u64, i64)> {
         match (std::mem::take(&mut self.in_flight), answer) {
-            (LogKvRequest::Cas(record, value, count), Ok(Answer::Swapped)) => {
-                let mut before = std::mem::replace(&mut self.record, record);
+            (LogKvRequest::Cas { record, value, op_count }, Ok(Answer::Swapped)) => {
+                // Replay the operations on the old record, to find the offset of each appended message.
+                let mut old_record = std::mem::replace(&mut self.record, record);
                 self.stored = Some(value);
-                return self.waiting.drain(..count).map(|(id, op)| (id, before.apply(&op))).collect();
+                return self.waiting.drain(..op_count).map(|(id, op)| (id, old_record.apply(&op))).collect();
             }
             (LogKvRequest::Read, Ok(Answer::Value(value))) => {
                 // A value that is not a record was not written by this protocol, and is overwritten.
@@ -250,8 +254,9 @@ impl Topic {
             }
         }
         self.is_stale = false;
+        // Operations that would not change the fresh record are complete. They append nothing, so their offset is unused.
         let record = &self.record;
-        self.waiting.extract_if(.., |(_, op)| record.satisfies(op)).map(|(id, _)| (id, 0)).collect()
+        self.waiting.extract_if(.., |(_, op)| record.is_unchanged_by(op)).map(|(id, _)| (id, 0)).collect()
     }
 }
 
@@ -267,7 +272,7 @@ impl Record {
     }
 
     /// Whether applying the operation would leave the record unchanged.
-    fn satisfies(&self, op: &LogOp) -> bool {
+    fn is_unchanged_by(&self, op: &LogOp) -> bool {
         match op {
             LogOp::Read => true,
             LogOp::Append(_) => false,

@@ -98,13 +98,13 @@ pub enum Timer {
     View,
 }
 
-/// A node.
+/// A Plumtree node.
 #[derive(Clone, Debug)]
 pub struct Plumtree {
     seen: ValueSet,
     eager: BTreeSet<NodeId>,
     lazy: BTreeSet<NodeId>,
-    /// Announced values that have not arrived, by fingerprint, each with the announcing nodes and their hop counts.
+    /// Values that were announced but have not arrived, by fingerprint. Each has a queue of (announcer, hop count) to request it from.
     missing: BTreeMap<u64, VecDeque<(NodeId, u32)>>,
     view: PartialView,
     /// Fingerprints of the values that arrived by anti-entropy before they arrived over the tree.
@@ -149,7 +149,8 @@ impl Node for Plumtree {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Broadcast { message } => {
-                if self.seen.learn(&message).1 {
+                let (_, is_new) = self.seen.learn(&message);
+                if is_new {
                     self.deliver(message, 0, None, ctx);
                 }
                 ctx.reply(call, Response::BroadcastOk);
@@ -162,23 +163,7 @@ impl Node for Plumtree {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         self.view.record_contact(from, ctx.now());
         match message {
-            Message::Gossip { message, hops } => {
-                if self.seen.learn(&message).1 {
-                    self.make_eager(from);
-                    self.deliver(message, hops, Some(from), ctx);
-                } else if self.repaired_early.remove(&fingerprint(&message)) {
-                    // Anti-entropy delivered the value first, but the link still belongs to the tree.
-                    self.make_eager(from);
-                    self.forward(&message, hops, Some(from), ctx);
-                    ctx.emit(Event::Redundant { value: message });
-                } else {
-                    ctx.emit(Event::Redundant { value: message });
-                    if self.eager.remove(&from) {
-                        self.lazy.insert(from);
-                    }
-                    ctx.send(from, Message::Prune);
-                }
-            }
+            Message::Gossip { message, hops } => self.handle_gossip(from, message, hops, ctx),
             Message::IHave { print, hops } => {
                 if !self.seen.with_prints(&[print]).is_empty() {
                     return;
@@ -195,30 +180,12 @@ impl Node for Plumtree {
                     ctx.send(from, Message::Gossip { message, hops });
                 }
             }
-            Message::Prune => {
-                if self.eager.remove(&from) {
-                    self.lazy.insert(from);
-                }
-            }
-            Message::Compare { step } => {
-                let mut learned = Vec::new();
-                let reply = step.reply(&mut self.seen, |value, is_new| learned.push((value, is_new)));
-                for (value, is_new) in learned {
-                    let hash = fingerprint(&value);
-                    self.cancel_graft(hash, ctx);
-                    if is_new {
-                        self.repaired_early.insert(hash);
-                    }
-                    ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
-                }
-                if let Some(step) = reply {
-                    ctx.send(from, Message::Compare { step });
-                }
-            }
+            Message::Prune => self.make_lazy(from),
+            Message::Compare { step } => self.handle_anti_entropy(from, step, ctx),
             Message::View { message } => {
                 if let Some(views) = &ctx.config().hyparview {
                     let changes = self.view.on_message(views, from, message, ctx);
-                    self.apply(&changes);
+                    self.apply_neighbour_changes(&changes);
                 }
             }
         }
@@ -246,7 +213,7 @@ impl Node for Plumtree {
             Timer::View => {
                 if let Some(views) = &ctx.config().hyparview {
                     let changes = self.view.on_period(views, ctx);
-                    self.apply(&changes);
+                    self.apply_neighbour_changes(&changes);
                     ctx.set_timer(Timer::View, views.period);
                 }
             }
@@ -263,6 +230,47 @@ impl Node for Plumtree {
 }
 
 impl Plumtree {
+    /// Handles a pushed value. The link over which a value arrives first joins the tree; a link that brings a duplicate is pruned.
+    fn handle_gossip(&mut self, from: NodeId, value: Value, hops: u32, ctx: &mut Context<'_, Self>) {
+        let (_, is_new) = self.seen.learn(&value);
+        if is_new {
+            self.make_eager(from);
+            self.deliver(value, hops, Some(from), ctx);
+        } else if self.repaired_early.remove(&fingerprint(&value)) {
+            // Anti-entropy delivered the value first, but the link still belongs to the tree.
+            self.make_eager(from);
+            self.forward(&value, hops, Some(from), ctx);
+            ctx.emit(Event::Redundant { value });
+        } else {
+            ctx.emit(Event::Redundant { value });
+            self.make_lazy(from);
+            ctx.send(from, Message::Prune);
+        }
+    }
+
+    /// Handles one step of an anti-entropy exchange. Values that arrive this way are not forwarded.
+    fn handle_anti_entropy(&mut self, from: NodeId, step: Step, ctx: &mut Context<'_, Self>) {
+        let mut received = Vec::new();
+        let reply = step.reply(&mut self.seen, |value, is_new| received.push((value, is_new)));
+        for (value, is_new) in received {
+            let hash = fingerprint(&value);
+            self.cancel_graft(hash, ctx);
+            if is_new {
+                self.repaired_early.insert(hash);
+            }
+            ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
+        }
+        if let Some(step) = reply {
+            ctx.send(from, Message::Compare { step });
+        }
+    }
+
+    fn make_lazy(&mut self, node: NodeId) {
+        if self.eager.remove(&node) {
+            self.lazy.insert(node);
+        }
+    }
+
     fn make_eager(&mut self, node: NodeId) {
         if self.lazy.remove(&node) {
             self.eager.insert(node);
@@ -270,7 +278,7 @@ impl Plumtree {
     }
 
     /// Adapts the tree to changed neighbours. New ones are eager, as in the paper.
-    fn apply(&mut self, changes: &[NeighbourChange]) {
+    fn apply_neighbour_changes(&mut self, changes: &[NeighbourChange]) {
         for change in changes {
             match change {
                 NeighbourChange::Up(node) => _ = self.eager.insert(*node),
@@ -282,12 +290,13 @@ impl Plumtree {
         }
     }
 
-    /// Sends a new value to the eager neighbours, and announces it to the lazy ones.
+    /// Forwards a new value, and reports its delivery. `from` is `None` for a value from a client.
     fn deliver(&mut self, value: Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         self.forward(&value, hops, from, ctx);
         ctx.emit(Event::Delivered { value, hops });
     }
 
+    /// Sends a value to the eager neighbours, and announces it to the lazy ones. Skips the neighbour `from`.
     fn forward(&mut self, value: &Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         let hash = fingerprint(value);
         self.cancel_graft(hash, ctx);
@@ -300,6 +309,7 @@ impl Plumtree {
         }
     }
 
+    /// Stops waiting for the announced value with this fingerprint, because it has arrived.
     fn cancel_graft(&mut self, hash: u64, ctx: &mut Context<'_, Self>) {
         if self.missing.remove(&hash).is_some() {
             ctx.cancel_timer(Timer::Missing(hash));

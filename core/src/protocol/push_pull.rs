@@ -1,8 +1,8 @@
 //! Push and pull: in each period a node calls a random peer, and both send each other their hot rumours (recently received values).
 //!
-//! A node cannot know when all others have a value. It uses the median counter of Karp, Schindelhauer, Shenker and Vöcking ("Randomized rumor
-//! spreading", 2000): a value has a level at each node, and rises when most partners of a period have it at the same level or a higher one.
-//! Above the last level it is sent for as many periods again, and then no longer. So a value takes about n log log n transmissions.
+//! A node cannot know when all others have a value. It uses the median counter of Karp, Schindelhauer, Shenker and Vöcking ("Randomized
+//! rumor spreading", 2000). Each node keeps a level for each value, and raises it if most partners of a period have at least the same level.
+//! Once the level exceeds `levels`, the node sends the value for `levels` more periods. So a value takes about n log log n transmissions.
 //!
 //! A few nodes can miss a value, in particular if messages are lost. An [exchange](super::exchange) from time to time repairs that.
 
@@ -89,13 +89,14 @@ struct HotRumour {
     hops: u32,
     level: u32,
     /// Votes for raising `level` in this period: +1 for each peer at the same or a higher level, -1 for each peer at a lower one.
-    balance: i64,
+    votes: i64,
 }
 
-/// A node.
+/// A push-pull node.
 #[derive(Clone, Debug)]
 pub struct PushPull {
     seen: ValueSet,
+    /// The values that this node still sends, by fingerprint.
     hot: BTreeMap<u64, HotRumour>,
 }
 
@@ -132,19 +133,19 @@ impl Node for PushPull {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Exchange { news } => {
-                let reply = self.hot_rumours();
-                let missed = self.receive(news, ctx);
+                let reply = self.rumours_to_send();
+                let missed = self.merge_rumours(news, ctx);
                 ctx.send(from, Message::News { news: reply, missed });
             }
             Message::News { news, missed } => {
                 let peer_hot: Vec<u64> = news.iter().map(|rumour| fingerprint(&rumour.value)).collect();
-                self.receive(news, ctx);
-                // A partner that lacked a value counts as a lower level. One that has stopped sending it counts as a higher level.
+                self.merge_rumours(news, ctx);
+                // A partner that lacked a value votes against raising its level. A partner that has stopped sending it votes in favour.
                 for (hash, hot) in &mut self.hot {
                     if missed.contains(hash) {
-                        hot.balance -= 1;
+                        hot.votes -= 1;
                     } else if !peer_hot.contains(hash) {
-                        hot.balance += 1;
+                        hot.votes += 1;
                     }
                 }
             }
@@ -164,14 +165,14 @@ impl Node for PushPull {
             Timer::Call => {
                 let max_level = ctx.config().levels;
                 self.hot.retain(|_, hot| {
-                    // Above the last level, a value rises in each period.
-                    if hot.level > max_level || hot.balance > 0 {
+                    // Above `max_level`, the level is a countdown: it rises in every period, until the value is dropped.
+                    if hot.level > max_level || hot.votes > 0 {
                         hot.level += 1;
                     }
-                    hot.balance = 0;
+                    hot.votes = 0;
                     hot.level <= max_level.saturating_mul(2)
                 });
-                ctx.send_to_peers(1, None, Message::Exchange { news: self.hot_rumours() });
+                ctx.send_to_peers(1, None, Message::Exchange { news: self.rumours_to_send() });
                 ctx.set_timer(Timer::Call, ctx.config().period);
             }
             Timer::AntiEntropy => {
@@ -197,7 +198,7 @@ impl PushPull {
     fn learn(&mut self, value: Value, hops: u32, ctx: &mut Context<'_, Self>) -> bool {
         let (_, is_new) = self.seen.learn(&value);
         if is_new {
-            let hot = HotRumour { value: value.clone(), hops, level: 1, balance: 0 };
+            let hot = HotRumour { value: value.clone(), hops, level: 1, votes: 0 };
             self.hot.insert(fingerprint(&value), hot);
             ctx.emit(Event::Delivered { value, hops });
         }
@@ -205,7 +206,7 @@ impl PushPull {
     }
 
     /// Returns the values that the node still sends.
-    fn hot_rumours(&self) -> Vec<Rumour> {
+    fn rumours_to_send(&self) -> Vec<Rumour> {
         let rumour = |hot: &HotRumour| Rumour {
             value: hot.value.clone(),
             level: hot.level,
@@ -215,7 +216,7 @@ impl PushPull {
     }
 
     /// Merges a partner's rumours. Returns the fingerprints of the new ones.
-    fn receive(&mut self, rumours: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
+    fn merge_rumours(&mut self, rumours: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
         let max_level = ctx.config().levels;
         let mut missed = Vec::new();
         for Rumour { value, level, hops } in rumours {
@@ -226,7 +227,8 @@ impl PushPull {
             }
             ctx.emit(Event::Redundant { value });
             if let Some(hot) = self.hot.get_mut(&hash) {
-                hot.balance += if level >= hot.level { 1 } else { -1 };
+                hot.votes += if level >= hot.level { 1 } else { -1 };
+                // If the partner has begun the final countdown for this value, this node begins it, too.
                 if level > max_level {
                     hot.level = hot.level.max(max_level.saturating_add(1));
                 }

@@ -1,12 +1,13 @@
-//! Relay: the fault-tolerant broadcast with the fewest messages that we know of. A hub collects values and sends them to all nodes once a
-//! period.
+//! Relay: a fault-tolerant broadcast that needs very few messages. A hub collects values and sends them to all nodes once a period.
 //!
-//! Each node follows a *hub*: the first node before it in the list of nodes that it does not suspect of being down. A node without a hub is
-//! a *root*. Once a period, a hub sends all new values to its followers: this is a *flush*. A node stores a client's value and acknowledges
-//! it at once. It sends the value to its hub just before the hub's next flush, because an earlier message would not spread the value
-//! sooner. The values that one node received from clients while it had one disk are a *stream*. Nodes acknowledge values by reporting how
-//! many values of each stream they have, usually as part of another message. A node without news sends nothing. Without faults, each node
-//! receives one message in a period and sends at most one.
+//! Terms:
+//! - *Hub*: each node follows the lowest-numbered node before it that it does not suspect of being down. A node without a hub is a *root*.
+//! - *Flush*: once a period, a hub sends all new values to its followers.
+//! - *Stream*: the values that one node received from clients while it had one disk.
+//!
+//! A node stores a client's value and acknowledges it at once. It sends the value to its hub just before the hub's next flush, because an
+//! earlier message would not spread the value sooner. Nodes acknowledge values by reporting the length of each stream, usually as part of
+//! another message. Without faults, each node receives one message in a period and sends at most one.
 //!
 //! These rules protect values from faults:
 //! - Values sent to the hub or to a follower must be acknowledged in time. If they are not, the node suspects the peer, and assumes that no
@@ -128,7 +129,7 @@ pub enum Timer {
     Patience(NodeId),
     /// Query a suspected peer again.
     Probe(NodeId),
-    /// Query a peer for missing values. If a peer was queried before and has not answered, query another peer.
+    /// Query a peer for missing values, or another peer if the last query timed out.
     Pull,
     /// No message has arrived for a long time: from the hub, or from any node if this node has no hub.
     Heartbeat,
@@ -159,25 +160,26 @@ pub struct Relay {
     hops: ByStreamId<NonZeroU32>,
     /// The streams that this node forwards to its hub.
     forwarded: ByStreamId<()>,
-    /// For each stream, how many values have probably reached all nodes: those that the sender of a received flush had.
+    /// For each stream, how many values have probably reached all nodes, because a hub had them when it flushed.
     disseminated: VersionVector,
     peers: BTreeMap<NodeId, RelayPeer>,
     /// The hub that this node follows; the node itself if it has no hub.
     hub: NodeId,
     schedule: FlushSchedule,
     /// Why the next message to the hub is delayed; `None` if [`Timer::Up`] is not set.
-    hub_send: Option<HubSendWait>,
+    hub_send_wait: Option<HubSendWait>,
     /// Whether the next flush has values or acknowledgements to send.
     needs_flush: bool,
-    /// Whether less than a period has passed since the last flush.
-    is_within_period: bool,
+    /// Whether less than a period has passed since the last flush, so that the next flush must wait.
+    is_flush_throttled: bool,
     /// Time of this node's last flush.
     flushed_at: Time,
-    /// Time of the last follow-up flush (an extra flush for late values), for rate limiting. Initially the start time, which suppresses
-    /// follow-ups while followers are still learning the hub's schedule.
+    /// Time of the last follow-up flush (an extra flush for late values), for rate limiting.
+    ///
+    /// It is initially the start time, so there are no follow-ups while followers are still learning the hub's schedule.
     followed_up_at: Time,
     pull: Option<Pull>,
-    /// The next timeout for a message from the hub, or from any node if this node has no hub.
+    /// How long to wait for a message from the hub before querying it again. A root waits for a message from any node.
     silence_timeout: Span,
     next_query_id: u64,
     broadcasts_received: u64,
@@ -207,9 +209,9 @@ impl Node for Relay {
             peers: BTreeMap::new(),
             hub: ctx.nodes().iter().next().unwrap_or(ctx.me()),
             schedule: FlushSchedule::default(),
-            hub_send: None,
+            hub_send_wait: None,
             needs_flush: false,
-            is_within_period: false,
+            is_flush_throttled: false,
             flushed_at: ctx.now(),
             followed_up_at: ctx.now(),
             pull: None,
@@ -235,7 +237,7 @@ impl Node for Relay {
                     debug_assert_eq!(novelty, Novelty::New);
                     ctx.emit(Event::Delivered { value, hops: 0 });
                     self.needs_flush = true;
-                    self.react_to_changes(ctx);
+                    self.reconcile(ctx);
                 }
                 ctx.reply(call, Response::BroadcastOk);
             }
@@ -249,7 +251,7 @@ impl Node for Relay {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Relay>) {
         let Message::Relay(relayed) = message;
         self.handle_message(from, *relayed, ctx);
-        self.react_to_changes(ctx);
+        self.reconcile(ctx);
         debug_assert!(
             self.invariants_hold(from, ctx),
             "this node has all values that it reported to {from}, and has set a timeout for the values that it sent to this peer"
@@ -259,17 +261,17 @@ impl Node for Relay {
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Relay>) {
         match timer {
             Timer::Up => self.send_to_hub(ctx),
-            Timer::Flush => self.is_within_period = false,
-            Timer::FollowUp => self.follow_up(ctx),
-            Timer::Ack(peer) => self.acknowledge(peer, ctx),
-            Timer::Patience(peer) => self.handle_timeout_of(peer, ctx),
+            Timer::Flush => self.is_flush_throttled = false,
+            Timer::FollowUp => self.send_follow_up_flush(ctx),
+            Timer::Ack(peer) => self.send_pending_ack(peer, ctx),
+            Timer::Patience(peer) => self.suspect_after_timeout(peer, ctx),
             Timer::Probe(peer) => self.probe_again(peer, ctx),
-            Timer::Pull => self.pull(ctx),
+            Timer::Pull => self.pull_missing_values(ctx),
             Timer::Heartbeat => self.query_after_silence(ctx),
             Timer::Overdue if self.config.without == Some(Safeguard::Entrust) => {}
             Timer::Overdue => self.send_to_fallback(ctx),
         }
-        self.react_to_changes(ctx);
+        self.reconcile(ctx);
     }
 
     fn snapshot(&self) -> Option<Self> {
@@ -282,10 +284,10 @@ impl Node for Relay {
 }
 
 impl Relay {
-    /// Chooses the hub, flushes and sends values to the hub, as the current state requires. Runs after every event.
-    fn react_to_changes(&mut self, ctx: &mut Context<'_, Relay>) {
+    /// Runs after every event: chooses the hub, flushes if a flush is due, and schedules new values for the hub.
+    fn reconcile(&mut self, ctx: &mut Context<'_, Relay>) {
         self.choose_hub(ctx);
-        if self.needs_flush && !self.is_within_period {
+        if self.needs_flush && !self.is_flush_throttled {
             self.flush(ctx);
         }
         self.schedule_message_to_hub(ctx);
@@ -301,7 +303,7 @@ impl Relay {
     }
 }
 
-/// Returns `hops + 1`.
+/// Returns `hops + 1`, saturating. The result is never zero, so an `Option` of it needs no extra memory.
 fn next_hop_count(hops: u32) -> NonZeroU32 {
     NonZeroU32::MIN.saturating_add(hops)
 }

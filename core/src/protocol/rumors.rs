@@ -37,7 +37,7 @@ pub enum Message {
     Repair(Box<Repair>),
 }
 
-/// Does the same as a derived `Clone`, but inlines only the copy of a rumour. The derived code is too large to be inlined.
+/// Equivalent to a derived `Clone`, but small enough to be inlined: only the frequent `Rumor` is copied inline.
 impl Clone for Message {
     #[inline]
     fn clone(&self) -> Message {
@@ -67,7 +67,7 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 /// A node's replica of the set. It has no copy of the settings, to save memory in very large clusters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Rumors {
-    /// In order of arrival. A value is on disk before the client receives an acknowledgement.
+    /// All values, in order of arrival. A value is on disk before its client receives an acknowledgement.
     seen: ValueSet,
     sent_count: u64,
 }
@@ -96,7 +96,8 @@ impl Rumors {
 
     /// Adds a value from a client, and sends it on if it is new.
     pub(super) fn add<N: Spreads>(&mut self, value: Value, ctx: &mut Context<'_, N>) {
-        if self.seen.learn(&value).1 {
+        let (_, is_new) = self.seen.learn(&value);
+        if is_new {
             self.send_rumour(value, 0, None, ctx);
         }
     }
@@ -110,7 +111,8 @@ impl Rumors {
     ) {
         match message {
             Message::Rumor { message, hops } => {
-                if self.seen.learn(&message).1 {
+                let (_, is_new) = self.seen.learn(&message);
+                if is_new {
                     self.send_rumour(message, hops, Some(from), ctx);
                 } else {
                     ctx.emit(Event::Redundant { value: message });
@@ -120,7 +122,7 @@ impl Rumors {
         }
     }
 
-    /// Handles a message of an exchange. Not inlined, to keep the path of the frequent rumours short.
+    /// Handles a message of an anti-entropy exchange. Not inlined, to keep the hot path for rumours small.
     #[inline(never)]
     fn on_exchange<N: Spreads>(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, N>) {
         match message {

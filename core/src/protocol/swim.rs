@@ -4,8 +4,8 @@
 //! Each period a node probes one member. If the member does not answer, the node asks some others to probe it, too. If nobody gets an answer,
 //! the member is suspected, and removed some time later unless it refutes the suspicion. Updates are piggybacked on pings and acks.
 //!
-//! Lifeguard (Dadgar, Phillips and Currey, "Lifeguard: local health awareness for more accurate failure detection", 2017) adds three parts
-//! against false alarms of slow nodes. The [settings](Config) switch each on.
+//! Lifeguard (Dadgar, Phillips and Currey, "Lifeguard: local health awareness for more accurate failure detection", 2017) adds three extensions
+//! that reduce false alarms caused by slow nodes. Each can be enabled in the [settings](Config).
 //!
 //! To find each other again after a partition, nodes sometimes probe members that they have removed, and exchange their whole tables with a
 //! member that returns. The papers leave this open.
@@ -55,6 +55,12 @@ pub struct Disk {
     has_left: bool,
 }
 
+/// The sequence number of pings and acks that belong to no probe. Probes are numbered from 1.
+const NO_PROBE: u64 = 0;
+
+/// The incarnation in the table entry of a node that never starts. No update can override it.
+const ABSENT_INCARNATION: u32 = u32::MAX;
+
 /// A suspicion that has not been refuted.
 #[derive(Clone, Debug)]
 struct Suspicion {
@@ -63,7 +69,14 @@ struct Suspicion {
     accusers: BTreeSet<NodeId>,
 }
 
-/// A node.
+/// Whether a member table opens an exchange of tables, or answers one.
+#[derive(Clone, Copy, PartialEq)]
+enum StateRole {
+    Request,
+    Reply,
+}
+
+/// A SWIM node.
 #[derive(Clone, Debug)]
 pub struct Swim {
     table: MemberTable,
@@ -73,11 +86,11 @@ pub struct Swim {
     probe: Option<Probe>,
     forwarded: ForwardedProbes,
     /// Sequence number of the last probe.
-    last_probe: u64,
-    /// Lifeguard: how slow this node seems to be, from 0 to `slowdown`.
+    last_probe_seq: u64,
+    /// Lifeguard's local health multiplier: how slow this node seems to be, from 0 to `config.slowdown`.
     slowness: u32,
-    /// Number of probes since the start, and of those that got no answer.
-    probes: (u64, u64),
+    probes_sent: u64,
+    probes_unanswered: u64,
     disk: Disk,
 }
 
@@ -92,10 +105,12 @@ impl Node for Swim {
 
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
         let disk = Disk { incarnation: disk.incarnation + 1, ..disk };
-        let everybody = config.seeds.is_none();
-        let mut table = MemberTable::new(ctx.nodes().id_count(), everybody);
+        let knows_all_members = config.seeds.is_none();
+        let mut table = MemberTable::new(ctx.nodes().id_count(), knows_all_members);
         let absent = (0..ctx.nodes().id_count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node));
-        absent.for_each(|node| table.set(node, MemberEntry { status: Status::Left, incarnation: u32::MAX }));
+        absent.for_each(|node| {
+            table.set(node, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION })
+        });
         let mut node = Swim {
             table,
             gossip: PiggybackQueue::default(),
@@ -103,17 +118,18 @@ impl Node for Swim {
             round: ProbeRound::new(ctx),
             probe: None,
             forwarded: ForwardedProbes::default(),
-            last_probe: 0,
+            last_probe_seq: 0,
             slowness: 0,
-            probes: (0, 0),
+            probes_sent: 0,
+            probes_unanswered: 0,
             disk,
         };
         if !node.disk.has_left {
-            ctx.emit(Event::Began { everybody });
-            if node.disk.incarnation > FIRST_INCARNATION || !everybody {
+            ctx.emit(Event::Began { everybody: knows_all_members });
+            if node.disk.incarnation > FIRST_INCARNATION || !knows_all_members {
                 node.gossip.add(node.own_update(ctx.me(), Status::Alive));
             }
-            // Nodes that start together do not probe at the same instants.
+            // Add jitter, so that nodes that start together do not all probe at the same time.
             let delay = ctx.rng().span(Span::ZERO, config.period);
             ctx.set_timer(Timer::Period, delay);
             ctx.set_timer(Timer::Reconnect, config.reconnect);
@@ -136,9 +152,9 @@ impl Node for Swim {
                 self.disk.has_left = true;
                 // The receivers gossip the departure to the other members.
                 let news = vec![self.own_update(ctx.me(), Status::Left)];
-                for peer in self.pick_members(ctx.config().repeats as usize + 2, None, ctx) {
-                    let (number, incarnation) = (0, self.disk.incarnation);
-                    ctx.send(peer, Message::Ack { number, incarnation, news: news.clone() });
+                for peer in self.pick_random_members(ctx.config().repeats as usize + 2, None, ctx) {
+                    let incarnation = self.disk.incarnation;
+                    ctx.send(peer, Message::Ack { number: NO_PROBE, incarnation, news: news.clone() });
                 }
                 ctx.reply(call, Response::LeaveOk);
             }
@@ -163,13 +179,14 @@ impl Node for Swim {
                 ctx.send(from, Message::Ack { number, incarnation: self.disk.incarnation, news });
             }
             Message::PingFor { number, member, news } => {
-                self.learn_all(news, ctx);
-                self.last_probe += 1;
-                self.forwarded.insert(self.last_probe, from, number);
-                self.ping(member, self.last_probe, ctx);
+                self.apply_updates(news, ctx);
+                self.last_probe_seq += 1;
+                self.forwarded.insert(self.last_probe_seq, from, number);
+                self.ping(member, self.last_probe_seq, ctx);
                 if ctx.config().slowdown > 0 {
+                    // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a `Nack`.
                     let timeout = Span::from_nanos(ctx.config().ping_timeout().as_nanos() / 5 * 4);
-                    ctx.set_timer(Timer::NoAnswerFor(self.last_probe), timeout);
+                    ctx.set_timer(Timer::NoAnswerFor(self.last_probe_seq), timeout);
                 }
             }
             Message::Ack { number, incarnation, news } => {
@@ -205,7 +222,7 @@ impl Node for Swim {
                 let Some(MemberEntry { status: Status::Suspect, incarnation }) = self.table.get(node) else {
                     return;
                 };
-                self.learn(News { node, status: Status::Dead, incarnation, by: ctx.me() }, ctx);
+                self.apply_update(News { node, status: Status::Dead, incarnation, by: ctx.me() }, ctx);
             }
             Timer::NoAnswerFor(number) => {
                 if let Some((requester, number)) = self.forwarded.get(number) {
@@ -216,7 +233,7 @@ impl Node for Swim {
                 let dead = self.table.dead();
                 if !dead.is_empty() {
                     let node = dead[ctx.rng().below(dead.len() as u64) as usize];
-                    self.ping(node, 0, ctx);
+                    self.ping(node, NO_PROBE, ctx);
                 }
                 ctx.set_timer(Timer::Reconnect, ctx.config().reconnect);
             }
@@ -235,7 +252,7 @@ impl Node for Swim {
 impl Swim {
     /// Returns the number of probes since the start of the node, and how many of them got no answer.
     pub fn probes(&self) -> (u64, u64) {
-        self.probes
+        (self.probes_sent, self.probes_unanswered)
     }
 
     fn own_update(&self, me: NodeId, status: Status) -> News {
@@ -248,14 +265,14 @@ impl Swim {
         Some(News { node, status, incarnation, by: node })
     }
 
-    /// Returns the updates to piggyback on a message to `to`.
+    /// Returns the updates to piggyback on a message to `to`. With Lifeguard's `warns`, a suspicion of `to` itself comes first.
     fn take_updates_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
-        let Config { news, warns, .. } = ctx.config();
+        let Config { news: max_updates, warns, .. } = ctx.config();
         let repeats = ctx.config().retransmit_limit(self.table.peer_count() + 1);
-        let mut updates = self.gossip.take(*news as usize, repeats);
-        let suspicion = self.update_about(to).filter(|news| *warns && news.status == Status::Suspect);
-        if let Some(suspicion) =
-            suspicion.filter(|suspicion| !updates.iter().any(|news| news.node == suspicion.node))
+        let mut updates = self.gossip.take(*max_updates as usize, repeats);
+        let suspicion = self.update_about(to).filter(|update| *warns && update.status == Status::Suspect);
+        if let Some(suspicion) = suspicion
+            && updates.iter().all(|update| update.node != to)
         {
             updates.insert(0, News { by: ctx.me(), ..suspicion });
         }
@@ -267,49 +284,41 @@ impl Swim {
         &mut self,
         from: NodeId,
         incarnation: u32,
-        news: Vec<News>,
+        updates: Vec<News>,
         ctx: &mut Context<'_, Self>,
     ) {
         let was_absent = !self.table.is_member(from);
-        // A node that has left says so in its news.
-        if !news.iter().any(|news| news.node == from && news.status == Status::Left) {
-            self.learn(News { node: from, status: Status::Alive, incarnation, by: from }, ctx);
+        let has_left = updates.iter().any(|update| update.node == from && update.status == Status::Left);
+        if !has_left {
+            self.apply_update(News { node: from, status: Status::Alive, incarnation, by: from }, ctx);
         }
-        self.learn_all(news, ctx);
+        self.apply_updates(updates, ctx);
         if was_absent && self.table.is_member(from) {
-            self.send_state(from, true, ctx);
+            ctx.send(from, self.state_message(ctx.me(), StateRole::Request));
         }
     }
 
-    fn learn_all(&mut self, news: Vec<News>, ctx: &mut Context<'_, Self>) {
-        news.into_iter().for_each(|news| self.learn(news, ctx));
+    fn apply_updates(&mut self, updates: Vec<News>, ctx: &mut Context<'_, Self>) {
+        updates.into_iter().for_each(|update| self.apply_update(update, ctx));
     }
 
     /// Applies and gossips a membership update, unless it is stale. Refutes a suspicion of this node by raising its incarnation.
-    fn learn(&mut self, news: News, ctx: &mut Context<'_, Self>) {
-        let News { node, status, incarnation, by } = news;
+    fn apply_update(&mut self, update: News, ctx: &mut Context<'_, Self>) {
+        let News { node, status, incarnation, by } = update;
         if node == ctx.me() {
             if status != Status::Alive && incarnation >= self.disk.incarnation {
                 self.disk.incarnation = incarnation + 1;
                 self.slowness = (self.slowness + 1).min(ctx.config().slowdown);
-                self.spread(self.own_update(node, Status::Alive), ctx);
+                self.disseminate(self.own_update(node, Status::Alive), ctx);
             }
             return;
         }
         let known = self.table.get(node);
-        let is_newer = match known {
-            None => true,
-            Some(entry) if status == Status::Alive => incarnation > entry.incarnation,
-            Some(entry) if entry.status >= Status::Dead && status == Status::Suspect => {
-                incarnation > entry.incarnation
-            }
-            Some(entry) => {
-                incarnation > entry.incarnation || (incarnation == entry.incarnation && status > entry.status)
-            }
-        };
+        // At the same incarnation, the worse status wins: alive < suspect < dead < left.
+        let is_newer = known.is_none_or(|entry| (incarnation, status) > (entry.incarnation, entry.status));
         if !is_newer {
             if status == Status::Suspect && known == Some(MemberEntry { status, incarnation }) {
-                self.confirm_suspicion(node, by, news, ctx);
+                self.confirm_suspicion(update, ctx);
             }
             return;
         }
@@ -322,13 +331,13 @@ impl Swim {
         } else if self.suspicions.remove(&node).is_some() {
             ctx.cancel_timer(Timer::Suspected(node));
         }
-        self.spread(news, ctx);
+        self.disseminate(update, ctx);
     }
 
     /// Emits the events for a change of a member's status.
     fn emit_change(&self, peer: NodeId, old: Option<Status>, new: Status, ctx: &mut Context<'_, Self>) {
-        let was_listed = old.is_some_and(|status| status <= Status::Suspect);
-        match (was_listed, new) {
+        let was_member = old.is_some_and(|status| status <= Status::Suspect);
+        match (was_member, new) {
             (false, Status::Alive) => ctx.emit(Event::Joined { peer }),
             (true, Status::Alive) if old == Some(Status::Suspect) => ctx.emit(Event::Refuted { peer }),
             (true, Status::Suspect) if old == Some(Status::Alive) => ctx.emit(Event::Suspected { peer }),
@@ -342,42 +351,42 @@ impl Swim {
     }
 
     /// Queues an update for piggybacking. If piggybacking is disabled, the update's originator sends it directly to all members.
-    fn spread(&mut self, news: News, ctx: &mut Context<'_, Self>) {
+    fn disseminate(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         if ctx.config().news > 0 {
-            return self.gossip.add(news);
+            return self.gossip.add(update);
         }
-        if news.by != ctx.me() {
+        if update.by != ctx.me() {
             return;
         }
-        let members = (0..self.table.nodes).map(NodeId).filter(|node| self.table.is_member(*node));
-        for peer in members.filter(|node| *node != ctx.me()).collect::<Vec<_>>() {
-            ctx.send(peer, Message::Ack { number: 0, incarnation: self.disk.incarnation, news: vec![news] });
+        let members = (0..self.table.node_count).map(NodeId).filter(|node| self.table.is_member(*node));
+        let (me, incarnation) = (ctx.me(), self.disk.incarnation);
+        for peer in members.filter(|node| *node != me) {
+            ctx.send(peer, Message::Ack { number: NO_PROBE, incarnation, news: vec![update] });
         }
     }
 
     /// Lifeguard: counts an independent confirmation of a suspicion, which shortens the suspicion timeout.
-    fn confirm_suspicion(&mut self, node: NodeId, accuser: NodeId, news: News, ctx: &mut Context<'_, Self>) {
+    fn confirm_suspicion(&mut self, update: News, ctx: &mut Context<'_, Self>) {
+        let News { node, by: accuser, .. } = update;
         let Some(Suspicion { since, accusers }) = self.suspicions.get_mut(&node) else { return };
-        if ctx.config().confirmations == 0
-            || accusers.len() as u32 > ctx.config().confirmations
-            || !accusers.insert(accuser)
-        {
+        // The first accuser raised the suspicion; all others confirm it.
+        let has_enough_confirmations = accusers.len() as u32 > ctx.config().confirmations;
+        if has_enough_confirmations || !accusers.insert(accuser) {
             return;
         }
         let timeout = ctx.config().suspicion_timeout(self.table.peer_count() + 1, accusers.len() as u32 - 1);
         let remaining = (*since + timeout).since(ctx.now());
         ctx.set_timer(Timer::Suspected(node), remaining.max(Span::from_nanos(1)));
-        self.gossip.add(news);
+        self.gossip.add(update);
     }
 
-    /// Sends the whole table.
-    fn send_state(&self, to: NodeId, wants_reply: bool, ctx: &mut Context<'_, Self>) {
-        let entries = self.table.entries().filter(|(_, entry)| entry.incarnation < u32::MAX);
-        let by = ctx.me();
-        let entries =
-            entries.map(|(node, MemberEntry { status, incarnation })| News { node, status, incarnation, by });
-        let entries = entries.chain([self.own_update(ctx.me(), Status::Alive)]).collect();
-        ctx.send(to, Message::State { everybody: self.table.assumes_alive, entries, asks: wants_reply });
+    /// Returns a message with the whole member table, including this node.
+    fn state_message(&self, me: NodeId, role: StateRole) -> Message {
+        let entries = self.table.entries().filter(|(_, entry)| entry.incarnation < ABSENT_INCARNATION);
+        let to_update =
+            |(node, MemberEntry { status, incarnation })| News { node, status, incarnation, by: me };
+        let entries = entries.map(to_update).chain([self.own_update(me, Status::Alive)]).collect();
+        Message::State { everybody: self.table.assumes_alive, entries, asks: role == StateRole::Request }
     }
 
     /// Merges a peer's member table. `assumes_alive` means that members missing from `entries` are alive.
@@ -390,21 +399,21 @@ impl Swim {
         ctx: &mut Context<'_, Self>,
     ) {
         if assumes_alive && !self.table.assumes_alive {
-            let mentioned: BTreeSet<NodeId> = entries.iter().map(|news| news.node).collect();
+            let mentioned: BTreeSet<NodeId> = entries.iter().map(|update| update.node).collect();
             let others = ctx.nodes().iter().filter(|node| *node != ctx.me() && !mentioned.contains(node));
             for node in others.filter(|node| self.table.get(*node).is_none()).collect::<Vec<_>>() {
                 self.table.set(node, MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION });
                 ctx.emit(Event::Joined { peer: node });
             }
         }
-        for news in entries {
+        for update in entries {
             // The sender may have removed members only because it could not reach them. Suspect them instead, so that they can refute it.
-            let is_doubtful = news.status == Status::Dead && self.table.is_member(news.node);
-            let status = if is_doubtful { Status::Suspect } else { news.status };
-            self.learn(News { status, by: from, ..*news }, ctx);
+            let is_doubtful = update.status == Status::Dead && self.table.is_member(update.node);
+            let status = if is_doubtful { Status::Suspect } else { update.status };
+            self.apply_update(News { status, by: from, ..*update }, ctx);
         }
         if wants_reply {
-            self.send_state(from, false, ctx);
+            ctx.send(from, self.state_message(ctx.me(), StateRole::Reply));
         }
     }
 }

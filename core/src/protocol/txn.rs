@@ -4,7 +4,7 @@
 //! step alone decides the order of transactions; everything else is an optimisation. So lost messages, wrong clocks and lost disks cannot
 //! change the order, and nodes store nothing on disk.
 //!
-//! A leader, the *scribe*, appends for all nodes, so appends rarely conflict. The others forward their transactions to it and get the
+//! A leader (the "scribe" in the settings) appends for all nodes, so appends rarely conflict. The others forward their transactions to it and get the
 //! results back. A node that gets no reply within `patience` reads the log and appends its transactions itself. If it keeps losing the race
 //! to an unreachable leader, it writes at an index beyond the end of the log. That entry takes effect once the gap is filled. A transaction
 //! may therefore be in the log twice; the second copy is ignored.
@@ -67,8 +67,9 @@ impl<S: Store> Job<S> {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
 struct TxnLogEntry<S: Store> {
-    /// The leader: the node that should append the next entries for all nodes.
-    scribe: NodeId,
+    /// The node that should append the next entries for all nodes.
+    #[serde(rename = "scribe")]
+    leader: NodeId,
     jobs: Vec<Job<S>>,
 }
 
@@ -98,9 +99,14 @@ pub enum Timer {
 /// Maximum number of transactions in an entry. This limit keeps entries below the maximum length of a value.
 const MAX_JOBS_PER_ENTRY: usize = 1_000;
 
-/// Number of log entries in the first read. Each further read covers twice as many, up to [`MAX_STRIDE`].
-const FIRST_STRIDE: u64 = 2;
-const MAX_STRIDE: u64 = 512;
+/// Number of log entries in the first read. Each further read covers twice as many, up to [`MAX_READ_SIZE`].
+const FIRST_READ_SIZE: u64 = 2;
+const MAX_READ_SIZE: u64 = 512;
+
+/// Number of lost append races up to which a node writes at the end of the log. After more, it writes beyond the end.
+const MAX_CONFLICTS_AT_END: u32 = 2;
+/// Maximum number of times that the distance beyond the end of the log doubles.
+const MAX_GAP_DOUBLINGS: u32 = 8;
 
 /// A node that executes transactions from the shared log.
 #[derive(Debug)]
@@ -113,14 +119,13 @@ pub struct Logger<S: Store> {
     next_index: u64,
     /// The ids of all executed transactions.
     executed: BTreeSet<JobId>,
-    scribe: Option<NodeId>,
+    leader: Option<NodeId>,
     /// Unanswered client requests, by sequence number.
     calls: BTreeMap<u64, (Call, Job<S>)>,
     next_seq: u64,
     /// Transactions that this node is to append.
     jobs: Vec<Job<S>>,
-    /// Number of append races lost since `jobs` was last empty; a leader timeout counts as the first. At 1 the node forwards its
-    /// transactions to the leader, if it knows one. Above 1 it retries itself.
+    /// Number of append races lost since `jobs` was last empty. A leader timeout counts as one.
     conflicts: u32,
     in_flight: LogAccess<S>,
 }
@@ -134,7 +139,7 @@ enum LogAccess<S: Store> {
     /// Reading several entries.
     Read {
         /// Number of entries requested.
-        stride: u64,
+        batch_size: u64,
         /// Number of replies still missing.
         outstanding: u64,
         /// The entries received so far. `None` is a value that is not a valid entry; it is skipped.
@@ -158,7 +163,7 @@ impl<S: Store> Node for Logger<S> {
             store: Serial::default(),
             next_index: 0,
             executed: BTreeSet::new(),
-            scribe: None,
+            leader: None,
             calls: BTreeMap::new(),
             next_seq: 0,
             jobs: Vec::new(),
@@ -173,7 +178,7 @@ impl<S: Store> Node for Logger<S> {
         self.calls.insert(self.next_seq, (call, job.clone()));
         self.next_seq += 1;
         match self.remote_leader(ctx) {
-            Some(scribe) => self.forward_to_leader(scribe, vec![job], ctx),
+            Some(leader) => self.forward_to_leader(leader, vec![job], ctx),
             None => self.jobs.push(job),
         }
         self.append_waiting(ctx);
@@ -200,7 +205,7 @@ impl<S: Store> Node for Logger<S> {
             if !self.jobs.contains(job) {
                 self.jobs.push(job.clone());
             }
-            (self.scribe, self.conflicts) = (None, self.conflicts.max(1));
+            (self.leader, self.conflicts) = (None, self.conflicts.max(1));
         }
         self.append_waiting(ctx);
     }
@@ -210,22 +215,22 @@ impl<S: Store> Node for Logger<S> {
         match (std::mem::replace(&mut self.in_flight, LogAccess::Idle), answer) {
             (LogAccess::Idle, _) => {}
             (LogAccess::Write(entry), Ok(_)) if index == self.next_index => self.handle_append(entry, ctx),
-            // Written beyond the log's end, so not executable yet. With 2 conflicts, the next write targets the end again.
+            // The entry is beyond the end of the log, so it cannot be executed yet. Catch up, and then write at the end again.
             (LogAccess::Write(_), Ok(_)) => {
-                self.conflicts = 2;
-                self.fetch_entries(FIRST_STRIDE, ctx);
+                self.conflicts = MAX_CONFLICTS_AT_END;
+                self.fetch_entries(FIRST_READ_SIZE, ctx);
             }
             (LogAccess::Write(_), Err(_)) => {
                 self.conflicts += 1;
-                self.fetch_entries(FIRST_STRIDE, ctx);
+                self.fetch_entries(FIRST_READ_SIZE, ctx);
             }
-            (LogAccess::Read { stride, outstanding, mut entries }, answer) => {
+            (LogAccess::Read { batch_size, outstanding, mut entries }, answer) => {
                 if let Ok(Answer::Value(value)) = answer {
                     entries.insert(index, serde_json::from_str(&value.text()).ok());
                 }
                 match outstanding - 1 {
-                    0 => self.execute_entries(stride, entries, ctx),
-                    outstanding => self.in_flight = LogAccess::Read { stride, outstanding, entries },
+                    0 => self.execute_entries(batch_size, entries, ctx),
+                    outstanding => self.in_flight = LogAccess::Read { batch_size, outstanding, entries },
                 }
             }
         }
@@ -238,42 +243,47 @@ impl<S: Store> Node for Logger<S> {
 }
 
 impl<S: Store> Logger<S> {
-    /// Appends the waiting transactions, or forwards them to the leader after one conflict. Waits if a lin-kv request is in flight.
+    /// Appends the waiting transactions, unless a lin-kv request is in flight. After the first lost race, forwards them to the leader instead.
     fn append_waiting(&mut self, ctx: &mut Context<'_, Logger<S>>) {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
         }
         match (self.remote_leader(ctx), self.conflicts) {
             _ if self.jobs.is_empty() => self.conflicts = 0,
-            (Some(scribe), 1) => {
+            (Some(leader), 1) => {
                 let jobs = std::mem::take(&mut self.jobs);
-                self.forward_to_leader(scribe, jobs, ctx);
+                self.forward_to_leader(leader, jobs, ctx);
                 self.conflicts = 0;
             }
             (_, conflicts) => self.try_append(conflicts, ctx),
         }
     }
 
-    /// Returns the leader (`scribe`), unless it is unknown, is this node, or is not a member.
+    /// Returns the leader, unless it is unknown, is this node, or is not a member.
     fn remote_leader(&self, ctx: &Context<'_, Logger<S>>) -> Option<NodeId> {
-        self.scribe.filter(|scribe| *scribe != ctx.me() && ctx.nodes().contains(*scribe))
+        self.leader.filter(|leader| *leader != ctx.me() && ctx.nodes().contains(*leader))
     }
 
-    fn forward_to_leader(&self, scribe: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Logger<S>>) {
+    fn forward_to_leader(&self, leader: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Logger<S>>) {
         let me = ctx.me();
         for job in jobs.iter().filter(|job| job.node == me) {
             ctx.set_timer(Timer::Patience(job.number), ctx.config().patience);
         }
-        ctx.send(scribe, Message::Hand { jobs });
+        ctx.send(leader, Message::Hand { jobs });
     }
 
-    /// Tries to create the next log entry by compare-and-set. After more than two lost races, avoids starvation by writing `gap` entries
-    /// beyond the end of the log. The gap doubles with each conflict, up to 256.
+    /// Tries to create the next log entry by compare-and-set.
+    ///
+    /// A node that keeps losing this race avoids starvation by writing `gap` entries beyond the end. The gap doubles with each conflict.
     fn try_append(&mut self, conflicts: u32, ctx: &mut Context<'_, Logger<S>>) {
-        let gap = if conflicts > 2 { 1 << (conflicts - 3).min(8) } else { 0 };
-        let scribe = self.scribe.filter(|_| gap > 0).unwrap_or(ctx.me());
+        let gap = match conflicts.checked_sub(MAX_CONFLICTS_AT_END + 1) {
+            Some(doublings) => 1 << doublings.min(MAX_GAP_DOUBLINGS),
+            None => 0,
+        };
+        // Appending at the end makes this node the leader. An entry beyond the end keeps the current leader.
+        let leader = self.leader.filter(|_| gap > 0).unwrap_or(ctx.me());
         let entry =
-            TxnLogEntry { scribe, jobs: self.jobs.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
+            TxnLogEntry { leader, jobs: self.jobs.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
         let text = serde_json::to_string(&entry).expect("an entry can be written as JSON");
         let to = Value::parse(&text).expect("an entry does not exceed the maximum length of a value");
         let index = self.next_index + gap;
@@ -282,22 +292,22 @@ impl<S: Store> Logger<S> {
         self.in_flight = LogAccess::Write(entry);
     }
 
-    /// Requests the next `stride` log entries from lin-kv, in parallel.
-    fn fetch_entries(&mut self, stride: u64, ctx: &mut Context<'_, Logger<S>>) {
-        for index in self.next_index..self.next_index + stride {
+    /// Requests the next `batch_size` log entries from lin-kv, in parallel.
+    fn fetch_entries(&mut self, batch_size: u64, ctx: &mut Context<'_, Logger<S>>) {
+        for index in self.next_index..self.next_index + batch_size {
             ctx.ask(Service::LinKv, index, Ask::Read { key: Value::from(index as i64) });
         }
-        self.in_flight = LogAccess::Read { stride, outstanding: stride, entries: BTreeMap::new() };
+        self.in_flight = LogAccess::Read { batch_size, outstanding: batch_size, entries: BTreeMap::new() };
     }
 
-    /// Executes the fetched entries up to the first gap. If all `stride` requested entries exist, fetches twice as many next.
+    /// Executes the fetched entries up to the first gap. If all `batch_size` requested entries exist, fetches twice as many next.
     fn execute_entries(
         &mut self,
-        stride: u64,
+        batch_size: u64,
         mut entries: BTreeMap<u64, Option<TxnLogEntry<S>>>,
         ctx: &mut Context<'_, Logger<S>>,
     ) {
-        let end = self.next_index + stride;
+        let end = self.next_index + batch_size;
         while let Some(entry) = entries.remove(&self.next_index) {
             match entry {
                 Some(entry) => _ = self.execute_entry(entry, ctx),
@@ -305,7 +315,7 @@ impl<S: Store> Logger<S> {
             }
         }
         if self.next_index == end {
-            self.fetch_entries((2 * stride).min(MAX_STRIDE), ctx);
+            self.fetch_entries((2 * batch_size).min(MAX_READ_SIZE), ctx);
         }
     }
 
@@ -323,7 +333,7 @@ impl<S: Store> Logger<S> {
     /// Executes the next entry and answers this node's clients. Returns the executed transactions of other nodes.
     fn execute_entry(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) -> Vec<Job<S>> {
         self.next_index += 1;
-        self.scribe = Some(entry.scribe);
+        self.leader = Some(entry.leader);
         let mut remote_jobs = Vec::new();
         for mut job in entry.jobs {
             if self.executed.insert(job.id()) {

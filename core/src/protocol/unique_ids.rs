@@ -6,7 +6,7 @@
 //! - a counter, which distinguishes the ids of one incarnation, even at the same instant.
 //!
 //! Nothing is stored on disk. A stored counter would need a write before each reply, and would still restart from zero after the disk is
-//! lost. So the nonce is necessary anyway, and it is sufficient. Two incarnations of a node draw the same nonce with a probability of
+//! lost. So a nonce is needed anyway, and makes storage unnecessary. Two incarnations of a node draw the same nonce with a probability of
 //! 2^-64. Among a million incarnations, the probability of any collision is 3 in 10^8. The nonce is text because some JSON readers keep
 //! only 53 bits of a number.
 

@@ -6,8 +6,7 @@ use super::register::Register;
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 
-/// The ballot of a proposal. Of two proposals, the one with the greater ballot wins. Ballots are unique even if a node loses its disk,
-/// because each incarnation of a node draws a random number.
+/// The ballot of a proposal; the greater ballot wins. It includes a random incarnation id, so it is unique even after a disk is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
     /// Greater than all rounds that the proposer had seen.
@@ -21,7 +20,7 @@ pub struct Ballot {
 }
 
 impl Ballot {
-    /// A ballot that is smaller than that of any proposal.
+    /// A ballot that is smaller than the ballot of any proposal.
     pub(super) const NONE: Ballot = Ballot { round: 0, node: NodeId(0), life: 0, step: 0 };
 }
 
@@ -41,10 +40,11 @@ pub(super) struct AcceptorSlot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Acceptor(Vec<AcceptorSlot>);
 
-/// The outcome of a promise or an acceptance. The error is the greater ballot that was promised before.
+/// The outcome of a request to promise or accept. The error holds the greater ballot that the acceptor has already promised.
 pub(super) type Vote<T> = Result<T, Ballot>;
 
 impl Acceptor {
+    /// Returns the state for a key, and creates it if the key is new.
     fn slot(&mut self, key: &Value) -> &mut AcceptorSlot {
         let index = self.0.binary_search_by(|slot| slot.key.cmp(key)).unwrap_or_else(|index| {
             let (promised, accepted) = (Ballot::NONE, Ballot::NONE);

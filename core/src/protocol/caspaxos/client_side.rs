@@ -18,7 +18,7 @@ pub(super) struct ClientRequests {
     waiting: Vec<(Ask, Call)>,
     /// The batch in flight, with its clients' calls.
     in_flight: Option<(Batch, Vec<Call>)>,
-    /// Number of batches so far. This is also the sequence number of the last batch.
+    /// Sequence number of the latest batch, counted from 1.
     last_seq: u64,
     /// Number of leaders that did not answer in time.
     leader_timeouts: u64,
@@ -32,8 +32,8 @@ impl ClientRequests {
 
 impl CasPaxos {
     /// Submits all waiting requests as one batch, unless a batch is in flight.
-    pub(super) fn submit_waiting(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let requests = &mut self.keys[index].client_requests;
+    pub(super) fn submit_waiting(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let requests = &mut self.keys[key_index].client_requests;
         if requests.in_flight.is_some() || requests.waiting.is_empty() {
             return;
         }
@@ -41,45 +41,46 @@ impl CasPaxos {
         let (asks, calls) = std::mem::take(&mut requests.waiting).into_iter().unzip();
         requests.in_flight =
             Some((Batch { node: ctx.me(), life: self.incarnation, number: requests.last_seq, asks }, calls));
-        ctx.set_timer(Timer::GiveUp(index as u32), ctx.config().patience);
-        self.submit(index, ctx);
+        ctx.set_timer(Timer::GiveUp(key_index as u32), ctx.config().patience);
+        self.submit_to_leader(key_index, ctx);
     }
 
-    /// Sends the batch in flight to the leader of the key at `index`, and starts the timeout for trying the next leader.
-    fn submit(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, state)) = self.keys.get_index(index) else { return };
+    /// Sends the batch in flight to the leader of the key at `key_index`, and starts the timeout for trying the next leader.
+    fn submit_to_leader(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        let Some((key, state)) = self.keys.get_index(key_index) else { return };
         let Some((batch, _)) = &state.client_requests.in_flight else { return };
         let (batch, leader) = (batch.clone(), leader(key, state.client_requests.leader_timeouts, ctx));
         let timeout =
             Span::from_nanos(ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES));
-        ctx.set_timer(Timer::Submit(index as u32), timeout);
+        ctx.set_timer(Timer::Submit(key_index as u32), timeout);
         if leader == ctx.me() {
-            return self.enqueue(index, batch, ctx);
+            return self.enqueue(key_index, batch, ctx);
         }
         ctx.send(leader, Message::Submit(Box::new(Submitted { key: key.clone(), batch })));
     }
 
     /// Submits the batch to the next leader, because the current one has not answered.
-    pub(super) fn submit_to_next_leader(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        self.keys[index].client_requests.leader_timeouts += 1;
-        self.submit(index, ctx);
+    pub(super) fn submit_to_next_leader(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        self.keys[key_index].client_requests.leader_timeouts += 1;
+        self.submit_to_leader(key_index, ctx);
     }
 
     /// Sends the answers of a batch to its clients, and submits the next batch. `batch_id` is the incarnation and the sequence number.
     pub(super) fn handle_answers(
         &mut self,
-        index: usize,
+        key_index: usize,
         batch_id: (u64, u64),
         answers: &[Answer],
         ctx: &mut Context<'_, Self>,
     ) {
-        let requests = &mut self.keys[index].client_requests;
+        let requests = &mut self.keys[key_index].client_requests;
         let Some((batch, calls)) =
             requests.in_flight.take_if(|(batch, _)| (batch.life, batch.number) == batch_id)
         else {
             return;
         };
-        [Timer::Submit, Timer::GiveUp].into_iter().for_each(|timer| ctx.cancel_timer(timer(index as u32)));
+        ctx.cancel_timer(Timer::Submit(key_index as u32));
+        ctx.cancel_timer(Timer::GiveUp(key_index as u32));
         for ((ask, call), answer) in batch.asks.iter().zip(calls).zip(answers) {
             match (ask, answer) {
                 (_, Answer::Holds(value)) if *value == null() => {
@@ -93,27 +94,26 @@ impl CasPaxos {
                 }
             }
         }
-        self.submit_waiting(index, ctx);
+        self.submit_waiting(key_index, ctx);
     }
 
     /// Rejects the requests of the batch in flight with a timeout, and submits the next batch.
-    pub(super) fn give_up(&mut self, index: usize, ctx: &mut Context<'_, Self>) {
-        ctx.cancel_timer(Timer::Submit(index as u32));
-        let calls = self.keys[index].client_requests.in_flight.take().map(|(_, calls)| calls);
+    pub(super) fn time_out_requests(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        ctx.cancel_timer(Timer::Submit(key_index as u32));
+        let calls = self.keys[key_index].client_requests.in_flight.take().map(|(_, calls)| calls);
         for call in calls.into_iter().flatten() {
             ctx.reject(call, ErrorCode::Timeout, "no majority answered in time; it may have happened");
         }
-        self.submit_waiting(index, ctx);
+        self.submit_waiting(key_index, ctx);
     }
 }
 
-/// Time that a leader has to answer, as a multiple of `retry`. The leader needs answers from a majority, and may have to complete an
-/// earlier proposal first.
+/// The timeout for a leader's answer, as a multiple of `retry`. The leader may have to finish another proposal first.
 const LEADER_TIMEOUT_IN_RETRIES: u64 = 3;
 
-/// Returns the leader of a key after `timeouts` leaders have not answered.
+/// Returns the leader of a key. The hash of the key selects the first leader, and each timeout moves on to the next node.
 fn leader(key: &Value, timeouts: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
-    let nodes = u64::from(ctx.nodes().present());
-    let index = (hash_of(key) % nodes + timeouts) % nodes;
-    ctx.nodes().iter().nth(index as usize).unwrap_or(ctx.me())
+    let node_count = u64::from(ctx.nodes().present());
+    let position = (hash_of(key) % node_count + timeouts) % node_count;
+    ctx.nodes().iter().nth(position as usize).unwrap_or(ctx.me())
 }

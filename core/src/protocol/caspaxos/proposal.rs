@@ -35,18 +35,20 @@ pub(super) struct Proposal {
 }
 
 impl Proposal {
+    /// Creates a proposal that has not started. It is `Defeated` until phase 1 is started or skipped.
     pub(super) fn new(batches: Vec<Batch>) -> Proposal {
         let refused = BTreeSet::new();
         Proposal { batches, ballot: Ballot::NONE, phase: PaxosPhase::Defeated, refused, defeats: 0 }
     }
 
     /// Starts phase 1.
-    pub(super) fn prepare(&mut self, ballot: Ballot) {
+    pub(super) fn start_phase_1(&mut self, ballot: Ballot) {
         let newest = (Ballot::NONE, Register::default());
         (self.ballot, self.phase) = (ballot, PaxosPhase::Preparing { promised: BTreeSet::new(), newest });
         self.refused.clear();
     }
 
+    /// Records a promise. `register` is the state that the node accepted last, under the ballot `accepted`.
     pub(super) fn record_promise(&mut self, from: NodeId, accepted: Ballot, register: Register) {
         if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
             promised.insert(from);
@@ -74,12 +76,13 @@ impl Proposal {
         true
     }
 
-    /// Starts phase 2 directly, with the promises for this node's last proposal, which a majority accepted.
+    /// Starts phase 2 directly. It reuses the promises for `last`, the ballot of this node's last decided proposal.
     pub(super) fn skip_phase_1(&mut self, last: Ballot, register: Register) {
         self.ballot = Ballot { step: last.step + 1, ..last };
         self.start_phase_2(register);
     }
 
+    /// Applies the batches to `register`, and proposes the result.
     fn start_phase_2(&mut self, mut register: Register) {
         self.batches.iter().for_each(|batch| register.serve(batch));
         self.phase = PaxosPhase::Accepting { accepted: BTreeSet::new(), register };
@@ -89,8 +92,9 @@ impl Proposal {
         matches!(&self.phase, PaxosPhase::Accepting { accepted, .. } if accepted.len() >= majority)
     }
 
-    /// Records a refusal. When the refusals first exceed `max_refusals`, a majority is impossible: marks the proposal as defeated and
-    /// returns the upper limit of the exponential backoff.
+    /// Records a refusal. When more than `max_refusals` nodes have refused, the proposal is defeated.
+    ///
+    /// Returns the maximum backoff if this refusal defeated it. The backoff grows exponentially with the number of defeats.
     pub(super) fn record_refusal(&mut self, from: NodeId, max_refusals: usize, retry: Span) -> Option<Span> {
         self.refused.insert(from);
         if self.refused.len() <= max_refusals || matches!(self.phase, PaxosPhase::Defeated) {
@@ -98,7 +102,8 @@ impl Proposal {
         }
         self.phase = PaxosPhase::Defeated;
         self.defeats += 1;
-        Some(Span::from_nanos((retry.as_nanos() / 4) << self.defeats.min(MAX_BACKOFF_DOUBLINGS)))
+        let base_backoff = retry.as_nanos() / 4;
+        Some(Span::from_nanos(base_backoff << self.defeats.min(MAX_BACKOFF_DOUBLINGS)))
     }
 
     /// Returns the message of the current phase, and the nodes that have answered it.

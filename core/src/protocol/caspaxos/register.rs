@@ -32,7 +32,7 @@ pub enum Answer {
     Differs(Value),
 }
 
-/// Client requests of one node for one key, in order. They arrived while an earlier batch was in flight.
+/// Client requests of one node for one key, in order of arrival. They are submitted and applied together.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Batch {
     /// The node that received the requests.
@@ -98,9 +98,9 @@ impl Register {
         }
     }
 
-    /// Returns the stored answers to the batch (node, incarnation, sequence number). Only each incarnation's last batch is stored.
-    pub(super) fn answers(&self, batch: (NodeId, u64, u64)) -> Option<&[Answer]> {
-        let is_match = |last: &&Served| (last.node, last.life, last.number) == batch;
+    /// Returns the stored answers to a batch, or `None` if it is not the last one served for its incarnation.
+    pub(super) fn answers(&self, (node, incarnation, seq): (NodeId, u64, u64)) -> Option<&[Answer]> {
+        let is_match = |last: &&Served| (last.node, last.life, last.number) == (node, incarnation, seq);
         self.served.iter().find(is_match).map(|served| &served.answers[..])
     }
 }

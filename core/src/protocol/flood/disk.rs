@@ -14,8 +14,9 @@ pub struct Durable {
     /// All values in order of arrival. Values are on disk before the node acknowledges a broadcast or a Tell.
     pub(super) values: ValueSet,
     pub(super) disk: Disk,
-    /// For each peer that sent a Hello, the disk named in the peer's latest Hello.
-    pub(super) asked: BTreeMap<NodeId, u64>,
+    /// For each peer, the disk nonce in its latest Hello.
+    #[serde(rename = "asked")]
+    pub(super) peer_disks: BTreeMap<NodeId, u64>,
 }
 
 /// A mechanism that preserves values through a fault. Each can be switched off, to see which faults it protects against.
@@ -37,15 +38,17 @@ pub(super) enum Disk {
     #[default]
     Blank,
     /// An earlier disk may have been lost with its values, and some neighbours have not replied to Hello.
-    Asking(u64),
+    #[serde(rename = "Asking")]
+    Recovering(u64),
     /// No recovery is in progress.
-    Whole(u64),
+    #[serde(rename = "Whole")]
+    Complete(u64),
 }
 
 impl Durable {
     /// Whether `disk` is the nonce of the peer's current disk, as far as this node knows. If not, the peer may have lost its values.
     pub(super) fn is_current_disk(&self, peer: NodeId, disk: u64) -> bool {
-        self.asked.get(&peer).is_none_or(|latest| *latest == disk)
+        self.peer_disks.get(&peer).is_none_or(|latest| *latest == disk)
     }
 }
 
@@ -54,7 +57,7 @@ impl Disk {
     pub(super) const fn nonce(self) -> u64 {
         match self {
             Disk::Blank => 0,
-            Disk::Asking(nonce) | Disk::Whole(nonce) => nonce,
+            Disk::Recovering(nonce) | Disk::Complete(nonce) => nonce,
         }
     }
 }

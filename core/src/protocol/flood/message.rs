@@ -47,7 +47,7 @@ pub struct Told {
 pub struct Receipt {
     /// The nonce of the sender's disk.
     pub disk: u64,
-    /// Sequence numbers. A retransmission that merges several messages has the number of each merged message.
+    /// The sequence numbers to acknowledge. There are several if a retransmission merges several messages.
     pub numbers: InlineList<u64>,
 }
 
@@ -56,7 +56,8 @@ pub(super) const MAX_TELL_BYTES: usize = 1 << 20;
 
 /// Returns the approximate size of a value in a message, in bytes.
 pub(super) fn size(entry: &Told) -> usize {
-    entry.message.size() + 32
+    const JSON_OVERHEAD_BYTES: usize = 32;
+    entry.message.size() + JSON_OVERHEAD_BYTES
 }
 
 /// Splits the values into as few messages as possible.

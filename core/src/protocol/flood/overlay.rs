@@ -1,4 +1,4 @@
-//! The neighbours of flood nodes, if the scenario does not use the topology for them.
+//! Overlays for flood: a star or a tree that replaces the neighbours from the scenario's topology.
 
 use std::num::NonZeroU32;
 

@@ -194,7 +194,7 @@ fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
         SetTimer(Hello, 1s)
     "#]];
     check(&expected, &node.elapse(Span::ZERO).remove(0).1);
-    let Disk::Asking(disk) = node.node().durable.disk else { panic!("it asks") };
+    let Disk::Recovering(disk) = node.node().durable.disk else { panic!("it asks") };
     node.message(NodeId(0), Message::Welcome { disk: disk ^ 1 });
     node.message(NodeId(2), Message::Welcome { disk });
     let expected = expect![[r#"
@@ -203,14 +203,14 @@ fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
     "#]];
     check(&expected, &node.elapse(Span::from_secs(1)).remove(0).1);
     node.crash_and_restart();
-    assert_eq!(node.node().durable.disk, Disk::Asking(disk), "the node still sends Hello after a crash");
+    assert_eq!(node.node().durable.disk, Disk::Recovering(disk), "the node still sends Hello after a crash");
     assert_eq!(node.elapse(Span::ZERO).len(), 1);
     node.message(NodeId(0), Message::Welcome { disk });
     let expected = expect![[r#"
         CancelTimer(Hello)
     "#]];
     check(&expected, &node.message(NodeId(2), Message::Welcome { disk }));
-    assert_eq!(node.node().durable.disk, Disk::Whole(disk));
+    assert_eq!(node.node().durable.disk, Disk::Complete(disk));
     assert_eq!(node.elapse(Span::from_secs(9)), []);
 }
 

@@ -43,13 +43,13 @@ impl UnackedMessages {
             return AckOutcome::NotEmptied;
         };
         let queue = &mut self.0[index].1;
-        let before = queue.len();
+        let len_before = queue.len();
         for seq in seqs {
             if let Ok(index) = queue.binary_search_by_key(seq, |message| message.seq) {
                 queue.remove(index);
             }
         }
-        if before > 0 && queue.is_empty() { AckOutcome::Emptied } else { AckOutcome::NotEmptied }
+        if len_before > 0 && queue.is_empty() { AckOutcome::Emptied } else { AckOutcome::NotEmptied }
     }
 
     /// Removes all messages to the neighbour. Returns `false` if there were none.
@@ -67,8 +67,8 @@ impl UnackedMessages {
 /// Whether an acknowledgement emptied the queue of a neighbour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AckOutcome {
-    /// Some messages to the neighbour are still unacknowledged, or there were no unacknowledged messages before.
+    /// The queue still has messages, or was already empty.
     NotEmptied,
-    /// The acknowledgement was for the last unacknowledged message to the neighbour.
+    /// The last message in the queue was acknowledged.
     Emptied,
 }

@@ -16,6 +16,7 @@ pub(super) struct ArrivalWindow {
     last_arrival: Time,
     /// Ring buffer of inter-arrival times, in milliseconds.
     intervals: Vec<f32>,
+    /// Index of the oldest interval, which is overwritten next once the buffer is full.
     oldest: usize,
 }
 
@@ -26,7 +27,7 @@ impl ArrivalWindow {
 
     /// Records a heartbeat.
     pub(super) fn record(&mut self, now: Time) {
-        let interval = (now.since(self.last_arrival).as_nanos() as f64 / 1e6) as f32;
+        let interval = millis(now.since(self.last_arrival)) as f32;
         self.last_arrival = now;
         if self.intervals.len() < WINDOW {
             self.intervals.push(interval);
@@ -48,16 +49,19 @@ impl ArrivalWindow {
     pub(super) fn phi(&self, now: Time, period: Span) -> f64 {
         let count = self.intervals.len() as f64;
         let mean = self.intervals.iter().map(|ms| f64::from(*ms)).sum::<f64>() / count;
-        let variance =
-            self.intervals.iter().map(|ms| (f64::from(*ms) - mean) * (f64::from(*ms) - mean)).sum::<f64>()
-                / count;
-        // Perfectly regular intervals would make any delay suspicious.
-        let min_deviation = period.as_nanos() as f64 / 1e6 / 10.0;
+        let squared_error = |ms: &f32| (f64::from(*ms) - mean) * (f64::from(*ms) - mean);
+        let variance = self.intervals.iter().map(squared_error).sum::<f64>() / count;
+        // Without a minimum, perfectly regular intervals would make the slightest delay look like a failure.
+        let min_deviation = millis(period) / 10.0;
         let deviation = libm::sqrt(variance).max(min_deviation);
-        let z_score = (now.since(self.last_arrival).as_nanos() as f64 / 1e6 - mean) / deviation;
+        let z_score = (millis(now.since(self.last_arrival)) - mean) / deviation;
         let probability = libm::erfc(z_score / std::f64::consts::SQRT_2) / 2.0;
         -libm::log10(probability.max(f64::MIN_POSITIVE))
     }
+}
+
+fn millis(span: Span) -> f64 {
+    span.as_nanos() as f64 / 1e6
 }
 
 /// Returns the false alarm rates for the thresholds φ = 1, 2 and 3, over `count` normally distributed intervals.
@@ -74,10 +78,9 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
         now = now + interval();
         if beat >= WINDOW {
             let phi = arrivals.phi(now, Span::from_secs(1));
-            alarms
-                .iter_mut()
-                .zip(1..)
-                .for_each(|(alarms, limit)| *alarms += u32::from(phi > f64::from(limit)));
+            for (alarm_count, threshold) in alarms.iter_mut().zip([1.0, 2.0, 3.0]) {
+                *alarm_count += u32::from(phi > threshold);
+            }
         }
         arrivals.record(now);
     }

@@ -98,7 +98,7 @@ pub(super) struct PartialView {
     shuffled: Vec<NodeId>,
     /// The nodes that were asked to become neighbours, and have not answered.
     invited: BTreeSet<NodeId>,
-    /// Number of neighbour requests left in this period. Without a limit, they would never end if all candidates refuse.
+    /// Number of neighbour requests left in this period. The limit prevents endless requests if all candidates refuse.
     attempts_left: u32,
 }
 
@@ -108,6 +108,11 @@ pub(super) enum NeighbourChange {
     Up(NodeId),
     Down(NodeId),
 }
+
+/// Number of periods without a message after which a neighbour counts as failed.
+const SILENCE_TIMEOUT_IN_PERIODS: u64 = 3;
+/// Maximum number of neighbour requests in one period, for each slot of the active view.
+const ATTEMPTS_PER_SLOT: u32 = 4;
 
 type Ctx<'a, 'b> = &'a mut Context<'b, Plumtree>;
 
@@ -130,8 +135,9 @@ fn sample(nodes: impl Iterator<Item = NodeId>, count: usize, rng: &mut Stream) -
 }
 
 impl PartialView {
-    /// Sends `Join` to a random node, and fills the passive view with other random nodes. With only one contact each, nodes that start
-    /// together would form disconnected overlays.
+    /// Sends `Join` to a random node, and fills the passive view with other random nodes.
+    ///
+    /// If each node knew only one contact, nodes that start together would form disconnected overlays.
     pub(super) fn join(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut peers = Vec::new();
         ctx.pick_peers(config.passive.saturating_add(1) as usize, None, &mut peers);
@@ -142,6 +148,7 @@ impl PartialView {
         self.passive = peers.into_iter().collect();
     }
 
+    /// Makes `node` a neighbour. If the active view is full, moves a random neighbour to the passive view. Returns the changes.
     fn add_active(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) -> Vec<NeighbourChange> {
         if node == ctx.me() || self.active.contains_key(&node) {
             return Vec::new();
@@ -161,13 +168,16 @@ impl PartialView {
         changes
     }
 
+    /// Adds `node` to the passive view, unless it is already known. If the view is full, evicts a random node.
     fn add_passive(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) {
         if node == ctx.me() || self.active.contains_key(&node) || self.passive.contains(&node) {
             return;
         }
         if self.passive.len() >= config.passive as usize {
             let candidates: Vec<NodeId> = self.passive.iter().copied().collect();
-            choose(&candidates, ctx.rng()).into_iter().for_each(|evicted| _ = self.passive.remove(&evicted));
+            if let Some(evicted) = choose(&candidates, ctx.rng()) {
+                self.passive.remove(&evicted);
+            }
         }
         self.passive.insert(node);
     }
@@ -192,6 +202,7 @@ impl PartialView {
         self.active.entry(from).and_modify(|seen_at| *seen_at = now);
     }
 
+    /// Handles a HyParView message. Returns the neighbours that were added or removed.
     pub(super) fn on_message(
         &mut self,
         config: &Views,
@@ -237,7 +248,7 @@ impl PartialView {
                 if accepts {
                     return self.add_active(config, from, ctx);
                 }
-                self.refill(config, ctx);
+                self.invite_neighbours(config, ctx);
                 Vec::new()
             }
             ViewMessage::Disconnect => {
@@ -245,7 +256,7 @@ impl PartialView {
                     return Vec::new();
                 }
                 self.add_passive(config, from, ctx);
-                self.refill(config, ctx);
+                self.invite_neighbours(config, ctx);
                 vec![NeighbourChange::Down(from)]
             }
             ViewMessage::Shuffle { origin, steps, nodes } => {
@@ -265,7 +276,7 @@ impl PartialView {
                 self.merge_shuffle(config, nodes, sent, ctx);
                 Vec::new()
             }
-            // The link is one-sided, for example because a message was lost.
+            // Only the sender thinks that the two nodes are neighbours, for example because a `Disconnect` was lost.
             ViewMessage::Alive if !self.active.contains_key(&from) => {
                 send(ctx, from, ViewMessage::Disconnect);
                 Vec::new()
@@ -277,7 +288,7 @@ impl PartialView {
     /// Sends heartbeats, replaces silent neighbours, and starts a shuffle.
     pub(super) fn on_period(&mut self, config: &Views, ctx: Ctx<'_, '_>) -> Vec<NeighbourChange> {
         let now = ctx.now();
-        let timeout = Span::from_nanos(config.period.as_nanos() * 3);
+        let timeout = Span::from_nanos(config.period.as_nanos() * SILENCE_TIMEOUT_IN_PERIODS);
         let silent = self.active.iter().filter(|(_, seen_at)| now.since(**seen_at) > timeout);
         let silent: Vec<NodeId> = silent.map(|(node, _)| *node).collect();
         silent.iter().for_each(|node| _ = self.active.remove(node));
@@ -285,11 +296,11 @@ impl PartialView {
         for node in std::mem::take(&mut self.invited) {
             self.passive.remove(&node);
         }
-        self.attempts_left = 4 * config.active;
+        self.attempts_left = ATTEMPTS_PER_SLOT * config.active;
         let neighbours: Vec<NodeId> = self.active.keys().copied().collect();
         neighbours.iter().for_each(|peer| send(ctx, *peer, ViewMessage::Alive));
         let changes = silent.into_iter().map(NeighbourChange::Down).collect();
-        self.refill(config, ctx);
+        self.invite_neighbours(config, ctx);
         if let Some(peer) = choose(&neighbours, ctx.rng()) {
             let mut nodes = sample(self.passive.iter().copied(), SHUFFLED_PASSIVE, ctx.rng());
             self.shuffled.clone_from(&nodes);
@@ -302,7 +313,7 @@ impl PartialView {
     }
 
     /// Invites one node of the passive view for each missing neighbour.
-    fn refill(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
+    fn invite_neighbours(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut others: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
         if self.active.is_empty() && others.is_empty() && self.invited.is_empty() {
             return self.join(config, ctx);

@@ -14,41 +14,47 @@ pub struct Durable {
     /// The nonce that identifies the disk; `None` on a blank disk.
     pub(super) disk: Option<u64>,
     /// All known streams.
-    roster: StreamInterner,
+    #[serde(rename = "roster")]
+    interner: StreamInterner,
     /// For each stream, the length of the prefix that is on this disk.
-    here: VersionVector,
+    #[serde(rename = "here")]
+    lengths: VersionVector,
     chains: WriteChains,
     /// All values in order of arrival, without duplicates.
     values: ValueSet,
 }
 
-/// For each stream, the positions of its values in the list of all values. They are stored as linked lists from the last value to the
-/// first. A large cluster has very many short streams, and a separate list for each stream would take too much memory.
+/// For each stream, the positions of its values in the list of all values.
+///
+/// Each append to a stream is a numbered *write*, and the writes of a stream form a backward linked list. A separate `Vec` for each stream
+/// would take too much memory, because a large cluster has very many short streams.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct WriteChains {
     /// For each write, the previous write to the same stream.
-    before: Vec<u32>,
+    #[serde(rename = "before")]
+    previous: Vec<u32>,
     /// The last write to each stream, by stream index.
     last: Vec<u32>,
-    /// Writes of values that were already known from another stream: the number of the write, and the position of the value.
-    again: Vec<(u32, u32)>,
+    /// Writes of values that another stream already had, as (write number, position of the value).
+    #[serde(rename = "again")]
+    duplicates: Vec<(u32, u32)>,
 }
 
 /// Means that a stream has no earlier write.
 const NO_WRITE: u32 = u32::MAX;
 
 impl WriteChains {
-    /// Appends the value at position `position` to the stream.
+    /// Appends a value to a stream. `position` is the value's index in the list of all values.
     fn append(&mut self, id: StreamId, position: u32, novelty: Novelty) {
         if id.index() >= self.last.len() {
             ensure_capacity(&mut self.last, id.index() + 1);
             self.last.resize(id.index() + 1, NO_WRITE);
         }
-        let write = u32::try_from(self.before.len()).expect("a disk holds fewer than 2^32 values");
-        ensure_capacity(&mut self.before, write as usize + 1);
-        self.before.push(std::mem::replace(&mut self.last[id.index()], write));
+        let write = u32::try_from(self.previous.len()).expect("a disk holds fewer than 2^32 values");
+        ensure_capacity(&mut self.previous, write as usize + 1);
+        self.previous.push(std::mem::replace(&mut self.last[id.index()], write));
         if novelty == Novelty::Known {
-            self.again.push((write, position));
+            self.duplicates.push((write, position));
         }
     }
 
@@ -56,11 +62,11 @@ impl WriteChains {
     fn positions(&self, id: StreamId) -> impl Iterator<Item = u32> {
         let existing = |write: u32| (write != NO_WRITE).then_some(write);
         let last = self.last.get(id.index()).and_then(|last| existing(*last));
-        let writes = std::iter::successors(last, move |write| existing(self.before[*write as usize]));
-        writes.map(|write| match self.again.binary_search_by_key(&write, |(seq, _)| *seq) {
-            Ok(index) => self.again[index].1,
-            // This write added a new value. The position of the value is the number of new values before it.
-            Err(duplicates) => write - duplicates as u32,
+        let writes = std::iter::successors(last, move |write| existing(self.previous[*write as usize]));
+        writes.map(|write| match self.duplicates.binary_search_by_key(&write, |(seq, _)| *seq) {
+            Ok(index) => self.duplicates[index].1,
+            // Every write except a duplicate adds one value to the list of all values.
+            Err(earlier_duplicates) => write - earlier_duplicates as u32,
         })
     }
 }
@@ -79,38 +85,38 @@ impl Durable {
 
     /// Returns the number of values of each stream.
     pub(super) fn lengths(&self) -> &VersionVector {
-        &self.here
+        &self.lengths
     }
 
     /// Interns a stream: returns its id, assigning the next free one if the stream is new.
     pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
-        self.roster.intern(stream)
+        self.interner.intern(stream)
     }
 
     /// Returns all known streams in ascending order.
     pub(super) fn streams(&self) -> impl Iterator<Item = (Stream, StreamId)> {
-        self.roster.iter()
+        self.interner.iter()
     }
 
-    /// Sorts items by stream. Each item is given with the index of its stream.
+    /// Sorts (stream id, item) pairs by their streams, which gives the same order on every node. Adds the stream to each pair.
     pub(super) fn sort_by_stream<T>(
         &self,
         mut items: Vec<(StreamId, T)>,
     ) -> impl Iterator<Item = (Stream, StreamId, T)> {
-        items.sort_unstable_by_key(|(id, _)| self.roster.stream(*id));
-        items.into_iter().map(|(id, item)| (self.roster.stream(id), id, item))
+        items.sort_unstable_by_key(|(id, _)| self.interner.stream(*id));
+        items.into_iter().map(|(id, item)| (self.interner.stream(id), id, item))
     }
 
     /// Returns the values of a stream from index `start` on.
     pub(super) fn values_from(&self, start: u64, id: StreamId) -> impl Iterator<Item = &Value> {
-        let count = self.here.len_of(id).saturating_sub(start);
+        let count = self.lengths.len_of(id).saturating_sub(start);
         let reversed: Vec<u32> = self.chains.positions(id).take(count as usize).collect();
         reversed.into_iter().rev().filter_map(|index| self.values.nth(index))
     }
 
     /// Appends a value to a stream.
     pub(super) fn append(&mut self, id: StreamId, value: &Value) -> Novelty {
-        self.here.raise(id, self.here.len_of(id) + 1);
+        self.lengths.raise(id, self.lengths.len_of(id) + 1);
         let (index, is_new) = self.values.learn(value);
         let novelty = if is_new { Novelty::New } else { Novelty::Known };
         self.chains.append(id, index, novelty);
@@ -122,7 +128,7 @@ impl Durable {
 impl Hash for Durable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.disk.hash(state);
-        let lengths = self.streams().map(|(stream, id)| (stream, self.here.len_of(id)));
+        let lengths = self.streams().map(|(stream, id)| (stream, self.lengths.len_of(id)));
         lengths.filter(|(_, length)| *length > 0).for_each(|length| length.hash(state));
         self.values.hash(state);
     }
@@ -131,6 +137,7 @@ impl Hash for Durable {
 /// Batches that arrived before earlier values of their streams.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OutOfOrderBatches {
+    /// For each stream, its waiting batches as (start offset, values).
     batches: StreamMap<Vec<(u64, Vec<Value>)>>,
     len: usize,
 }
@@ -146,8 +153,9 @@ impl OutOfOrderBatches {
         }
     }
 
-    /// Removes and returns a batch that starts within the first `length` values of the stream, or right after them.
+    /// Removes and returns a batch, as (start, values), that can be appended without a gap to a stream of this `length`.
     pub(super) fn take(&mut self, stream: Stream, length: u64) -> Option<(u64, Vec<Value>)> {
+        // Check first, because `entry` would insert an empty list.
         self.batches.get(stream)?;
         let batches = self.batches.entry(stream);
         let index = batches.iter().position(|(start, _)| *start <= length)?;

@@ -12,21 +12,24 @@ use crate::node::Context;
 use crate::workload::broadcast::Event;
 
 impl Relay {
+    /// Handles a message: updates what is known about the sender, stores the values, and sends or schedules the replies.
     pub(super) fn handle_message(&mut self, from: NodeId, message: Relayed, ctx: &mut Context<'_, Relay>) {
         self.restart_silence_timeout(from, ctx);
         // Look up each stream only once, because large clusters have many streams.
-        let ids: Vec<StreamId> =
+        let stream_ids: Vec<StreamId> =
             message.data.iter().map(|batch| self.durable.intern(batch.stream())).collect();
         let peer = self.peers.entry(from).or_default();
         match peer.record_disk(message.disk, message.answer, self.next_query_id) {
             DiskChange::Same => {}
             DiskChange::Replaced => self.needs_flush = true,
             DiskChange::Lost => {
-                // The message names a disk that the peer seems to have lost, so only its values are still valid. Query the peer in case it
-                // still has this disk.
+                // The message comes from a disk that seems lost, so ignore everything but its values. A query shows whether the disk exists.
                 let should_query =
                     peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
-                ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge(id, batch, ctx));
+                stream_ids
+                    .into_iter()
+                    .zip(message.data)
+                    .for_each(|(id, batch)| self.merge_batch(id, batch, ctx));
                 if should_query {
                     self.send_message(from, SendPlan::QUERY, ctx);
                 }
@@ -37,23 +40,19 @@ impl Relay {
         if let Some(period) = regular_flush {
             self.schedule.record_flush(ctx.now(), period, message.rtt(ctx.now()));
         }
-        // All values that the sender has according to this message: those that it reports, and those that it sends.
-        let have = message.have.iter().filter(|(.., length)| *length > 0);
-        let have = have
-            .map(|(node, disk, length)| (self.durable.intern(Stream { node: *node, disk: *disk }), *length));
-        let ends = message.data.iter().map(Batch::end);
-        let claims: Vec<(StreamId, u64)> = have.chain(ids.iter().copied().zip(ends)).collect();
-        self.record_report(from, &message, (&ids, &claims), ctx);
+        let sender_lengths = self.sender_lengths(&message, &stream_ids);
+        self.update_peer_state(from, &message, &stream_ids, &sender_lengths, ctx);
+        // A push is a message that is neither a flush nor an answer. Its values must be forwarded to the hub.
         let is_push = message.flush.is_none() && message.answer.is_none();
         if is_push {
-            ids.iter().for_each(|id| self.forwarded.insert(*id, ()));
+            stream_ids.iter().for_each(|id| self.forwarded.insert(*id, ()));
         }
         let expects_ack = !message.data.is_empty() && !is_push;
-        ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge(id, batch, ctx));
+        stream_ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge_batch(id, batch, ctx));
         if is_push && self.needs_flush {
             self.schedule_follow_up(ctx);
         }
-        self.schedule_acknowledgement(from, &claims, expects_ack, ctx);
+        self.schedule_acknowledgement(from, &sender_lengths, expects_ack, ctx);
         if message.flush.is_some() {
             self.record_flushed_values(from);
         }
@@ -66,26 +65,36 @@ impl Relay {
         if message.answer.is_some() {
             self.finish_pull(from, ctx);
         }
-        self.plan_query(from, ctx);
+        self.schedule_pull(from, ctx);
         self.probe_early(from, ctx);
     }
 
-    /// Updates the sender's peer state. `ids` has the stream of each batch in the message, and `claims` the sender's stream lengths.
-    fn record_report(
+    /// Returns the stream lengths that a message proves its sender to have. `stream_ids` has the stream of each batch in the message.
+    fn sender_lengths(&mut self, message: &Relayed, stream_ids: &[StreamId]) -> Vec<(StreamId, u64)> {
+        let reported = message.have.iter().filter(|(.., length)| *length > 0);
+        let reported =
+            reported.map(|&(node, disk, length)| (self.durable.intern(Stream { node, disk }), length));
+        let sent = stream_ids.iter().copied().zip(message.data.iter().map(Batch::end));
+        reported.chain(sent).collect()
+    }
+
+    /// Records what a message says about its sender, and updates the timeouts for it. `stream_ids` has the stream of each batch.
+    fn update_peer_state(
         &mut self,
         from: NodeId,
         message: &Relayed,
-        (ids, claims): (&[StreamId], &[(StreamId, u64)]),
+        stream_ids: &[StreamId],
+        sender_lengths: &[(StreamId, u64)],
         ctx: &mut Context<'_, Relay>,
     ) {
         let peer = self.peers.entry(from).or_default();
-        claims.iter().for_each(|(id, length)| peer.known.raise(*id, *length));
+        sender_lengths.iter().for_each(|(id, length)| peer.known.raise(*id, *length));
         peer.count = peer.count.max(message.count);
         peer.is_follower = message.hub == ctx.me();
         if let Some(clock) = message.clock {
             peer.last_clock = Some((clock, ctx.now()));
         }
-        for (id, batch) in ids.iter().zip(&message.data) {
+        for (id, batch) in stream_ids.iter().zip(&message.data) {
             // The sender retransmitted acknowledged values, so the acknowledgement was lost and must be resent.
             if batch.end() <= peer.reported.len_of(*id) {
                 peer.reported.lower(*id, batch.start);
@@ -101,7 +110,7 @@ impl Relay {
     }
 
     /// Adds a batch of values to its stream. Then adds the batches that arrived earlier and had to wait for these values.
-    fn merge(&mut self, id: StreamId, batch: Batch, ctx: &mut Context<'_, Relay>) {
+    fn merge_batch(&mut self, id: StreamId, batch: Batch, ctx: &mut Context<'_, Relay>) {
         let (stream, hops) = (batch.stream(), batch.hops);
         let mut next = Some((batch.start, batch.messages));
         while let Some((start, values)) = next {
@@ -140,31 +149,36 @@ impl Relay {
         }
     }
 
-    /// Schedules an acknowledgement of the stream lengths in `claims`, if one is owed. Only the hub, peers that this node serves, and
-    /// senders that expect an acknowledgement get one. Otherwise two nodes would acknowledge each other's acknowledgements.
+    /// Schedules an acknowledgement to `from`, if one is owed for any stream in `sender_lengths`.
+    ///
+    /// Only the hub, flush targets, and senders that expect it get one. Otherwise two nodes would acknowledge each other's acknowledgements.
     fn schedule_acknowledgement(
         &mut self,
         from: NodeId,
-        claims: &[(StreamId, u64)],
+        sender_lengths: &[(StreamId, u64)],
         expects_ack: bool,
         ctx: &mut Context<'_, Relay>,
     ) {
-        let serves = self.serves(from, ctx);
-        if !serves && from != self.hub && !expects_ack {
+        let is_flush_target = self.flushes_to(from, ctx);
+        if !is_flush_target && from != self.hub && !expects_ack {
             return;
         }
         let Some(peer) = self.peers.get_mut(&from) else { return };
-        if !claims.iter().any(|(id, _)| peer.owes_acknowledgement(*id, self.durable.lengths().len_of(*id))) {
+        if !sender_lengths
+            .iter()
+            .any(|(id, _)| peer.owes_acknowledgement(*id, self.durable.lengths().len_of(*id)))
+        {
             return;
         }
-        if serves {
+        if is_flush_target {
             self.needs_flush = true;
-        } else if !std::mem::replace(&mut peer.has_ack_timer, true) {
+        } else if !peer.has_ack_timer {
+            peer.has_ack_timer = true;
             ctx.set_timer(Timer::Ack(from), self.config.ack);
         }
     }
 
-    /// Records which values the sender of a flush has. They have probably reached all nodes.
+    /// Marks all values that `from` has as disseminated, because `from` has just flushed.
     fn record_flushed_values(&mut self, from: NodeId) {
         if let Some(peer) = self.peers.get(&from) {
             self.disseminated.join(&peer.known);

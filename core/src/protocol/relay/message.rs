@@ -37,8 +37,7 @@ pub struct Relayed {
     /// The id of the query that this message answers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answer: Option<u64>,
-    /// Marks a flush, in which a hub sends new values to its followers. The time is the minimum time until the hub's next flush. Zero marks
-    /// a follow-up flush, which is additional and does not change the time of the next flush.
+    /// Set in a flush: the minimum time until the hub's next flush. Zero marks an extra (follow-up) flush outside the schedule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flush: Option<Span>,
     /// The sender's clock at the time of sending. Only messages to the hub have it.
@@ -78,7 +77,7 @@ impl Batch {
 }
 
 impl Relayed {
-    /// Returns the round-trip time, if the message returns a clock value of this node. `now` is the time of arrival.
+    /// Returns the round-trip time, if the message echoes a timestamp of this node. `now` is the time of arrival.
     pub(super) fn rtt(&self, now: Time) -> Option<Span> {
         let (sent_at, peer_delay) = self.echo?;
         let elapsed = now.as_nanos().checked_sub(sent_at.as_nanos())?;
@@ -91,5 +90,6 @@ pub(super) const MAX_RELAYED_BYTES: usize = 1 << 20;
 
 /// Returns the approximate size of a value in a message, in bytes.
 pub(super) fn size(value: &Value) -> usize {
-    value.size() + 2
+    const SEPARATOR_BYTES: usize = 2;
+    value.size() + SEPARATOR_BYTES
 }

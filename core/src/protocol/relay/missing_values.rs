@@ -23,22 +23,21 @@ enum PullStage {
 /// How long a node waits for missing values before it queries a peer for them.
 const PULL_DELAY: Span = Span::from_millis(200);
 
-/// Timeout of a query for missing values. Another peer is queried when it expires, or as soon as the first peer is suspected.
+/// Timeout of a query for missing values. After it, another peer is queried.
 const PULL_TIMEOUT: Span = Span::from_secs(1);
 
-/// First timeout for a message from the hub, or from any node if there is no hub. It applies when the whole cluster starts. If a node
-/// starts later with a blank disk, [`BLANK_DISK_TIMEOUT`] applies.
+/// How long a node waits for the first message from its hub when the whole cluster starts.
 const FIRST_SILENCE_TIMEOUT: Span = Span::from_secs(3);
+/// How long a node waits for the first message from its hub when it starts later, with a blank disk.
 const BLANK_DISK_TIMEOUT: Span = Span::from_secs(1);
 
-/// Timeout for the next message from the hub (or from any node if there is no hub) after a message has arrived. While no message arrives,
-/// the timeout doubles, up to [`MAX_SILENCE_TIMEOUT`].
+/// How long a node waits for the next message from its hub. It doubles after each timeout, up to [`MAX_SILENCE_TIMEOUT`].
 const SILENCE_TIMEOUT: Span = Span::from_secs(10);
 const MAX_SILENCE_TIMEOUT: Span = Span::from_secs(30);
 
 impl Relay {
     /// Schedules a query to the peer, if the peer has values that this node lacks.
-    pub(super) fn plan_query(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
+    pub(super) fn schedule_pull(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if self.pull.is_none() && self.is_ahead(from) {
             self.pull = Some(Pull { peer: from, stage: PullStage::Waiting });
             ctx.set_timer(Timer::Pull, PULL_DELAY);
@@ -50,23 +49,23 @@ impl Relay {
     }
 
     /// Handles [`Timer::Pull`]: queries a peer that has the missing values. After a timeout, prefers a different peer.
-    pub(super) fn pull(&mut self, ctx: &mut Context<'_, Relay>) {
+    pub(super) fn pull_missing_values(&mut self, ctx: &mut Context<'_, Relay>) {
         let Some(Pull { peer, stage }) = self.pull.take() else { return };
         let is_ahead = |node: &NodeId| self.is_ahead(*node);
         let mut candidates: Vec<NodeId> = self.peers.keys().copied().filter(is_ahead).collect();
         if candidates.iter().any(|node| !self.suspects(*node)) {
             candidates.retain(|node| !self.suspects(*node));
         }
-        let Some(mut next) = candidates.first().copied() else { return };
-        match stage {
-            PullStage::Waiting if candidates.contains(&peer) => next = peer,
-            PullStage::Waiting | PullStage::Queried => {
-                candidates.retain(|node| *node != peer);
-                if !candidates.is_empty() {
-                    next = candidates[ctx.rng().below(candidates.len() as u64) as usize];
-                }
+        let Some(&first) = candidates.first() else { return };
+        let next = if stage == PullStage::Waiting && candidates.contains(&peer) {
+            peer
+        } else {
+            candidates.retain(|node| *node != peer);
+            match candidates.len() {
+                0 => first,
+                count => candidates[ctx.rng().below(count as u64) as usize],
             }
-        }
+        };
         self.pull = Some(Pull { peer: next, stage: PullStage::Queried });
         ctx.set_timer(Timer::Pull, PULL_TIMEOUT);
         self.send_message(next, SendPlan::QUERY, ctx);
@@ -80,22 +79,22 @@ impl Relay {
             let ahead: Vec<NodeId> = self.peers.keys().copied().filter(|node| self.is_ahead(*node)).collect();
             if !ahead.is_empty() {
                 let next = ahead[ctx.rng().below(ahead.len() as u64) as usize];
-                self.plan_query(next, ctx);
+                self.schedule_pull(next, ctx);
             }
         }
     }
 
-    /// Queries another peer for missing values, if `peer` was queried for them. Called when `peer` becomes suspected to be down.
+    /// Queries another peer for missing values if the open query went to `peer`, which is now suspected.
     pub(super) fn redirect_pull(&mut self, peer: NodeId, ctx: &mut Context<'_, Relay>) {
         if self.pull == Some(Pull { peer, stage: PullStage::Queried }) {
-            self.pull(ctx);
+            self.pull_missing_values(ctx);
         }
     }
 
-    /// Restarts the timeout for messages from the hub, or from any node if this node has no hub. Messages from other nodes do not prove
-    /// that the hub is reachable.
+    /// Restarts the silence timeout if the message came from the hub. A root has no hub, so any message restarts its timeout.
     pub(super) fn restart_silence_timeout(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if from == self.hub || self.is_root(ctx) {
+            // `silence_timeout` is the doubled timeout that follows if this timer fires.
             self.silence_timeout = SILENCE_TIMEOUT + SILENCE_TIMEOUT;
             ctx.set_timer(Timer::Heartbeat, SILENCE_TIMEOUT);
         }
@@ -113,14 +112,14 @@ impl Relay {
         targets.into_iter().for_each(|peer| self.send_message(peer, SendPlan::QUERY, ctx));
     }
 
-    /// Sets the first timeout for messages from the hub. A node that starts with values on disk may have missed many messages, so it sends
-    /// a query at once. It uses a timer for that, because a host may allow messages only after the start. A blank disk after time zero may
-    /// replace a lost disk, so the timeout is short then.
+    /// Sets the first timeout for a message from the hub. When it expires, the node queries the hub.
     pub(super) fn start_silence_timeout(&mut self, ctx: &mut Context<'_, Relay>) {
         self.silence_timeout = SILENCE_TIMEOUT;
         let timeout = match (self.durable.lengths().sum(), ctx.now()) {
             (0, Time::ZERO) => FIRST_SILENCE_TIMEOUT,
+            // The blank disk may replace a lost one.
             (0, _) => BLANK_DISK_TIMEOUT,
+            // A restarted node may have missed many values. It queries from a timer, because a host may not allow sending in `start`.
             _ => Span::ZERO,
         };
         ctx.set_timer(Timer::Heartbeat, timeout);

@@ -19,10 +19,9 @@ const FOLLOW_UP_INTERVAL_IN_PERIODS: u64 = 4;
 /// Which values a message contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Include {
-    /// No values. The acknowledgement in the message shows the peer which values this node has.
+    /// No values, only the stream lengths that this node has.
     Digest,
-    /// The values that this node forwards to its hub: its own, those of its followers, and those that it received because another node's
-    /// hub was late. If the hub lacks other values, it queries a node for them.
+    /// The values that this node forwards to its hub: its own, and values that other nodes pushed to it.
     Forwarded,
     /// All values that the peer lacks.
     All,
@@ -50,7 +49,7 @@ impl SendPlan {
 }
 
 impl Relay {
-    /// Sends a message and records what it contains.
+    /// Builds and sends the message that `plan` describes, records what the peer was sent, and starts the timeouts for its reply.
     pub(super) fn send_message(&mut self, to: NodeId, plan: SendPlan, ctx: &mut Context<'_, Relay>) {
         let (hub, now) = (self.hub, ctx.now());
         let want = plan.is_query.then_some(self.next_query_id);
@@ -65,7 +64,7 @@ impl Relay {
             peer.sent.clear();
         }
         let data = self.build_batches(&mut peer, plan);
-        let have = self.digest(&mut peer);
+        let have = self.take_unreported_lengths(&mut peer);
         if plan.include == Include::Forwarded || !peer.is_behind(self.durable.lengths()) {
             // Count all values as sent. If the peer lacks some of them, it sees that from the acknowledgement and sends a query.
             peer.sent.join(self.durable.lengths());
@@ -99,7 +98,7 @@ impl Relay {
         );
     }
 
-    /// Returns the values for a message, up to the maximum size.
+    /// Returns the values that the peer lacks and that `plan` includes, up to the size limit. Marks them as sent.
     fn build_batches(&self, peer: &mut RelayPeer, plan: SendPlan) -> Vec<Batch> {
         let mut bytes_left = MAX_RELAYED_BYTES;
         let mut data: Vec<Batch> = Vec::new();
@@ -112,14 +111,19 @@ impl Relay {
                 continue;
             }
             let start = peer.assumed_len(id);
-            let mut fits = |value: &Value| {
+            // The first value is always taken, even if it exceeds the limit.
+            let mut take_if_fits = |value: &Value| {
                 let size = size(value);
                 let fits = bytes_left == MAX_RELAYED_BYTES || size <= bytes_left;
                 bytes_left = if fits { bytes_left.saturating_sub(size) } else { 0 };
                 fits
             };
-            let messages: Vec<Value> =
-                self.durable.values_from(start, id).take_while(|value| fits(value)).cloned().collect();
+            let messages: Vec<Value> = self
+                .durable
+                .values_from(start, id)
+                .take_while(|value| take_if_fits(value))
+                .cloned()
+                .collect();
             if messages.is_empty() {
                 break;
             }
@@ -135,14 +139,14 @@ impl Relay {
     }
 
     /// Returns the stream lengths not yet reported to the peer, as (node, disk, length), and marks them as reported.
-    fn digest(&self, peer: &mut RelayPeer) -> Vec<(NodeId, u64, u64)> {
+    fn take_unreported_lengths(&self, peer: &mut RelayPeer) -> Vec<(NodeId, u64, u64)> {
         let ours = self.durable.lengths();
         let reported = std::mem::replace(&mut peer.reported, ours.clone());
         let unreported = self.durable.sort_by_stream(ours.ahead_of([&reported]).collect());
         unreported.map(|(Stream { node, disk }, _, length)| (node, disk, length)).collect()
     }
 
-    /// Starts the timeout for the acknowledgement of the values sent to the peer.
+    /// Starts the timeout for the acknowledgement of the values sent to the peer, unless one is already running.
     pub(super) fn start_ack_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         if !self.expects_acks(node, ctx) {
             return;
@@ -163,8 +167,7 @@ impl Relay {
         }
     }
 
-    /// Whether the unacknowledged values sent to the peer have a timeout, and this node has all values that it reported to the peer. Slow;
-    /// for assertions only.
+    /// Checks two invariants, for debug assertions: unacknowledged values have a timeout, and this node has all values that it reported.
     pub(super) fn invariants_hold(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
         self.peers.get(&node).is_none_or(|peer| {
             let has_timeout =
@@ -187,22 +190,24 @@ impl Relay {
         }
     }
 
-    /// Sends values to a third node, because the hub has not acknowledged them in time. If the hub has lost its disk, only this node has
-    /// the values. The third node is the first suitable one in the list of nodes, which becomes the hub if the current hub stays down.
+    /// Sends values to a third node, because the hub has not acknowledged them in time and this node may hold the only copy.
+    ///
+    /// The fallback is the lowest-numbered eligible node, which becomes the hub if the current hub stays down.
     pub(super) fn send_to_fallback(&mut self, ctx: &mut Context<'_, Relay>) {
         if self.peers.get(&self.hub).is_none_or(|hub| hub.awaiting_ack.is_empty()) {
             return;
         }
-        // Skip the peers that this node serves: its flushes send them these values anyway.
+        // Skip flush targets: they get these values with the next flush anyway.
         let is_eligible = |node: &NodeId| {
-            ![self.hub, ctx.me()].contains(node) && !self.suspects(*node) && !self.serves(*node, ctx)
+            ![self.hub, ctx.me()].contains(node) && !self.suspects(*node) && !self.flushes_to(*node, ctx)
         };
         let Some(fallback) = ctx.nodes().iter().find(is_eligible) else { return };
-        let sent = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
+        let fallback_len = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
         // Other nodes already have the values that were in a flush.
         let ours = self.durable.lengths();
-        let is_missing =
-            |(_, id)| ours.len_of(id) > self.disseminated.len_of(id).max(sent(id)) && self.is_forwarded(id);
+        let is_missing = |(_, id)| {
+            ours.len_of(id) > self.disseminated.len_of(id).max(fallback_len(id)) && self.is_forwarded(id)
+        };
         if self.durable.streams().any(is_missing) {
             self.peers.entry(fallback).or_default().sent.join(&self.disseminated);
             self.send_message(fallback, SendPlan::new(Include::Forwarded), ctx);
@@ -214,41 +219,42 @@ impl Relay {
         self.forwarded.get(id).is_some()
     }
 
-    /// Sends each served peer the values that it lacks and any pending acknowledgement, and starts the next flush period.
+    /// Sends each flush target the values that it lacks and any pending acknowledgement, and starts the next flush period.
     pub(super) fn flush(&mut self, ctx: &mut Context<'_, Relay>) {
         (self.needs_flush, self.flushed_at) = (false, ctx.now());
-        for node in self.served_nodes(ctx) {
+        for node in self.flush_targets(ctx) {
             let peer = self.peers.entry(node).or_default();
             if peer.is_behind(self.durable.lengths()) || peer.needs_acknowledgement(self.durable.lengths()) {
                 let plan = SendPlan { flush: Some(self.config.period), ..SendPlan::new(Include::All) };
                 self.send_message(node, plan, ctx);
-                self.is_within_period = true;
+                self.is_flush_throttled = true;
                 // If some values did not fit into the message, the next flush sends them.
                 self.needs_flush |=
                     self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths()));
             }
         }
-        if self.is_within_period {
+        if self.is_flush_throttled {
             ctx.set_timer(Timer::Flush, self.config.period);
         }
     }
 
-    /// Schedules an additional flush if values have arrived just after a flush. The network delayed these values, and otherwise they would
-    /// wait for a whole period. The additional flush is sent after `margin`, so that it includes other delayed values. It costs one message
-    /// for each follower, so it is limited to rare delays. It does not help if latencies always vary.
+    /// Schedules an extra flush if values arrived just after a flush, so that they need not wait for a whole period.
+    ///
+    /// The extra flush waits for `margin`, to include other late values. It costs one message for each follower, so it is rate-limited.
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
         let (now, period) = (ctx.now(), self.config.period.as_nanos());
         let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
         let is_cooldown_over = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period);
-        if self.is_within_period && is_cooldown_over && is_within(self.flushed_at, period / 8) {
+        let has_just_flushed = self.is_flush_throttled && is_within(self.flushed_at, period / 8);
+        if has_just_flushed && is_cooldown_over {
             self.followed_up_at = now;
             ctx.set_timer(Timer::FollowUp, self.config.margin);
         }
     }
 
     /// Sends an additional flush with the values that arrived too late for the last flush. The next regular flush keeps its time.
-    pub(super) fn follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
-        for node in self.served_nodes(ctx) {
+    pub(super) fn send_follow_up_flush(&mut self, ctx: &mut Context<'_, Relay>) {
+        for node in self.flush_targets(ctx) {
             if self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths())) {
                 let plan = SendPlan { flush: Some(FOLLOW_UP_FLUSH), ..SendPlan::new(Include::All) };
                 self.send_message(node, plan, ctx);
@@ -258,24 +264,25 @@ impl Relay {
 
     /// Sends new values to the hub, or schedules them for the hub's next flush.
     pub(super) fn schedule_message_to_hub(&mut self, ctx: &mut Context<'_, Relay>) {
-        if self.hub_send.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
+        if self.hub_send_wait.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
             return;
         }
         match self.schedule.send_time(ctx.now(), self.config.margin) {
             SendTime::Now => self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx),
             SendTime::InSlot(wait) => {
-                self.hub_send = Some(HubSendWait::InSlot(ctx.now() + wait));
+                self.hub_send_wait = Some(HubSendWait::InSlot(ctx.now() + wait));
                 ctx.set_timer(Timer::Up, wait);
             }
             SendTime::Late(wait) => {
-                self.hub_send = Some(HubSendWait::Late);
+                self.hub_send_wait = Some(HubSendWait::Late);
                 ctx.set_timer(Timer::Up, wait);
             }
         }
     }
 
-    /// Reschedules the next message to the hub after a flush has arrived. The planned time of the message changes only if the new time is
-    /// earlier. Otherwise, frequent flushes could postpone the message again and again.
+    /// Discards the planned time of the next message to the hub if the flush that has just arrived allows an earlier one.
+    ///
+    /// A message is never moved to a later time, because frequent flushes could then postpone it forever.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {
         let now = ctx.now();
         let has_earlier_slot = |planned: Time| match self.schedule.send_time(now, self.config.margin) {
@@ -284,7 +291,7 @@ impl Relay {
             // Impossible here: a flush has just arrived, so a message can still reach the hub before the next flush.
             SendTime::Late(_) => false,
         };
-        self.hub_send = self.hub_send.filter(|wait| match wait {
+        self.hub_send_wait = self.hub_send_wait.filter(|wait| match wait {
             HubSendWait::InSlot(planned) => !has_earlier_slot(*planned),
             HubSendWait::Late => false,
         });
@@ -292,7 +299,7 @@ impl Relay {
 
     /// Handles [`Timer::Up`]: sends new values to the hub.
     pub(super) fn send_to_hub(&mut self, ctx: &mut Context<'_, Relay>) {
-        self.hub_send = None;
+        self.hub_send_wait = None;
         if !self.is_root(ctx) && self.has_values_for_hub() {
             self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx);
         }
@@ -306,7 +313,7 @@ impl Relay {
     }
 
     /// Sends an acknowledgement, unless another message has already carried it.
-    pub(super) fn acknowledge(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
+    pub(super) fn send_pending_ack(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         peer.has_ack_timer = false;
         if peer.needs_acknowledgement(self.durable.lengths()) {

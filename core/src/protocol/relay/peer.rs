@@ -11,8 +11,9 @@ use crate::base::time::{Span, Time};
 pub(super) struct RelayPeer {
     /// The disk named in the peer's last message.
     disk: Option<u64>,
-    /// Disks that the peer seems to have lost, each with the id of this node's first query after the loss was noticed. In a late message
-    /// from such a disk only the values are valid. But if the message answers that query or a later one, the peer still has the disk.
+    /// Disks that the peer seems to have lost, each with the id of this node's first query after the loss.
+    ///
+    /// If a message from such a disk answers that query or a later one, the disk was not lost after all.
     lost_disks: BTreeMap<u64, u64>,
     /// The values that the peer has reported.
     pub(super) known: VersionVector,
@@ -40,9 +41,15 @@ pub(super) struct RelayPeer {
 pub(super) enum PeerStatus {
     #[default]
     Trusted,
-    /// The peer has missed a timeout. Only the answer to a query with an id of at least `since` clears the suspicion, because any other
-    /// message proves only that one direction of the link works.
-    Suspect { since: u64, backoff: Span, probed: bool },
+    /// The peer has missed a timeout. Only an answer to a query clears the suspicion, because only that proves both directions of the link.
+    Suspect {
+        /// The id of the first query after the timeout. Answers to earlier queries do not count.
+        first_query_id: u64,
+        /// Time between two probes.
+        backoff: Span,
+        /// Whether the peer is being probed. Peers that this node does not need are not.
+        is_probed: bool,
+    },
 }
 
 /// How the disk named in a message relates to earlier messages of the peer.
@@ -61,14 +68,15 @@ impl RelayPeer {
         matches!(self.status, PeerStatus::Suspect { .. })
     }
 
-    /// Records the disk that a message of the peer names. `answer` is the id of the query that the message answers, and `next_query_id` the id of
-    /// this node's next query.
+    /// Records the disk named in a message of the peer, and resets the peer's state if the disk is new. `answer` is the id of the query that
+    /// the message answers.
     ///
-    /// A nonce does not show which of two disks is newer, and a late message from the lost disk may arrive after messages from the new
-    /// disk. But only a disk that still exists can answer a query that was sent after the change.
+    /// Messages from a lost disk may arrive late, and nonces have no order. So an earlier disk is believed again only if it answers a query
+    /// that was sent after the change.
     pub(super) fn record_disk(&mut self, disk: u64, answer: Option<u64>, next_query_id: u64) -> DiskChange {
-        let answers_since = |since: &u64| answer.is_some_and(|id| (*since..next_query_id).contains(&id));
-        if self.lost_disks.get(&disk).is_some_and(|since| !answers_since(since)) {
+        let answers_since =
+            |first_id: &u64| answer.is_some_and(|id| (*first_id..next_query_id).contains(&id));
+        if self.lost_disks.get(&disk).is_some_and(|first_id| !answers_since(first_id)) {
             return DiskChange::Lost;
         }
         match self.disk.replace(disk) {
@@ -104,17 +112,17 @@ impl RelayPeer {
         ours.both_exceed(&self.known, &self.reported)
     }
 
-    /// Whether this node must still acknowledge values of one stream to the peer. This node has `length` values of the stream.
+    /// Like [`Self::needs_acknowledgement`], but for one stream, of which this node has `length` values.
     pub(super) fn owes_acknowledgement(&self, id: StreamId, length: u64) -> bool {
         length.min(self.known.len_of(id)) > self.reported.len_of(id)
     }
 
-    /// Whether the peer has values that this node lacks, or its total number of values shows that one of its reports was lost.
+    /// Whether the peer has values that this node lacks. That may also be so if its total `count` exceeds its reported stream lengths.
     pub(super) fn is_ahead(&self, ours: &VersionVector) -> bool {
         !ours.covers(&self.known) || self.known.sum() < self.count
     }
 
-    /// Returns the values that were sent to the peer and that it has not acknowledged.
+    /// Returns the streams with sent but unacknowledged values, each with the length that was sent.
     pub(super) fn in_flight(&self) -> Vec<(StreamId, u64)> {
         self.sent.ahead_of([&self.known]).collect()
     }

@@ -1,5 +1,4 @@
-//! Schedules a node's messages to its hub so that they arrive just before the hub's next flush, in which the hub sends all new values to
-//! other nodes. This module knows nothing about nodes.
+//! Times a node's messages to its hub so that they arrive just before the hub's next flush. This module knows nothing about nodes.
 
 use crate::base::time::{Span, Time};
 
@@ -42,6 +41,7 @@ impl FlushSchedule {
         self.last_flush = Some((now, period.max(Span::from_millis(1))));
         if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
             // Raise the estimate at once, but lower it slowly: a message that arrives just after a flush waits for a whole period.
+            // `smoothed` is a moving average in which the new sample has a weight of one fifth.
             let smoothed = self.rtt.map_or(0, |old| old.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
             let deviation = self.rtt.map_or(0, |old| old.as_nanos().abs_diff(rtt.as_nanos()));
             self.rtt_variation = Span::from_nanos(deviation.max(self.rtt_variation.as_nanos() / 5 * 4));
@@ -54,14 +54,14 @@ impl FlushSchedule {
         self.rtt.unwrap_or(INITIAL_RTT)
     }
 
-    /// Returns the arrival time of the last flush and the time until the next one, or `None` if no flush has arrived or the clock was set
-    /// back since then.
+    /// Returns the arrival time and the period of the last flush. `None` if there was none, or if the clock was set back since.
     fn last_flush(&self, now: Time) -> Option<(Time, Span)> {
         self.last_flush.filter(|(flushed_at, _)| *flushed_at <= now)
     }
 
-    /// Returns the timeout for the acknowledgement of a message that is sent to the hub now. The hub acknowledges the message in its first
-    /// flush after the message has arrived. `period` is the assumed time between flushes if none has arrived yet.
+    /// Returns the timeout for the acknowledgement of a message sent to the hub now.
+    ///
+    /// The hub acknowledges it in the first flush after its arrival. `period` is assumed as long as no flush has arrived.
     pub(super) fn ack_timeout(&self, now: Time, period: Span) -> Span {
         let rtt = self.rtt();
         let until_flush = match self.last_flush(now) {
@@ -84,13 +84,13 @@ impl FlushSchedule {
         if elapsed >= deadline {
             return SendTime::Now;
         }
-        // With a short period, a wrong estimate costs more than the few extra messages before the first measurement.
+        // With a short period, a guessed round-trip time could make the message miss the flush, so send at once.
         if self.rtt.is_none() && period < SHORT_PERIOD.as_nanos() {
             return SendTime::Now;
         }
         let lead_time = (self.rtt() + margin).as_nanos() % period;
-        let slot = period - lead_time;
-        match slot.checked_sub(elapsed) {
+        let send_offset = period - lead_time;
+        match send_offset.checked_sub(elapsed) {
             Some(0) => SendTime::Now,
             Some(wait) => SendTime::InSlot(Span::from_nanos(wait)),
             None => SendTime::Late(Span::from_nanos(deadline - elapsed)),

@@ -77,7 +77,7 @@ impl From<usize> for StreamId {
 /// All streams that a node knows, with an index for each ([`StreamId`]). The index of a stream never changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StreamInterner {
-    /// The node and the disk of each stream. Two lists take three quarters of the memory of one list of pairs, which would need padding.
+    /// The node and the disk of each stream. Two lists avoid the padding that a list of pairs would need.
     nodes: Vec<NodeId>,
     disks: Vec<u64>,
     /// The indices of all streams, sorted by stream.

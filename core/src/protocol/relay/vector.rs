@@ -27,7 +27,7 @@ impl VersionVector {
         u64::from(self.len_at(id.index()))
     }
 
-    /// Returns the numbers of values for modification, with at least `min_entries` entries.
+    /// Returns the stream lengths for modification, padded with zeros to at least `min_entries`. Copies them if they are shared.
     fn lengths_mut(&mut self, min_entries: usize) -> &mut [u32] {
         if min_entries > self.0.len() {
             // Streams are added one at a time. Some spare entries avoid a copy of the list for each new stream.
@@ -74,8 +74,8 @@ impl VersionVector {
         &'a self,
         others: [&'a VersionVector; N],
     ) -> impl Iterator<Item = (StreamId, u64)> + 'a {
-        let is_same = others.iter().any(|other| Arc::ptr_eq(&self.0, &other.0));
-        let lengths = if is_same { &[] } else { &*self.0 };
+        let shares_storage = others.iter().any(|other| Arc::ptr_eq(&self.0, &other.0));
+        let lengths = if shares_storage { &[] } else { &*self.0 };
         let longer = (0..)
             .zip(lengths)
             .filter(move |(index, length)| others.iter().all(|other| **length > other.len_at(*index)));
@@ -85,14 +85,9 @@ impl VersionVector {
     /// Whether `min(self, other) > base` holds for any stream.
     pub(super) fn both_exceed(&self, other: &VersionVector, base: &VersionVector) -> bool {
         let base_lengths = base.0.iter().copied().chain(std::iter::repeat(0));
-        let is_same = Arc::ptr_eq(&self.0, &base.0);
-        !is_same
-            && self
-                .0
-                .iter()
-                .zip(&*other.0)
-                .zip(base_lengths)
-                .any(|((ours, other), base)| *ours.min(other) > base)
+        let mut common_lengths =
+            self.0.iter().zip(&*other.0).map(|(ours, other)| *ours.min(other)).zip(base_lengths);
+        !Arc::ptr_eq(&self.0, &base.0) && common_lengths.any(|(common, base)| common > base)
     }
 
     /// Returns the total number of values of all streams, or `u64::MAX` if a peer reported an impossible number.

@@ -1,4 +1,4 @@
-//! Settings of the protocol, and the lengths of time that follow from them.
+//! The settings of SWIM, and the timeouts and limits that are derived from them.
 
 use std::f64::consts::E;
 
@@ -80,29 +80,30 @@ impl Config {
 
     /// Returns how long a suspicion lasts in a cluster of this size, if other nodes have confirmed it `confirmations` times.
     pub(super) fn suspicion_timeout(&self, members: u32, confirmations: u32) -> Span {
-        let shortest = self.period.as_nanos() * u64::from(self.suspicion) * u64::from(rounds(members));
+        let shortest = self.period.as_nanos() * u64::from(self.suspicion) * u64::from(gossip_rounds(members));
         // In a small cluster there are not enough nodes to confirm a suspicion.
         let needed = self.confirmations.min(members.saturating_sub(3));
         if needed == 0 {
             return Span::from_nanos(shortest);
         }
+        // Lifeguard: the timeout falls logarithmically from `longest` to `shortest` as confirmations arrive.
         let longest = shortest as f64 * MAX_SUSPICION_FACTOR;
-        let share = libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed) + 1.0);
-        Span::from_nanos(((longest - (longest - shortest as f64) * share) as u64).max(shortest))
+        let progress = libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed) + 1.0);
+        Span::from_nanos(((longest - (longest - shortest as f64) * progress) as u64).max(shortest))
     }
 
     /// Returns how often each node piggybacks an update in a cluster of this size.
     pub(super) fn retransmit_limit(&self, members: u32) -> u32 {
-        self.repeats * rounds(members)
+        self.repeats * gossip_rounds(members)
     }
 }
 
 /// Returns ln(members + 1), rounded up: proportional to the number of gossip rounds needed to reach all members.
-fn rounds(members: u32) -> u32 {
+fn gossip_rounds(members: u32) -> u32 {
     // Each message needs this number, and a few multiplications are faster than a logarithm.
-    let (mut rounds, mut reached) = (1, E);
-    while reached < f64::from(members) + 1.0 {
-        (rounds, reached) = (rounds + 1, reached * E);
+    let (mut rounds, mut power_of_e) = (1, E);
+    while power_of_e < f64::from(members) + 1.0 {
+        (rounds, power_of_e) = (rounds + 1, power_of_e * E);
     }
     rounds
 }

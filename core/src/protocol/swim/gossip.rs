@@ -13,7 +13,7 @@ pub(super) struct PiggybackQueue {
     /// The sequence number of the current update about each member.
     current: BTreeMap<NodeId, u64>,
     last_seq: u64,
-    /// Buffer of `take`.
+    /// Scratch buffer for `take`, kept to avoid allocations.
     batch: Vec<QueuedUpdate>,
 }
 
@@ -30,6 +30,7 @@ impl PiggybackQueue {
         self.last_seq += 1;
         self.current.insert(news.node, self.last_seq);
         enqueue(&mut self.queue, QueuedUpdate { news, seq: self.last_seq, times_sent: 0 });
+        // Compact the queue once more than half of it consists of replaced updates.
         if self.queue.len() > 2 * self.current.len() {
             self.queue.retain(|update| self.current.get(&update.news.node) == Some(&update.seq));
         }
@@ -56,6 +57,7 @@ impl PiggybackQueue {
     }
 }
 
+/// Inserts an update behind all updates that were sent at most as often.
 fn enqueue(queue: &mut VecDeque<QueuedUpdate>, update: QueuedUpdate) {
     queue.insert(queue.partition_point(|other| other.times_sent <= update.times_sent), update);
 }
@@ -66,7 +68,7 @@ mod tests {
     use crate::protocol::swim::Status;
 
     #[test]
-    fn each_piece_is_sent_a_limited_number_of_times_and_new_ones_go_first() {
+    fn each_update_is_sent_a_limited_number_of_times_and_new_ones_go_first() {
         let status = Status::Suspect;
         let news = |node, incarnation| News { node: NodeId(node), status, incarnation, by: NodeId(9) };
         let mut gossip = PiggybackQueue::default();

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::table::{News, Status};
-use super::{Message, Swim, Timer};
+use super::{Message, NO_PROBE, Swim, Timer};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::node::Context;
@@ -14,7 +14,7 @@ pub(super) struct Probe {
     pub(super) number: u64,
     pub(super) member: NodeId,
     pub(super) is_answered: bool,
-    /// Lifeguard: number of nodes that were asked for help and have not answered at all.
+    /// Lifeguard: number of helpers (nodes asked to probe indirectly) that have not sent a `Nack`.
     pub(super) missing_nacks: u32,
 }
 
@@ -28,16 +28,16 @@ pub(super) struct ProbeRound {
 
 impl ProbeRound {
     pub(super) fn new(ctx: &mut Context<'_, Swim>) -> ProbeRound {
-        let nodes = ctx.nodes().id_count();
-        let index = ctx.rng().below(nodes.into()) as u32;
+        let node_count = ctx.nodes().id_count();
+        let index = ctx.rng().below(node_count.into()) as u32;
         // The walk visits every node if its step and the number of nodes are coprime.
         let step = loop {
-            let step = 1 + ctx.rng().below(nodes.into()) as u32;
-            if greatest_common_divisor(step, nodes) == 1 {
+            let step = 1 + ctx.rng().below(node_count.into()) as u32;
+            if greatest_common_divisor(step, node_count) == 1 {
                 break step;
             }
         };
-        ProbeRound { index, step, remaining: nodes }
+        ProbeRound { index, step, remaining: node_count }
     }
 }
 
@@ -55,10 +55,10 @@ impl Swim {
         let (period, timeout) = (scale(config.period), scale(config.ping_timeout()));
         ctx.set_timer(Timer::Period, period);
         if let Some(member) = self.next_member(ctx) {
-            self.last_probe += 1;
+            self.last_probe_seq += 1;
             self.probe =
-                Some(Probe { number: self.last_probe, member, is_answered: false, missing_nacks: 0 });
-            self.ping(member, self.last_probe, ctx);
+                Some(Probe { number: self.last_probe_seq, member, is_answered: false, missing_nacks: 0 });
+            self.ping(member, self.last_probe_seq, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
         // A new node contacts the seed nodes until it knows them all. Otherwise two groups may form that do not know of each other.
@@ -67,34 +67,33 @@ impl Swim {
             seeds.filter(|node| *node != ctx.me() && self.table.get(*node).is_none()).collect();
         if !unknown.is_empty() {
             let seed = unknown[ctx.rng().below(unknown.len() as u64) as usize];
-            self.ping(seed, 0, ctx);
+            self.ping(seed, NO_PROBE, ctx);
         }
     }
 
-    /// Suspects the probed member if there was no answer.
+    /// Ends the probe of the last period: updates this node's `slowness`, and suspects the member if it has not answered.
     fn end_probe(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { member, is_answered, missing_nacks, .. }) = self.probe.take() else { return };
         let max_slowness = ctx.config().slowdown;
-        let (total, unanswered) = &mut self.probes;
-        *total += 1;
-        *unanswered += u64::from(!is_answered);
+        self.probes_sent += 1;
+        self.probes_unanswered += u64::from(!is_answered);
         if is_answered {
             self.slowness = self.slowness.saturating_sub(1);
             return;
         }
-        self.slowness =
-            (self.slowness + if max_slowness > 0 { missing_nacks.max(1) } else { 0 }).min(max_slowness);
+        // Lifeguard: helpers that did not even send a `Nack` suggest that this node is the slow one.
+        self.slowness = (self.slowness + missing_nacks.max(1)).min(max_slowness);
         let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
             return;
         };
         let status = if ctx.config().suspicion == 0 { Status::Dead } else { Status::Suspect };
-        self.learn(News { node: member, status, incarnation: entry.incarnation, by: ctx.me() }, ctx);
+        self.apply_update(News { node: member, status, incarnation: entry.incarnation, by: ctx.me() }, ctx);
     }
 
     /// Asks other nodes to probe the member that has not answered.
     pub(super) fn probe_indirectly(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { number, member, is_answered: false, .. }) = self.probe else { return };
-        let helpers = self.pick_members(ctx.config().helpers as usize, Some(member), ctx);
+        let helpers = self.pick_random_members(ctx.config().helpers as usize, Some(member), ctx);
         if let Some(probe) = &mut self.probe {
             probe.missing_nacks = helpers.len() as u32;
         }
@@ -113,14 +112,15 @@ impl Swim {
 
     /// Returns the member that is probed next.
     fn next_member(&mut self, ctx: &mut Context<'_, Self>) -> Option<NodeId> {
-        let nodes = self.table.nodes;
-        for _ in 0..2 * nodes {
+        let node_count = self.table.node_count;
+        // The rest of this round and one full round are enough to find a member, if there is any.
+        for _ in 0..2 * node_count {
             if self.round.remaining == 0 {
                 self.round = ProbeRound::new(ctx);
             }
             self.round.remaining -= 1;
             self.round.index =
-                ((u64::from(self.round.index) + u64::from(self.round.step)) % u64::from(nodes)) as u32;
+                ((u64::from(self.round.index) + u64::from(self.round.step)) % u64::from(node_count)) as u32;
             let node = NodeId(self.round.index);
             if node != ctx.me() && self.table.is_member(node) {
                 return Some(node);
@@ -130,7 +130,7 @@ impl Swim {
     }
 
     /// Returns up to `count` random members, without `except`.
-    pub(super) fn pick_members(
+    pub(super) fn pick_random_members(
         &self,
         count: usize,
         except: Option<NodeId>,
@@ -138,19 +138,19 @@ impl Swim {
     ) -> Vec<NodeId> {
         let me = ctx.me();
         let is_eligible = |node: NodeId| node != me && Some(node) != except && self.table.is_member(node);
-        let available = self.table.peer_count() as usize
-            - usize::from(except.is_some_and(|node| self.table.is_member(node)));
+        let excludes_member = except.is_some_and(|node| self.table.is_member(node));
+        let available = self.table.peer_count() as usize - usize::from(excludes_member);
         let mut picked = Vec::new();
         // With few eligible members, shuffling a list of them is faster than rejection sampling.
-        if available <= 2 * count || available * 4 < self.table.nodes as usize {
+        if available <= 2 * count || available * 4 < self.table.node_count as usize {
             let mut candidates: Vec<NodeId> =
-                (0..self.table.nodes).map(NodeId).filter(|node| is_eligible(*node)).collect();
+                (0..self.table.node_count).map(NodeId).filter(|node| is_eligible(*node)).collect();
             ctx.rng().shuffle(&mut candidates);
             candidates.truncate(count);
             return candidates;
         }
         while picked.len() < count {
-            let node = NodeId(ctx.rng().below(self.table.nodes.into()) as u32);
+            let node = NodeId(ctx.rng().below(self.table.node_count.into()) as u32);
             if is_eligible(node) && !picked.contains(&node) {
                 picked.push(node);
             }
@@ -164,7 +164,7 @@ impl Swim {
 pub(super) struct ForwardedProbes(VecDeque<(u64, (NodeId, u64))>);
 
 impl ForwardedProbes {
-    /// Records that probe `seq` is for `requester`, which numbers it `their_seq`. Evicts the oldest probe if there are too many.
+    /// Records that this node's probe `seq` serves the probe `their_seq` of `requester`. Evicts the oldest probe if there are too many.
     pub(super) fn insert(&mut self, seq: u64, requester: NodeId, their_seq: u64) {
         const MAX_FORWARDED_PROBES: usize = 1_000;
         self.0.push_back((seq, (requester, their_seq)));
@@ -183,7 +183,7 @@ impl ForwardedProbes {
         self.0.remove(self.find(seq)?).map(|(_, request)| request)
     }
 
-    /// Searches from the end, because most answers are to the newest probe.
+    /// Returns the index of the probe `seq`. Searches from the end, because most answers are to the newest probe.
     fn find(&self, seq: u64) -> Option<usize> {
         self.0.iter().rposition(|(other, _)| *other <= seq).filter(|index| self.0[*index].0 == seq)
     }

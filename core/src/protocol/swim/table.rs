@@ -49,29 +49,30 @@ pub(super) struct MemberTable {
     /// Whether nodes without an entry are alive in their first incarnation. Otherwise they are unknown.
     pub(super) assumes_alive: bool,
     /// Number of nodes in the cluster, known or not.
-    pub(super) nodes: u32,
+    pub(super) node_count: u32,
     /// Sorted by node.
     entries: Vec<(NodeId, MemberEntry)>,
     /// Number of members that are alive or suspected, without this node.
     peer_count: u32,
-    /// Members with the status [`Status::Dead`], in ascending order. Nodes ask for them much more often than a status changes.
+    /// Members with the status [`Status::Dead`], in ascending order. Cached, because the list is read much more often than it changes.
     dead: Vec<NodeId>,
 }
 
 impl MemberTable {
-    pub(super) fn new(nodes: u32, assumes_alive: bool) -> MemberTable {
-        let peer_count = if assumes_alive { nodes - 1 } else { 0 };
-        MemberTable { assumes_alive, nodes, entries: Vec::new(), peer_count, dead: Vec::new() }
+    pub(super) fn new(node_count: u32, assumes_alive: bool) -> MemberTable {
+        let peer_count = if assumes_alive { node_count - 1 } else { 0 };
+        MemberTable { assumes_alive, node_count, entries: Vec::new(), peer_count, dead: Vec::new() }
     }
 
+    /// Returns the state of a member, or `None` if the node is unknown.
     pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
         let initial = MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION };
         self.find(node).map_or(self.assumes_alive.then_some(initial), |index| Some(self.entries[index].1))
     }
 
-    /// Binary search for a node's entry or insertion point. If `gaps` ids have no entry, the index is between `id - gaps` and `id`, so a
-    /// nearly full table takes only a step or two.
+    /// Returns the index of a node's entry, or else its insertion point, like `binary_search`.
     fn find(&self, node: NodeId) -> Result<usize, usize> {
+        // The index is the node's id minus at most `gaps`, the number of ids without an entry. In a nearly full table that range is tiny.
         let gaps = self.entries.last().map_or(0, |(last, _)| last.index() + 1 - self.entries.len());
         let end = self.entries.len().min(node.index() + 1);
         let start = node.index().saturating_sub(gaps).min(end);
@@ -79,6 +80,7 @@ impl MemberTable {
         offset.map(|offset| start + offset).map_err(|offset| start + offset)
     }
 
+    /// Sets the state of a member, and keeps `dead` and `peer_count` up to date.
     pub(super) fn set(&mut self, node: NodeId, entry: MemberEntry) {
         let was_member = self.is_member(node);
         match self.find(node) {
@@ -119,7 +121,7 @@ impl MemberTable {
             Some((_, entry)) => entry.status == Status::Alive,
             None => self.assumes_alive,
         };
-        (0..self.nodes).map(NodeId).filter(move |node| is_alive(*node) || *node == me)
+        (0..self.node_count).map(NodeId).filter(move |node| is_alive(*node) || *node == me)
     }
 
     /// Iterates over the members that are suspected.

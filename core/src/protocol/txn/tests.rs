@@ -64,7 +64,7 @@ fn node(me: u32) -> Node {
 }
 
 #[test]
-fn the_node_that_creates_an_entry_becomes_the_scribe() {
+fn the_node_that_creates_an_entry_becomes_the_leader() {
     let (mut kv, mut n0, mut n1) = (FakeKv::default(), node(0), node(1));
     let trace = kv.run_txn(&mut n0, r#"[["append", 1, 1], ["r", 1, null]]"#);
     assert_eq!(trace, ["create 0", r#"answer [["append",1,1],["r",1,[1]]]"#]);
@@ -123,7 +123,7 @@ fn a_node_that_loses_every_race_writes_beyond_the_end_of_the_log() {
     let mut effects: Vec<_> =
         n1.elapse(Span::from_secs(1)).into_iter().flat_map(|(_, batch)| batch).collect();
     let mut attempts = Vec::new();
-    // The scribe appends another entry before each reply to the slower node.
+    // The leader appends another entry before each reply to the slower node.
     for value in 3..40 {
         let Some(Effect::Ask(service, id, ask)) = effects.pop() else { break };
         kv.run_txn(&mut n0, &format!(r#"[["append", 1, {value}]]"#));
