@@ -17,7 +17,7 @@ mod http;
 mod runner;
 mod settings;
 
-/// Serves the page until a signal comes. The system chooses a free port if `port` is 0.
+/// Serves the page until the process gets a signal. The system chooses a free port if `port` is 0.
 pub(super) fn serve(loaded: &Loaded<'_>, port: u16, out: &mut dyn Write) -> CliResult {
     let server = Server::bind(port).map_err(|error| {
         Failure::io(&format!("cannot listen on 127.0.0.1:{port}; choose another --port"), &error)
@@ -55,7 +55,7 @@ fn respond(
             .run(scenario()?)
             .map(Response::json)
             .map_err(|text| Response::error(Status::Conflict, &text)),
-        ("POST", "save") => Ok(Response::json(settings.saved(&scenario()?).to_string())),
+        ("POST", "save") => Ok(Response::json(settings.to_download(&scenario()?).to_string())),
         _ => Err(Response::error(Status::NotFound, "there is no such page")),
     }
 }

@@ -41,9 +41,9 @@ pub(super) struct RunPage<'a> {
     pub(super) value: Option<&'a str>,
     /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
     pub(super) failure_curve: &'a [(Time, f64)],
-    /// Text of the command, such as its result.
+    /// Text that the command prints, such as its result.
     pub(super) note: &'a str,
-    /// HTML of the command, which the page shows below the drawings.
+    /// HTML that the command adds below the drawings.
     pub(super) extra_html: &'a str,
     /// The time that is selected when the page opens.
     pub(super) cursor: Option<Time>,
@@ -111,9 +111,9 @@ pub(super) struct RerunPage<'a> {
     pub(super) overridden: Overridden,
     /// The command that repeats the run.
     pub(super) replay: &'a str,
-    /// Text of the command, such as its result.
+    /// Text that the command prints, such as its result.
     pub(super) note: &'a str,
-    /// HTML of the command, which the page shows below the drawings.
+    /// HTML that the command adds below the drawings.
     pub(super) extra_html: &'a str,
     /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
     pub(super) failure_curve: &'a [(Time, f64)],

@@ -42,7 +42,7 @@ Examples:
 pub(super) struct Args {
     /// A scenario file, the name of a built-in scenario, a trace that `--trace` wrote, or the folder of a sweep.
     #[arg(value_name = "FILE")]
-    what: String,
+    input: String,
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
@@ -97,13 +97,13 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     {
         return Err(Failure::usage(format!("--from {from} is not before --until {until}")));
     }
-    let file = &*to_path(&args.what);
+    let file = &*to_path(&args.input);
     if args.live {
         if file.is_file() && is_trace(&first_line(file)?) {
-            return Err(Failure::usage(format!("{}: {TRACE_IS_SHOWN}; --live needs a scenario", args.what)));
+            return Err(Failure::usage(format!("{}: {TRACE_IS_SHOWN}; --live needs a scenario", args.input)));
         }
         let protocols = &*args.external.apply_to(protocols)?;
-        let loaded = load_to_run(protocols, &args.what, &args.overrides)?;
+        let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
         return super::live::serve(&loaded, args.port.unwrap_or(0), out);
     }
     if let Some(format) = args.format {
@@ -122,7 +122,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         return view_trace(args, file, out);
     }
     let protocols = &*args.external.apply_to(protocols)?;
-    let loaded = load_to_run(protocols, &args.what, &args.overrides)?;
+    let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
     let options = RecordOptions { picture: Some(args.window()), ..RecordOptions::default() };
@@ -137,7 +137,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
 impl Args {
     /// Returns the path for the page.
     fn page_path(&self) -> PathBuf {
-        let default = || to_path(&self.what).with_extension("html").file_name().map(PathBuf::from);
+        let default = || to_path(&self.input).with_extension("html").file_name().map(PathBuf::from);
         self.out.clone().or_else(default).unwrap_or_else(|| "run.html".into())
     }
 
@@ -222,7 +222,7 @@ fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn W
 
 /// Exports the events of a scenario or a trace.
 fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn Write) -> CliResult {
-    let file = &*to_path(&args.what);
+    let file = &*to_path(&args.input);
     check_conflicts(&[("the input", file.to_owned())], &[("--out", args.out.as_deref())])?;
     let value = args.value.as_deref().map(Value::parse).transpose();
     let value = value.map_err(|error| Failure::usage(format!("--value: {error}")))?;
@@ -232,14 +232,14 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         FormatName::Mermaid => Format::Mermaid,
         FormatName::Perfetto => Format::Perfetto,
     };
-    let source = if file.is_file() && is_trace(&first_line(file)?) {
+    let protocols = if file.is_file() && is_trace(&first_line(file)?) {
         note_unused(&args.external, TRACE_IS_SHOWN);
         None
     } else {
         Some(args.external.apply_to(protocols)?)
     };
     // A scenario or a program that cannot be run is reported before the output begins.
-    let loaded = source.as_ref().map(|protocols| load_to_run(protocols, &args.what, &args.overrides));
+    let loaded = protocols.as_ref().map(|protocols| load_to_run(protocols, &args.input, &args.overrides));
     let loaded = loaded.transpose()?;
     let draft =
         args.out.as_deref().map(|path| Draft::create(path).map_err(|error| write_failure(path, &error)));
@@ -249,10 +249,10 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         Some(loaded) => export_run(args, &loaded, format, filter, writer)?,
         None => {
             let trace =
-                File::open(file).and_then(utf8_reader).map_err(|error| Failure::io(&args.what, &error))?;
+                File::open(file).and_then(utf8_reader).map_err(|error| Failure::io(&args.input, &error))?;
             let mut exporter = Exporter::new(BufWriter::with_capacity(1 << 16, writer), format, filter);
             replay_trace(trace, &mut exporter)
-                .map_err(|error| Failure::bad_scenario(format!("{}: {error}", args.what)))?;
+                .map_err(|error| Failure::bad_scenario(format!("{}: {error}", args.input)))?;
             exporter.finish().map_err(|error| export_failure(args, &error))?;
         }
     }
@@ -284,7 +284,7 @@ fn export_run(
     result.map_err(|error| export_failure(args, &error))
 }
 
-/// Why a program is not used for a trace.
+/// The reason why options that run a scenario do not apply to a trace.
 const TRACE_IS_SHOWN: &str = "a trace is shown as it is";
 
 fn write_failure(path: &Path, error: &std::io::Error) -> Failure {
@@ -295,7 +295,7 @@ fn export_failure(args: &Args, error: &Unwritten) -> Failure {
     match error {
         Unwritten::Io(error) if args.out.is_none() => Failure::stdout(error),
         Unwritten::Io(error) => Failure::io("--out", error),
-        Unwritten::TooMuch(_) => Failure::usage(format!("{}: {error}", args.what)),
+        Unwritten::TooMuch(_) => Failure::usage(format!("{}: {error}", args.input)),
     }
 }
 
@@ -309,10 +309,10 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let file =
         File::open(trace).and_then(utf8_reader).map_err(|error| Failure::io(&path.to_string(), &error))?;
     let mut recorder = Recorder::new(args.window());
-    let stored = replay_trace(file, &mut recorder)
+    let reader = replay_trace(file, &mut recorder)
         .map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
-    let missing = stored.missing().unwrap_or_default();
-    let TraceReader { header, result, .. } = stored;
+    let missing = reader.missing().unwrap_or_default();
+    let TraceReader { header, result, .. } = reader;
     let report: Option<ReportSummary> = result
         .map(|result| serde_json::from_str(&result))
         .transpose()

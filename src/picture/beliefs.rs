@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use super::RunView;
-use super::overview::{draw_faults, time_axis};
+use super::overview::{draw_faults, draw_time_axis};
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::Time;
@@ -166,7 +166,7 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     let mut drawing = Drawing::default();
     let height = (rows.len().max(1) as u32) * ROW_HEIGHT;
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
-    time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
+    draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     let others = view.members.present().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
     let (mut suspected, mut removed, mut absent) =

@@ -13,10 +13,10 @@ use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::watch::recording::spread::at_instant;
 use crate::watch::recording::{Lifecycle, UpdateKind};
 
-/// Height of the curves, in pixels.
-const HEIGHT: u32 = 140;
+/// Height of the chart, in pixels.
+pub(super) const HEIGHT: u32 = 140;
 /// Number of points of a curve.
-const POINTS: u64 = 400;
+const CURVE_POINTS: u64 = 400;
 /// CSS classes of the curves. The fifth and later groups share the last class, and get no label.
 const CLASSES: [&str; 5] = ["first", "second", "third", "fourth", "each"];
 
@@ -26,7 +26,7 @@ struct GroupCurve {
     nodes: u32,
     /// Time series of the (node, value) pairs that the group holds, counting only values past their grace period.
     actual: Vec<(Time, i64)>,
-    /// The same for the pairs that it should hold.
+    /// Time series of the pairs that the group should hold.
     expected: Vec<(Time, i64)>,
 }
 
@@ -36,7 +36,7 @@ fn group_nodes(view: &RunView<'_>) -> (Vec<GroupCurve>, Vec<Option<usize>>) {
     let mut names: Vec<String> = Vec::new();
     if view.spread.regions.is_empty() {
         let sides = groups_of_longest(view.run, view.members);
-        // A ring or a drawn partition can have as many sides as nodes.
+        // A ring or a random partition can have as many sides as nodes.
         let sides = sides.filter(|sides| sides.iter().flatten().max().is_none_or(|max| *max < 6));
         if let Some(sides) = sides {
             let side = |node: &NodeId| sides[node.index()].map_or(usize::MAX, |side| side as usize);
@@ -62,7 +62,7 @@ fn group_nodes(view: &RunView<'_>) -> (Vec<GroupCurve>, Vec<Option<usize>>) {
         names = vec!["all nodes".to_owned()];
         view.members.iter().for_each(|node| group_of[node.index()] = Some(0));
     }
-    let nodes = |i| group_of.iter().filter(|part| **part == Some(i)).count() as u32;
+    let nodes = |i| group_of.iter().filter(|group| **group == Some(i)).count() as u32;
     let group = |(i, name)| GroupCurve { name, nodes: nodes(i), actual: Vec::new(), expected: Vec::new() };
     (names.into_iter().enumerate().map(group).collect(), group_of)
 }
@@ -125,7 +125,7 @@ pub(super) fn completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) 
     let from = view.stretch.from.as_nanos();
     let length = view.stretch.length().as_nanos();
     let time_at = |point: u64| {
-        Time::from_nanos(from + (u128::from(length) * u128::from(point) / u128::from(POINTS)) as u64)
+        Time::from_nanos(from + (u128::from(length) * u128::from(point) / u128::from(CURVE_POINTS)) as u64)
     };
     let share = |group: &GroupCurve, time: Time| match at_instant(&group.expected, time) {
         0 => None,
@@ -134,7 +134,7 @@ pub(super) fn completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) 
     let curves: Vec<Vec<(u32, f64)>> = groups
         .iter()
         .map(|group| {
-            (0..=POINTS)
+            (0..=CURVE_POINTS)
                 .filter_map(|point| Some((view.stretch.x(time_at(point)), share(group, time_at(point))?)))
                 .collect()
         })
@@ -176,12 +176,12 @@ fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     // Use the end of the last partition, if any, since partitions withhold more values than other faults.
     let cuts = view.run.faults.values().filter(|fault| groups(fault, view.members).is_some());
     let cut = cuts.map(|fault| fault.until.unwrap_or(view.run.ended)).max();
-    let Some(healed) =
+    let Some(healed_at) =
         cut.or_else(|| view.run.faults.values().map(|fault| fault.until.unwrap_or(view.run.ended)).max())
     else {
         return;
     };
-    if let Some((time, _)) = missing.iter().find(|(time, count)| *time >= healed && *count == 0)
+    if let Some((time, _)) = missing.iter().find(|(time, count)| *time >= healed_at && *count == 0)
         && view.stretch.shows(*time)
     {
         let x = view.stretch.x(*time);
@@ -197,6 +197,3 @@ fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
         _ => {}
     }
 }
-
-/// Height of the completeness chart, in pixels.
-pub(super) const COMPLETENESS_HEIGHT: u32 = HEIGHT;

@@ -15,8 +15,8 @@ const RIGHT: u32 = 9_900;
 /// Height of the row of a bar, in pixels.
 const ROW_HEIGHT: u32 = 20;
 
-/// Returns a section for an HTML page, with a chart and a table. `durations` has the time for each number of deviations
-/// whose runs this process made.
+/// Returns a section for an HTML page, with a chart and a table. `durations` has the time for each number of deviations,
+/// except those that an earlier, resumed exploration had finished.
 pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
     let mut section = format!(
         "<section id=\"explored\">\n<h2>All runs, by number of deviations</h2>\n<p class=\"answer\">{}</p>\n\
@@ -29,7 +29,7 @@ pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
         bars(results).inline("runs by the number of deviations")
     );
     for (deviations, level) in &results.0 {
-        let more = if level.is_whole() { "" } else { " and more" };
+        let suffix = if level.is_whole() { "" } else { " and more" };
         let [broken, no_disk, unknown] =
             [Class::Broken, Class::NoDiskLeft, Class::Unknown].map(|class| grouped(level.failing(class)));
         let elapsed = durations
@@ -37,7 +37,7 @@ pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
             .map_or("-".to_owned(), |elapsed| format!("{:.1}", elapsed.as_secs_f64()));
         _ = write!(
             section,
-            "<tr><td class=\"number\">{deviations}</td><td class=\"number\">{}{more}</td>",
+            "<tr><td class=\"number\">{deviations}</td><td class=\"number\">{}{suffix}</td>",
             grouped(level.runs)
         );
         for cell in [broken, no_disk, unknown, elapsed] {
@@ -80,12 +80,12 @@ fn bars(results: &Found) -> Drawing {
     for (row, (deviations, level)) in results.0.iter().enumerate() {
         let top = ROW_HEIGHT * row as u32;
         drawing.text(0, top + 14, Anchor::Start, "", &format!("deviations: {deviations}"));
-        bar(&mut drawing, &scale, top, level);
+        draw_bar(&mut drawing, &scale, top, level);
     }
     drawing
 }
 
-fn bar(drawing: &mut Drawing, scale: &Scale, top: u32, level: &Level) {
+fn draw_bar(drawing: &mut Drawing, scale: &Scale, top: u32, level: &Level) {
     let bar_end = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.at(runs as f64, RIGHT - LEFT) };
     let broken = level.failing(Class::Broken);
     let title = format!("{} runs, {} of them break the protocol", grouped(level.runs), grouped(broken));

@@ -2,18 +2,18 @@
 
 use std::fmt::Write as _;
 
-use super::by_group::{COMPLETENESS_HEIGHT, completeness};
+use super::by_group::{HEIGHT as COMPLETENESS_HEIGHT, completeness};
 use super::{RunView, Stretch};
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::watch::descriptions;
 use crate::watch::recording::{Outcome, RecordedFault};
 
-/// Heights of the parts of the overview, in pixels.
+/// Heights of the panels of the overview, in pixels.
 const HEADER_HEIGHT: u32 = 16;
 const MARKS_HEIGHT: u32 = 12;
 const FAILURE_PROBABILITY_HEIGHT: u32 = 40;
-/// Height of the label above each part, and of the gap below it, in pixels.
+/// Height of the title above each panel, and of the gap below it, in pixels.
 const LABEL_HEIGHT: u32 = 15;
 const GAP: u32 = 4;
 
@@ -45,7 +45,7 @@ pub fn overview(view: &RunView<'_>) -> Drawing {
     }
     let bottom = bottom.max(top + 20);
     draw_faults(&mut drawing, view, bottom - GAP);
-    time_axis(&mut drawing, &view.stretch, top, bottom - GAP - top);
+    draw_time_axis(&mut drawing, &view.stretch, top, bottom - GAP - top);
     panels.into_iter().for_each(|(top, draw)| draw(&mut drawing, view, top));
     drawing
 }
@@ -55,7 +55,7 @@ type DrawPanel = fn(&mut Drawing, &RunView<'_>, u32);
 /// Draws how complete each part of the cluster is.
 fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let title = format!("share of the values older than {} that the nodes have", view.spread.patience);
-    let top = label(drawing, top, &title);
+    let top = draw_panel_title(drawing, top, &title);
     completeness(drawing, view, top);
 }
 
@@ -65,7 +65,7 @@ fn has_failures(view: &RunView<'_>) -> bool {
 }
 
 /// Draws a time axis: vertical lines at round times, with labels below.
-pub(super) fn time_axis(drawing: &mut Drawing, stretch: &Stretch, top: u32, height: u32) {
+pub(super) fn draw_time_axis(drawing: &mut Drawing, stretch: &Stretch, top: u32, height: u32) {
     let ticks = stretch.ticks();
     let mut lines = String::new();
     ticks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{height}"));
@@ -100,8 +100,8 @@ pub(super) fn draw_faults(drawing: &mut Drawing, view: &RunView<'_>, height: u32
     }
 }
 
-/// Draws the label of a part, and returns the vertical position at which the part begins.
-fn label(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
+/// Draws the title of a panel, and returns the vertical position below it.
+fn draw_panel_title(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
     drawing.text(20, top + 11, Anchor::Start, "title quiet", title);
     top + LABEL_HEIGHT
 }
@@ -140,7 +140,7 @@ fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
         "operations: {} failed, {} with unknown outcome, {} reads that lacked a value",
         fail.count, info.count, stale.count
     );
-    let top = label(drawing, top, &title);
+    let top = draw_panel_title(drawing, top, &title);
     drawing.paths(top, MARKS_HEIGHT, &paths);
 }
 
@@ -169,6 +169,6 @@ fn draw_failure_curve(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let axis = format!("M0 {FAILURE_PROBABILITY_HEIGHT}H{WIDTH}");
     let title =
         "probability of the same failure if everything random is redrawn from this time on: 0 to 100 %";
-    let top = label(drawing, top, title);
+    let top = draw_panel_title(drawing, top, title);
     drawing.paths(top, FAILURE_PROBABILITY_HEIGHT, &[("axis", &axis), ("worst", &path)]);
 }

@@ -88,17 +88,17 @@ pub fn sizes(title: &str, curves: &[FanoutSeries]) -> Drawing {
     sizes_with_answer(title, curves, None)
 }
 
-/// Like [`sizes`], and marks the cluster size and the fanout that the title speaks of.
+/// Like [`sizes`], and marks the cluster size and the fanout that the title names.
 pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Option<(u64, u64)>) -> Drawing {
     const CLASSES: [&str; 4] = ["each", "first", "third", "second"];
     let mut drawing = titled(title, "The lowest fanout that is enough, for each number of nodes.");
     drawing.text(0, drawing.height() + 18, Anchor::Start, "title quiet", "fanout (logarithmic)");
     let top = drawing.height() + 6;
     let all = || curves.iter().flat_map(|curve| &curve.fanouts);
-    // The formula can need thousands of peers. Its curve leaves the drawing, so that the others stay readable.
-    let others =
+    // The formula can need thousands of peers. Its curve is clipped, so that the others stay readable.
+    let without_formula =
         curves.iter().filter(|curve| !curve.name.contains("formula")).flat_map(|curve| &curve.fanouts);
-    let max = 2.0 * others.filter_map(|(_, fanout)| *fanout).max().unwrap_or(1) as f64;
+    let max = 2.0 * without_formula.filter_map(|(_, fanout)| *fanout).max().unwrap_or(1) as f64;
     let nodes = || all().map(|(nodes, _)| *nodes as f64);
     let (y_scale, x_scale) =
         (Scale::log(1.0, max), Scale::log(nodes().fold(f64::MAX, f64::min), nodes().fold(2.0, f64::max)));

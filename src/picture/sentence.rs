@@ -9,8 +9,8 @@ pub(super) fn sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> St
     if let Some(report) = report.filter(|report| !report.sentence.is_empty()) {
         return report.sentence.clone();
     }
-    let periods = view.run.faults.values();
+    let recorded = view.run.faults.values();
     let faults =
-        periods.map(|period| (&period.fault, period.until.unwrap_or(view.run.ended).since(period.from)));
+        recorded.map(|fault| (&fault.fault, fault.until.unwrap_or(view.run.ended).since(fault.from)));
     describe_run(view.members.present().into(), &faults.collect::<Vec<_>>(), report)
 }

@@ -1,6 +1,6 @@
 //! A sequence diagram of a small failure: only the events that decide it, evenly spaced, each with its time.
 //!
-//! It is made from a recording, so traces have it, too. It follows the first lost value, or shows everything if there is little to show.
+//! It needs only a recording, so it also works for traces. It follows the first lost value, or else shows all events of a short run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -14,7 +14,7 @@ use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
 use crate::sim::deviations::Deviation;
 use crate::watch::descriptions;
-use crate::watch::recording::{Lifecycle, Outcome, UpdateKind};
+use crate::watch::recording::{Lifecycle, Operation, Outcome, UpdateKind};
 use crate::workload::ReadOrWrite;
 
 /// Maximum number of nodes and of events.
@@ -40,11 +40,11 @@ struct Event {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RowKind {
-    /// Something that concerns the whole cluster.
+    /// A fault or a deviation.
     Note,
-    /// Time in which nothing happened that matters.
+    /// Idle time between two events.
     Gap,
-    /// Something at a node: its state changes, or a client talks to it.
+    /// A state change of a node, or a client's request to it.
     Node(NodeId),
     Message {
         src: NodeId,
@@ -60,8 +60,8 @@ pub(super) fn sequence(view: &RunView<'_>, value: Option<u32>) -> Option<Drawing
     sort::by_key(&mut events, |event| (event.time, matches!(event.kind, RowKind::Message { .. })));
     let mut folded: Vec<Event> = Vec::new();
     for event in events {
-        let same = |other: &&mut Event| other.text == event.text && other.kind == event.kind;
-        match folded.iter_mut().rev().take(4).find(same) {
+        let is_same = |other: &&mut Event| other.text == event.text && other.kind == event.kind;
+        match folded.iter_mut().rev().take(4).find(is_same) {
             Some(earlier) => earlier.repeats += 1,
             None => folded.push(event),
         }
@@ -96,24 +96,25 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
     let functions: Vec<&str> = run.functions.iter().collect();
     let name = value.map(|value| cut_short(&run.values[value as usize], 16).into_owned());
 
-    // Maps the index of each message to draw to whether it carries the value. The next message back, often an ack, is drawn too.
-    let mut carriers: BTreeMap<usize, bool> = BTreeMap::new();
+    // The indices of the messages to draw, and whether each carries the value. Their replies, often acks, are drawn too.
+    let mut drawn_messages: BTreeMap<usize, bool> = BTreeMap::new();
     match value {
         None if run.messages.len() > 4 * MAX_SEQUENCE_EVENTS => return None,
-        None => carriers.extend((0..run.messages.len()).map(|index| (index, false))),
+        None => drawn_messages.extend((0..run.messages.len()).map(|index| (index, false))),
         Some(value) => {
-            let news = run.news.iter().filter(|news| news.value == value);
-            carriers.extend(news.filter_map(|update| Some((update.message? as usize, true))));
+            let updates = run.news.iter().filter(|update| update.value == value);
+            drawn_messages.extend(updates.filter_map(|update| Some((update.message? as usize, true))));
             let missed = run.missed.iter().filter(|(_, missed)| *missed == value);
-            carriers.extend(missed.map(|(message, _)| (*message as usize, true)));
-            if carriers.len() > 4 * MAX_SEQUENCE_EVENTS {
+            drawn_messages.extend(missed.map(|(message, _)| (*message as usize, true)));
+            if drawn_messages.len() > 4 * MAX_SEQUENCE_EVENTS {
                 return None;
             }
-            let replies: Vec<usize> = carriers.keys().filter_map(|index| find_reply(view, *index)).collect();
-            replies.into_iter().for_each(|index| _ = carriers.entry(index).or_insert(false));
+            let replies: Vec<usize> =
+                drawn_messages.keys().filter_map(|index| find_reply(view, *index)).collect();
+            replies.into_iter().for_each(|index| _ = drawn_messages.entry(index).or_insert(false));
         }
     }
-    for (index, has_value) in carriers {
+    for (index, has_value) in drawn_messages {
         let message = &run.messages[index];
         let (src, dst) = (message.passage.src, message.passage.dst);
         let kind = kinds.get(usize::from(message.kind)).copied().unwrap_or("message");
@@ -136,7 +137,7 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         add(time, RowKind::Message { src, dst, arrives }, text);
     }
 
-    let mut last_reads: BTreeMap<NodeId, &crate::watch::recording::Operation> = BTreeMap::new();
+    let mut last_reads: BTreeMap<NodeId, &Operation> = BTreeMap::new();
     for operation in &run.operations {
         let function = functions.get(usize::from(operation.function)).copied().unwrap_or("request");
         let (client, node) = (operation.client, operation.node);
@@ -180,10 +181,10 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         }
     }
 
-    for (index, period) in &run.faults {
-        let text = cut_short(&descriptions::fault(*index, &period.fault), MAX_EVENT_CHARS - 8).into_owned();
-        add(period.from, RowKind::Note, format!("begins: {text}"));
-        if let Some(until) = period.until {
+    for (index, fault) in &run.faults {
+        let text = cut_short(&descriptions::fault(*index, &fault.fault), MAX_EVENT_CHARS - 8).into_owned();
+        add(fault.from, RowKind::Note, format!("begins: {text}"));
+        if let Some(until) = fault.until {
             add(until, RowKind::Note, format!("ends: {text}"));
         }
     }
@@ -194,7 +195,7 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
             add(*time, RowKind::Note, cut_short(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned());
         });
     for (time, node, event) in run.lives.iter().filter(|(time, ..)| *time > Time::ZERO) {
-        let word = match event {
+        let change = match event {
             Lifecycle::Starts => "starts again",
             Lifecycle::Crashes => "crashes",
             Lifecycle::IsWiped => "crashes, and its disk is lost",
@@ -205,7 +206,7 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
             Lifecycle::LosesWrites => "loses unsynced writes",
             Lifecycle::MissesAnswer => continue,
         };
-        add(*time, RowKind::Node(*node), format!("{node} {word}"));
+        add(*time, RowKind::Node(*node), format!("{node} {change}"));
     }
     Some(events)
 }
@@ -240,8 +241,8 @@ fn height_of(kind: RowKind) -> u32 {
 fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
     let mut drawing = Drawing::default();
     // The first and the last node leave room for their names.
-    let gap = (WIDTH - 1_200) / (nodes.len() as u32 - 1);
-    let x = |node: NodeId| 600 + gap * nodes.iter().position(|other| *other == node).unwrap_or(0) as u32;
+    let lane_gap = (WIDTH - 1_200) / (nodes.len() as u32 - 1);
+    let x = |node: NodeId| 600 + lane_gap * nodes.iter().position(|other| *other == node).unwrap_or(0) as u32;
     for node in nodes {
         drawing.text(x(*node), 12, Anchor::Middle, "strong", &node.to_string());
     }
@@ -249,7 +250,7 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
     let height: u32 = events.iter().map(|event| height_of(event.kind)).sum::<u32>() + 8;
     let (mut lanes, mut arrows, mut lost) = (String::new(), String::new(), String::new());
     nodes.iter().for_each(|node| _ = write!(lanes, "M{} 0v{height}", x(*node)));
-    let (mut y, mut heads, mut texts) = (0, Vec::new(), Vec::new());
+    let (mut y, mut markers, mut texts) = (0, Vec::new(), Vec::new());
     for Event { time, text, kind, repeats } in events {
         let suffix = match repeats {
             0 => String::new(),
@@ -263,9 +264,9 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
         };
         match *kind {
             RowKind::Note => texts.push((0, y + 13, Anchor::Start, "bad", text)),
-            RowKind::Gap => texts.push((600 + gap / 2, y + 13, Anchor::Middle, "quiet", text)),
+            RowKind::Gap => texts.push((600 + lane_gap / 2, y + 13, Anchor::Middle, "quiet", text)),
             RowKind::Node(node) => {
-                heads.push((x(node), y + 9, "●"));
+                markers.push((x(node), y + 9, "●"));
                 // The text stands beside its node, towards the middle.
                 let (text_x, anchor) = match x(node) < WIDTH / 2 {
                     true => (x(node) + 110, Anchor::Start),
@@ -283,7 +284,7 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
                     (true, true) => "▶",
                     (true, false) => "◀",
                 };
-                heads.push((end, line, head));
+                markers.push((end, line, head));
                 texts.push((
                     from.midpoint(to),
                     y + 14,
@@ -296,7 +297,7 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
         y += height_of(*kind);
     }
     drawing.paths(top, height, &[("lane", &lanes), ("first", &arrows), ("divide", &lost)]);
-    for (x, y, sign) in heads {
+    for (x, y, sign) in markers {
         drawing.sign(x, top + y, if sign == "✕" { "bad" } else { "told" }, sign);
     }
     for (x, y, anchor, class, text) in texts {

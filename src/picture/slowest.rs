@@ -17,12 +17,12 @@ pub(super) struct SlowValue<'a> {
 /// Returns the slowest acknowledged values and the number of all acknowledged values. Values that never reached all nodes come first.
 pub(super) fn slowest<'a>(view: &RunView<'a>, limit: usize) -> (Vec<SlowValue<'a>>, usize) {
     let all = slowest_first(view);
-    let slow = |(index, value): &(usize, &ValueSpread)| SlowValue {
+    let describe = |(index, value): &(usize, &ValueSpread)| SlowValue {
         label: &view.run.values[*index],
         time_to_all: value.to_all.map_or("never".to_owned(), |span| format_duration(span.as_nanos() as f64)),
         invoked_at: value.asked.unwrap_or_default(),
     };
-    (all.iter().take(limit).map(slow).collect(), all.len())
+    (all.iter().take(limit).map(describe).collect(), all.len())
 }
 
 /// Returns the acknowledged values with their indices, the slowest first.

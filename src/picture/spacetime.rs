@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use super::RunView;
 use super::beliefs::downtimes;
 use super::node_order::{groups, sorted_by_partition};
-use super::overview::{draw_faults, time_axis};
+use super::overview::{draw_faults, draw_time_axis};
 use super::periods::pauses;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -19,7 +19,7 @@ use crate::watch::recording::{Message, UpdateKind};
 
 /// Maximum number of messages that are drawn.
 pub(super) const MAX_DRAWN_MESSAGES: usize = 600;
-/// Number of rows for the bars of larger clusters, in which neighbouring nodes share a row.
+/// Number of rows in a cluster with more than [`MAX_VISIBLE_LANES`] nodes. Adjacent nodes then share a row.
 pub(super) const SHARED_ROWS: u32 = 30;
 /// Maximum number of nodes with a visible lane.
 pub(super) const MAX_VISIBLE_LANES: u32 = 60;
@@ -67,7 +67,7 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     let (mut drawing, lanes) = (Drawing::default(), Lanes::new(view));
     let height = lanes.height();
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
-    time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
+    draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     draw_node_states(&mut drawing, view, &lanes);
     let in_view = |message: &&Message| view.stretch.touches(message.passage.sent, message.at);
     let messages: Vec<&Message> =
@@ -124,7 +124,7 @@ impl<'a> Bars<'a> {
 /// Draws the times at which nodes lacked old values, were down or were paused.
 fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
     let [mut stale, mut down, mut paused] = [(); 3].map(|()| Bars::new(view, lanes));
-    view.spread.stale.iter().for_each(|lag| stale.add(lag.node, lag.from, lag.until));
+    view.spread.stale.iter().for_each(|period| stale.add(period.node, period.from, period.until));
     pauses(view).iter().for_each(|pause| paused.add(pause.node, pause.from, pause.until));
     for (node, outages) in downtimes(view, []) {
         outages.into_iter().for_each(|(from, until)| down.add(node, from, until));
@@ -140,13 +140,13 @@ fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
 
 /// Returns the types of messages that brought a value to a node at least once.
 fn value_carrying_kinds(view: &RunView<'_>) -> BTreeSet<u16> {
-    let news = view.run.news.iter().filter(|news| news.how != UpdateKind::Known);
-    news.filter_map(|update| Some(view.run.messages[update.message? as usize].kind)).collect()
+    let updates = view.run.news.iter().filter(|update| update.how != UpdateKind::Known);
+    updates.filter_map(|update| Some(view.run.messages[update.message? as usize].kind)).collect()
 }
 
 /// Draws each message as a line from its sending to its arrival.
 fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messages: &[&Message]) {
-    let news = || view.run.news.iter().filter(|news| news.how.is_new());
+    let arrivals = view.run.news.iter().filter(|update| update.how.is_new());
     let value_kinds = value_carrying_kinds(view);
     let [mut solid, mut faint, mut lost, mut cut, mut undelivered] = [const { String::new() }; 5];
     let x = |time| view.stretch.x(time);
@@ -170,7 +170,7 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
         }
     }
     let (mut arrived, mut repaired) = (String::new(), String::new());
-    for update in news().filter(|update| view.stretch.shows(update.at)) {
+    for update in arrivals.filter(|update| view.stretch.shows(update.at)) {
         let mark = if update.how == UpdateKind::Repair { &mut repaired } else { &mut arrived };
         _ = write!(mark, "M{} {}h0", x(update.at), lanes.node_y(update.node));
     }

@@ -28,7 +28,7 @@ pub struct Drawing {
 enum SvgElement {
     /// Finished markup.
     Markup(String),
-    /// Something that names must not cover: a dot, or a line across the drawing.
+    /// A dot that labels of the class "name" must not cover. Without `x`, it is a line across the drawing.
     Obstacle {
         x: Option<u32>,
         y: u32,
@@ -89,7 +89,7 @@ pub(super) fn polyline(points: impl Iterator<Item = (u32, u32)>) -> String {
     path
 }
 
-fn sign(x: u32, y: u32, class: &str, sign: &str, title: &str) -> String {
+fn sign_markup(x: u32, y: u32, class: &str, sign: &str, title: &str) -> String {
     let left = PercentOfWidth(x);
     format!(
         "<text x=\"{left}\" y=\"{}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{title}</text>\n",
@@ -175,17 +175,17 @@ impl Drawing {
         self.extend_to(y + 1);
     }
 
-    /// Draws a cross with a tooltip: the sign for what failed.
+    /// Draws a cross with a tooltip, to mark a failure.
     pub fn cross(&mut self, x: u32, y: u32, title: &str) {
         let title = format!("<title>{}</title>", escaped(title));
-        let markup = sign(x, y, "bad", "✕", &title);
+        let markup = sign_markup(x, y, "bad", "✕", &title);
         self.parts.push(SvgElement::Obstacle { x: Some(x), y, markup });
         self.extend_to(y + 5);
     }
 
     /// Draws a sign with its middle at a position. Labels can cover it.
     pub fn sign(&mut self, x: u32, y: u32, class: &str, text: &str) {
-        let markup = sign(x, y, class, text, "");
+        let markup = sign_markup(x, y, class, text, "");
         self.markup().push_str(&markup);
         self.extend_to(y + 5);
     }
@@ -230,15 +230,15 @@ impl Drawing {
     /// Draws paths with their CSS classes. The paths lie in a strip of this height that begins at `top`, and their
     /// coordinates are relative to its top left corner.
     pub fn paths(&mut self, top: u32, height: u32, paths: &[(&str, &str)]) {
-        self.strip(top, height, paths, "");
+        self.add_paths(top, height, paths, "");
     }
 
     /// Draws paths with a given line width.
     pub fn bars(&mut self, top: u32, height: u32, thickness: u32, paths: &[(&str, &str)]) {
-        self.strip(top, height, paths, &format!(" stroke-width=\"{thickness}\""));
+        self.add_paths(top, height, paths, &format!(" stroke-width=\"{thickness}\""));
     }
 
-    fn strip(&mut self, top: u32, height: u32, paths: &[(&str, &str)], attrs: &str) {
+    fn add_paths(&mut self, top: u32, height: u32, paths: &[(&str, &str)], attrs: &str) {
         let paths: Vec<_> = paths.iter().filter(|(_, path)| !path.is_empty()).collect();
         if !paths.is_empty() {
             _ = writeln!(

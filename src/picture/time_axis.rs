@@ -48,8 +48,8 @@ impl Stretch {
         let steps = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
         let step = steps.into_iter().find(|step| *step > min_step).unwrap_or(u64::MAX);
         let first = self.from.as_nanos().div_ceil(step);
-        let instants = (first..).map(|count| count.saturating_mul(step));
-        let visible = instants.take_while(|time| *time <= self.until.as_nanos());
+        let times = (first..).map(|count| count.saturating_mul(step));
+        let visible = times.take_while(|time| *time <= self.until.as_nanos());
         visible.map(|time| (self.x(Time::from_nanos(time)), Span::from_nanos(time).to_string())).collect()
     }
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 pub(super) use crate::run::report::sentence::format_duration;
 
-/// Returns the meaning of the figures that are drawn most often, and the name of any other.
+/// Returns a description of a common figure, or else its name.
 pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {
     if let Some(limit) = figure.strip_prefix("time_to_all_within_") {
         return format!("share of the values on all nodes within {limit}").into();

@@ -75,7 +75,7 @@ impl Server {
                     let permit = Arc::clone(&connections);
                     // Any error closes the connection, which the page reports.
                     _ = std::thread::Builder::new().spawn_scoped(scope, move || {
-                        _ = self.answer(&stream, handler);
+                        _ = self.handle_connection(&stream, handler);
                         drop(permit);
                     });
                 }
@@ -83,7 +83,7 @@ impl Server {
         });
     }
 
-    fn answer(&self, mut stream: &TcpStream, handler: &Handler<'_>) -> io::Result<()> {
+    fn handle_connection(&self, mut stream: &TcpStream, handler: &Handler<'_>) -> io::Result<()> {
         stream.set_write_timeout(Some(TIMEOUT))?;
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(DeadlineReader { stream, deadline: now() + TIMEOUT });
@@ -170,8 +170,8 @@ struct Head {
 impl Head {
     fn read(reader: impl BufRead) -> Option<Head> {
         let mut lines = reader.lines();
-        let first = lines.next()?.ok()?;
-        let (method, target) = first.strip_suffix(" HTTP/1.1")?.split_once(' ')?;
+        let request_line = lines.next()?.ok()?;
+        let (method, target) = request_line.strip_suffix(" HTTP/1.1")?.split_once(' ')?;
         let mut headers = Vec::new();
         loop {
             let line = lines.next()?.ok()?;

@@ -35,7 +35,7 @@ const CHECK_INTERVAL: u64 = 64;
 /// A function that turns a run into a page or an update.
 type Render = fn(&RunView<'_>, &About<'_>, &Controls<'_>) -> String;
 
-/// A handle of the thread that runs scenarios.
+/// A handle to the thread that runs scenarios.
 pub(super) struct Runner {
     jobs: Sender<Job>,
     latest_id: Arc<AtomicU64>,

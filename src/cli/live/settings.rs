@@ -93,7 +93,7 @@ impl Settings {
     }
 
     /// Returns the name and the text of a scenario's file, and the command that runs it.
-    pub(super) fn saved(&self, scenario: &Scenario) -> Json {
+    pub(super) fn to_download(&self, scenario: &Scenario) -> Json {
         let about = format!("Saved from the live page of {}.", scenario.name);
         let about = tested_program::about_with_program(&about, self.protocol, scenario);
         let text = to_document(&Scenario { about, ..scenario.clone() }).root().pretty();
@@ -112,7 +112,7 @@ impl Settings {
     /// Adds a slider for each number, duration and switch at or below `key`.
     fn add_all(&mut self, key: &str, label: &str) {
         let Some(item) = self.base.root().find(key) else { return };
-        let accepts = |step: &str| self.read(&[format!("{key}={step}")]).is_ok();
+        let is_valid = |step: &str| self.read(&[format!("{key}={step}")]).is_ok();
         let (mut steps, initial) = match serde_json::from_str(&item.json()).unwrap_or_default() {
             Json::Object(fields) => {
                 for name in fields.keys() {
@@ -127,9 +127,9 @@ impl Settings {
             Json::Number(number) => match (number.as_u64(), number.as_f64().unwrap_or_default()) {
                 (Some(count), _) => {
                     let others = round_numbers(count / 20, count.saturating_mul(4).max(10));
-                    number_steps(count, others.chain(accepts("0").then_some(0)))
+                    number_steps(count, others.chain(is_valid("0").then_some(0)))
                 }
-                (None, value) if value <= 1.0 && !accepts("2") => number_steps(value, PROBABILITIES),
+                (None, value) if value <= 1.0 && !is_valid("2") => number_steps(value, PROBABILITIES),
                 (None, value) => {
                     let tenths = round_numbers(value as u64, (value.max(1.0) * 100.0) as u64);
                     number_steps(value, tenths.map(|tenths| tenths as f64 / 10.0))
@@ -140,11 +140,11 @@ impl Settings {
                 Err(_) => return,
             },
             // A disabled setting is `null`, so infer its type by trying a duration and then a number.
-            Json::Null if accepts("1s") => (duration_steps(Span::from_secs(1)).0, "null".to_owned()),
-            Json::Null if accepts("3") => (number_steps(3, round_numbers(1, 100)).0, "null".to_owned()),
+            Json::Null if is_valid("1s") => (duration_steps(Span::from_secs(1)).0, "null".to_owned()),
+            Json::Null if is_valid("3") => (number_steps(3, round_numbers(1, 100)).0, "null".to_owned()),
             Json::Null | Json::Array(_) => return,
         };
-        if initial == "null" || key.starts_with("protocol.") && accepts("null") {
+        if initial == "null" || key.starts_with("protocol.") && is_valid("null") {
             steps.push("null".to_owned());
         }
         self.add(key, label, (steps, initial));
@@ -176,9 +176,9 @@ fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, others: impl IntoIt
 
 /// Returns durations from a twentieth to twenty times the initial one.
 fn duration_steps(initial: Span) -> Steps {
-    let middle = if initial == Span::ZERO { Span::from_millis(20) } else { initial }.as_nanos();
+    let centre = if initial == Span::ZERO { Span::from_millis(20) } else { initial }.as_nanos();
     let mut steps: Vec<Span> =
-        round_numbers(middle / 20, middle.saturating_mul(20)).map(Span::from_nanos).collect();
+        round_numbers(centre / 20, centre.saturating_mul(20)).map(Span::from_nanos).collect();
     if let Err(index) = steps.binary_search(&initial) {
         steps.insert(index, initial);
     }

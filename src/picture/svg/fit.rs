@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use super::{Anchor, Label, PercentOfWidth, SvgElement, WIDTH, class_attribute, escaped};
 use crate::base::sort;
 
-/// Vertical moves that a name can make to avoid others, in pixels.
+/// Vertical shifts that are tried for a label of the class "name", in pixels.
 const NAME_SHIFTS: [i32; 5] = [0, 26, -13, 39, 52];
 
 /// A rectangle in pixels.
@@ -39,9 +39,9 @@ type LabelOffset = Option<(f64, i32)>;
 /// Returns the markup of the parts. With a width in pixels, labels that do not fit are left out.
 pub(super) fn markup(parts: &[SvgElement], width: Option<u32>, height: u32) -> String {
     let offsets = width.map(|width| {
-        let (mut labels, mut dots) = (Vec::new(), Vec::new());
-        collect(parts, width, 0.0, &mut labels, &mut dots);
-        place_labels(&labels, &dots, [width, height])
+        let (mut labels, mut obstacles) = (Vec::new(), Vec::new());
+        collect(parts, width, 0.0, &mut labels, &mut obstacles);
+        place_labels(&labels, &obstacles, [width, height])
     });
     let mut offsets = offsets.map(Vec::into_iter);
     let mut markup = String::new();
@@ -51,13 +51,13 @@ pub(super) fn markup(parts: &[SvgElement], width: Option<u32>, height: u32) -> S
     markup
 }
 
-/// Collects the labels and the dots, with their positions in the whole drawing.
+/// Collects the labels and the obstacles, with their positions in the whole drawing.
 fn collect<'a>(
     parts: &'a [SvgElement],
     width: u32,
     top: f64,
     labels: &mut Vec<(&'a Label, Rect)>,
-    dots: &mut Vec<Rect>,
+    obstacles: &mut Vec<Rect>,
 ) {
     let pixels = |x: u32| f64::from(x) * f64::from(width) / f64::from(WIDTH);
     for part in parts {
@@ -65,14 +65,14 @@ fn collect<'a>(
             SvgElement::Markup(_) => {}
             SvgElement::Obstacle { x, y, .. } => {
                 let y = top + f64::from(*y);
-                dots.push(match x.map(pixels) {
+                obstacles.push(match x.map(pixels) {
                     Some(x) => Rect { left: x - 5.0, right: x + 5.0, top: y - 5.0, bottom: y + 5.0 },
                     None => Rect { left: 0.0, right: f64::from(width), top: y - 1.5, bottom: y + 1.5 },
                 });
             }
             SvgElement::Text(label) => labels.push((label, bounding_box(label, pixels(label.x), top))),
             SvgElement::Nested { top: inner, parts, .. } => {
-                collect(parts, width, top + f64::from(*inner), labels, dots);
+                collect(parts, width, top + f64::from(*inner), labels, obstacles);
             }
         }
     }
@@ -96,16 +96,20 @@ fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
 }
 
 /// Returns the placement priority for a label's CSS classes; 0 is the highest.
-fn rank(class: &str) -> usize {
-    let ranks = ["large", "title", "strong", "bad", "name", "", "quiet"];
+fn priority(class: &str) -> usize {
+    let classes_by_priority = ["large", "title", "strong", "bad", "name", "", "quiet"];
     let words: Vec<&str> = class.split(' ').collect();
-    ranks.iter().position(|rank| words.contains(rank)).unwrap_or(5)
+    classes_by_priority.iter().position(|class| words.contains(class)).unwrap_or(5)
 }
 
 /// Places the labels greedily by priority, each at its first shift without an overlap. Returns the offsets in the order of `labels`.
-fn place_labels(labels: &[(&Label, Rect)], dots: &[Rect], [width, height]: [u32; 2]) -> Vec<LabelOffset> {
+fn place_labels(
+    labels: &[(&Label, Rect)],
+    obstacles: &[Rect],
+    [width, height]: [u32; 2],
+) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
-    sort::by_key(&mut order, |i| rank(&labels[*i].0.class));
+    sort::by_key(&mut order, |i| priority(&labels[*i].0.class));
     let (mut offsets, mut taken): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
     for i in order {
         let (label, rect) = labels[i];
@@ -114,10 +118,10 @@ fn place_labels(labels: &[(&Label, Rect)], dots: &[Rect], [width, height]: [u32;
         let is_name = label.class.split(' ').any(|word| word == "name");
         let shifts = if is_name { &NAME_SHIFTS[..] } else { &NAME_SHIFTS[..1] };
         let is_free = |rect: &Rect| {
-            let obstacles = if is_name { dots } else { &[] };
-            let is_below = is_name && rect.bottom > f64::from(height);
+            let obstacles = if is_name { obstacles } else { &[] };
+            let is_outside = is_name && rect.bottom > f64::from(height);
             let is_taken = || taken.iter().chain(obstacles).any(|other| rect.overlaps(other));
-            !is_below && !is_taken()
+            !is_outside && !is_taken()
         };
         let candidates = shifts.iter().map(|dy| (*dy, rect.moved(dx, f64::from(*dy))));
         if let Some((dy, rect)) = candidates.into_iter().find(|(_, rect)| is_free(rect)) {

@@ -1,4 +1,4 @@
-//! Records a run while it goes on, and derives which node learned which value and when.
+//! Records a run while it happens, and derives which node learned which value and when.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::sightings::{Evidence, Sightings};
 use super::value_paths::{PathHash, ValueMatches, ValuePaths};
-use super::values::{Announced, ValueTable, read_event};
+use super::values::{NodeEvent, ValueTable, read_event};
 use super::{
     LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind, ValueUpdate,
     texts,
@@ -23,7 +23,7 @@ use crate::workload::time_to_all::Basis;
 
 /// The input that a node is handling, as an index into `Recording::messages` or `Recording::operations`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Handling {
+enum CurrentInput {
     Message(u32),
     Operation(usize),
     Other,
@@ -50,7 +50,7 @@ pub struct Recorder {
     last_reads: BTreeMap<NodeId, (Time, ValueMatches)>,
     basis: Basis,
     /// The node that received the latest input, and that input. Events that the node emits are attributed to it.
-    handling: (NodeId, Handling),
+    current_input: (NodeId, CurrentInput),
     /// The times at which values were acknowledged, in ascending order.
     acknowledged: Vec<Time>,
     /// The time window in which message bodies are kept.
@@ -73,7 +73,7 @@ impl Recorder {
             sightings: Sightings::default(),
             last_reads: BTreeMap::new(),
             basis: Basis::Observed,
-            handling: (NodeId(0), Handling::Other),
+            current_input: (NodeId(0), CurrentInput::Other),
             acknowledged: Vec::new(),
             window,
             kind_cache: Vec::new(),
@@ -136,7 +136,7 @@ impl Recorder {
     /// Records a delivered or dropped message, and scans its body for client values if needed.
     fn record_message(
         &mut self,
-        at: Time,
+        now: Time,
         envelope: Envelope,
         dropped: Option<Cause>,
         message: &dyn Payload,
@@ -148,13 +148,13 @@ impl Recorder {
             Some(name) => self.intern_kind(name),
             None => self.recording.kinds.place(&texts::tag(&body)),
         };
-        if (self.window.from..=self.window.until).contains(&at) && self.recording.bodies.has_room(index) {
+        if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
             self.recording.bodies.push(index, &body);
         }
-        self.recording.messages.push(Message { passage: envelope, at, kind, dropped });
+        self.recording.messages.push(Message { passage: envelope, at: now, kind, dropped });
         let index = index as u32;
         if dropped.is_none() {
-            self.handling = (envelope.dst, Handling::Message(index));
+            self.current_input = (envelope.dst, CurrentInput::Message(index));
         } else if !message.was_sent() {
             self.recording.unsent.insert(index);
         }
@@ -162,7 +162,7 @@ impl Recorder {
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
             let kind = if dropped.is_some() { ClaimKind::Dropped } else { ClaimKind::Delivered };
             for (value, path) in self.paths.values(&body, &self.values) {
-                let claim = Claim { at, node: envelope.dst, value, message: Some(index), path, kind };
+                let claim = Claim { at: now, node: envelope.dst, value, message: Some(index), path, kind };
                 if self.basis == Basis::Observed {
                     self.add_claim(claim);
                 } else if dropped.is_some() && !self.values.has(envelope.dst, value) {
@@ -174,9 +174,9 @@ impl Recorder {
 
     /// Stores a claim, unless it is redundant and [`MAX_CLAIMS`] is reached. Used for nodes that do not report their values.
     fn add_claim(&mut self, claim: Claim) {
-        let Claim { at, node, value, path, kind, .. } = claim;
+        let Claim { at: now, node, value, path, kind, .. } = claim;
         let is_new = match kind {
-            ClaimKind::Delivered => self.sightings.deliver(at, node, value, path),
+            ClaimKind::Delivered => self.sightings.deliver(now, node, value, path),
             ClaimKind::Dropped => self.sightings.evidence(node, value) != Some(Evidence::Shown),
             ClaimKind::InRead | ClaimKind::NotInRead => true,
         };
@@ -185,62 +185,62 @@ impl Recorder {
         }
     }
 
-    fn record_arrival(&mut self, at: Time, node: NodeId, value: u32, how: UpdateKind, message: Option<u32>) {
+    fn record_arrival(&mut self, now: Time, node: NodeId, value: u32, how: UpdateKind, message: Option<u32>) {
         let how = if self.values.add_holder(node, value) { how } else { UpdateKind::Known };
-        self.recording.news.push(ValueUpdate { at, node, value, how, message });
+        self.recording.news.push(ValueUpdate { at: now, node, value, how, message });
     }
 
     /// Records an event that a node emitted: as a value update, as a membership change, or as text if its format is unknown.
-    fn record_event(&mut self, at: Time, node: NodeId, event: &dyn Payload) {
-        let Some(announced) = read_event(event) else {
+    fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
+        let Some(decoded) = read_event(event) else {
             let text =
                 self.recording.event_texts.place_among(MAX_EVENT_TEXTS, &brief(event, 60), &kind_of(event));
-            return self.recording.events.push((at, node, text));
+            return self.recording.events.push((now, node, text));
         };
-        if let Announced::Membership(event) = announced {
-            return self.recording.beliefs.push((at, node, event));
+        if let NodeEvent::Membership(event) = decoded {
+            return self.recording.beliefs.push((now, node, event));
         }
         if self.basis == Basis::Observed {
             self.basis = Basis::Announced;
             // From now on, events replace inference. Claims about dropped messages are kept, because no event reports those.
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
-        let (active_node, active_input) = self.handling;
-        let input = if active_node == node { active_input } else { Handling::Other };
+        let (active_node, active_input) = self.current_input;
+        let input = if active_node == node { active_input } else { CurrentInput::Other };
         let message = match input {
-            Handling::Message(index) => Some(index),
-            Handling::Operation(_) | Handling::Other => None,
+            CurrentInput::Message(index) => Some(index),
+            CurrentInput::Operation(_) | CurrentInput::Other => None,
         };
-        match announced {
-            Announced::Membership(_) => unreachable!("it was handled above"),
-            Announced::Value(value, how) => {
+        match decoded {
+            NodeEvent::Membership(_) => unreachable!("it was handled above"),
+            NodeEvent::Value(value, how) => {
                 let value = self.values.intern(&value);
-                self.record_arrival(at, node, value, how, message);
+                self.record_arrival(now, node, value, how, message);
             }
             // An increment of 0 changes nothing.
-            Announced::Added { delta: 0, .. } => {}
-            Announced::Added { slot, delta, extent } => {
+            NodeEvent::Added { delta: 0, .. } => {}
+            NodeEvent::Added { slot, delta, extent } => {
                 if !self.values.has_increments() {
                     self.forget_values();
                 }
                 let value = self.values.add_increment(slot, delta, extent);
-                if let Handling::Operation(index) = input {
+                if let CurrentInput::Operation(index) = input {
                     self.recording.operations[index].value = Some(value);
                 }
-                self.record_arrival(at, node, value, UpdateKind::New, None);
+                self.record_arrival(now, node, value, UpdateKind::New, None);
             }
-            Announced::Learned { slot, extent } => {
+            NodeEvent::Learned { slot, extent } => {
                 for value in self.values.learn_increments(node, slot, extent) {
-                    self.record_arrival(at, node, value, UpdateKind::New, message);
+                    self.record_arrival(now, node, value, UpdateKind::New, message);
                 }
             }
         }
     }
 
     /// Adds claims for the values that a read confirms or lacks. Used for nodes that do not report their values.
-    fn record_read(&mut self, invoked_at: Time, at: Time, node: NodeId, values: ValueMatches) {
-        let diff = self.sightings.read(invoked_at, at, node, &values);
-        let claim = |value, path, kind| Claim { at, node, value, message: None, path, kind };
+    fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
+        let diff = self.sightings.read(invoked_at, now, node, &values);
+        let claim = |value, path, kind| Claim { at: now, node, value, message: None, path, kind };
         self.claims.extend(
             diff.lacking.into_iter().map(|value| claim(value, PathHash::IN_REQUEST, ClaimKind::NotInRead)),
         );
@@ -252,10 +252,10 @@ impl Recorder {
         }
     }
 
-    fn record_invoke(&mut self, at: Time, client: ClientId, node: NodeId, body: &str, effects: ReadOrWrite) {
+    fn record_invoke(&mut self, now: Time, client: ClientId, node: NodeId, body: &str, effects: ReadOrWrite) {
         let may_add_value = effects == ReadOrWrite::Changes && !self.values.has_increments();
         self.recording.operations.push(Operation {
-            asked: at,
+            asked: now,
             client,
             node,
             function: self.recording.functions.place(&texts::tag(body)),
@@ -269,28 +269,28 @@ impl Recorder {
         });
     }
 
-    fn record_request(&mut self, at: Time, index: usize, node: NodeId) {
+    fn record_request(&mut self, now: Time, index: usize, node: NodeId) {
         let operation = self.operations.get(&index).copied();
-        self.handling = (node, operation.map_or(Handling::Other, Handling::Operation));
+        self.current_input = (node, operation.map_or(CurrentInput::Other, CurrentInput::Operation));
         let value = operation.and_then(|index| self.recording.operations[index].value);
         if let (Basis::Observed, Some(value)) = (self.basis, value) {
             let (path, kind) = (PathHash::IN_REQUEST, ClaimKind::Delivered);
-            self.add_claim(Claim { at, node, value, message: None, path, kind });
+            self.add_claim(Claim { at: now, node, value, message: None, path, kind });
         }
     }
 
     /// Stores a note in place of the response, for an operation that has none.
-    fn set_note(&mut self, index: usize, text: &str) {
+    fn set_response_note(&mut self, index: usize, text: &str) {
         if let Some(index) = self.operations.get(&index) {
             self.recording.operations[*index].answer = texts::truncate(text);
         }
     }
 
     /// Completes the operation with this schedule index. For a successful read, counts the acknowledged values that it lacks.
-    fn record_outcome(&mut self, at: Time, index: usize, outcome: Outcome, answer: Option<&str>) {
+    fn record_outcome(&mut self, now: Time, index: usize, outcome: Outcome, answer: Option<&str>) {
         let Some(&index) = self.operations.get(&index) else { return };
         let operation = &mut self.recording.operations[index];
-        operation.ended = Some(at);
+        operation.ended = Some(now);
         operation.outcome = match (outcome, operation.effects) {
             (Outcome::Info, ReadOrWrite::Reads) => Outcome::Fail,
             (outcome, _) => outcome,
@@ -302,16 +302,16 @@ impl Recorder {
         }
         let (invoked_at, node) = (operation.asked, operation.node);
         match (operation.effects, operation.value) {
-            (ReadOrWrite::Changes, Some(value)) if self.values.acknowledge(value, at) => {
-                self.acknowledged.push(at)
+            (ReadOrWrite::Changes, Some(value)) if self.values.acknowledge(value, now) => {
+                self.acknowledged.push(now)
             }
             (ReadOrWrite::Reads, _) if !self.values.has_increments() && self.values.count() > 0 => {
-                let expected = self.acknowledged.partition_point(|at| *at <= invoked_at);
+                let expected = self.acknowledged.partition_point(|acked_at| *acked_at <= invoked_at);
                 let values = self.paths.values(answer, &self.values);
                 let present = values.keys().filter(|value| self.values.was_acknowledged(**value, invoked_at));
                 operation.lacks = expected.saturating_sub(present.count()) as u32;
                 if self.basis == Basis::Observed {
-                    self.record_read(invoked_at, at, node, values);
+                    self.record_read(invoked_at, now, node, values);
                 }
             }
             (ReadOrWrite::Changes | ReadOrWrite::Reads, _) => {}
@@ -320,74 +320,77 @@ impl Recorder {
 }
 
 impl Observer for Recorder {
-    fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
-        self.recording.ended = self.recording.ended.max(at);
-        let mut push_change = |node: NodeId, change| self.recording.lives.push((at, node, change));
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        self.recording.ended = self.recording.ended.max(now);
+        let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {
-            TraceEvent::Deviates(_, deviation) => self.recording.deviations.push((at, **deviation)),
+            TraceEvent::Deviates(_, deviation) => self.recording.deviations.push((now, **deviation)),
             TraceEvent::FaultBegins(index, fault) => {
                 let fault = Fault::clone(fault);
-                self.recording.faults.insert(*index, RecordedFault { from: at, until: None, fault });
+                self.recording.faults.insert(*index, RecordedFault { from: now, until: None, fault });
             }
             TraceEvent::FaultEnds(index, _) => {
-                if let Some(period) = self.recording.faults.get_mut(index) {
-                    period.until = Some(at);
+                if let Some(fault) = self.recording.faults.get_mut(index) {
+                    fault.until = Some(now);
                 }
             }
             TraceEvent::Start(node, incarnation) => {
-                if *incarnation > 0 || at > Time::ZERO {
-                    push_change(*node, Lifecycle::Starts);
+                if *incarnation > 0 || now > Time::ZERO {
+                    record_lifecycle(*node, Lifecycle::Starts);
                 }
-                self.handling = (*node, Handling::Other);
+                self.current_input = (*node, CurrentInput::Other);
             }
             TraceEvent::Crash(node) => {
-                push_change(*node, Lifecycle::Crashes);
+                record_lifecycle(*node, Lifecycle::Crashes);
                 self.sightings.forget(*node);
             }
             TraceEvent::Wipe(node) => {
-                push_change(*node, Lifecycle::IsWiped);
+                record_lifecycle(*node, Lifecycle::IsWiped);
                 self.values.forget(*node);
                 self.sightings.forget(*node);
             }
-            TraceEvent::Pause(node) => push_change(*node, Lifecycle::Pauses),
-            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => push_change(*node, Lifecycle::Resumes),
-            TraceEvent::AnswerDropped(node, ..) => push_change(*node, Lifecycle::MissesAnswer),
+            TraceEvent::Pause(node) => record_lifecycle(*node, Lifecycle::Pauses),
+            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => {
+                record_lifecycle(*node, Lifecycle::Resumes)
+            }
+            TraceEvent::AnswerDropped(node, ..) => record_lifecycle(*node, Lifecycle::MissesAnswer),
             TraceEvent::Invoke(index, client, node, request, effects) => {
                 self.operations.insert(*index, self.recording.operations.len());
-                self.record_invoke(at, *client, *node, &request.body(), *effects);
+                self.record_invoke(now, *client, *node, &request.body(), *effects);
             }
-            TraceEvent::Request(index, _, node) => self.record_request(at, *index, *node),
-            TraceEvent::Told(node, ..) => self.handling = (*node, Handling::Other),
+            TraceEvent::Request(index, _, node) => self.record_request(now, *index, *node),
+            TraceEvent::Told(node, ..) => self.current_input = (*node, CurrentInput::Other),
             TraceEvent::RequestDropped(index, ..) | TraceEvent::RequestUnread(index, ..) => {
-                self.set_note(*index, "the request was dropped because the node was down or stopped")
+                self.set_response_note(*index, "the request was dropped because the node was down or stopped")
             }
-            TraceEvent::Late(index, ..) => {
-                self.set_note(*index, &format!("the answer arrived after the timeout, at {}", seconds(at)))
-            }
-            TraceEvent::Sync { node, blocks: true } => push_change(*node, Lifecycle::WaitsForSync),
-            TraceEvent::Synced { node, blocks: true } => push_change(*node, Lifecycle::HasSynced),
-            TraceEvent::WritesLost(node) => push_change(*node, Lifecycle::LosesWrites),
+            TraceEvent::Late(index, ..) => self.set_response_note(
+                *index,
+                &format!("the answer arrived after the timeout, at {}", seconds(now)),
+            ),
+            TraceEvent::Sync { node, blocks: true } => record_lifecycle(*node, Lifecycle::WaitsForSync),
+            TraceEvent::Synced { node, blocks: true } => record_lifecycle(*node, Lifecycle::HasSynced),
+            TraceEvent::WritesLost(node) => record_lifecycle(*node, Lifecycle::LosesWrites),
             TraceEvent::Asks(..) | TraceEvent::Sync { .. } | TraceEvent::Synced { .. } => {}
             TraceEvent::Response(index, _, _, Ok(answer)) => {
-                self.record_outcome(at, *index, Outcome::Ok, Some(&answer.body()));
+                self.record_outcome(now, *index, Outcome::Ok, Some(&answer.body()));
             }
             TraceEvent::Response(index, _, _, Err(rejection)) => {
                 let outcome = if rejection.code.is_definite() { Outcome::Fail } else { Outcome::Info };
-                self.record_outcome(at, *index, outcome, Some(&rejection.describe()));
+                self.record_outcome(now, *index, outcome, Some(&rejection.describe()));
             }
-            TraceEvent::TimedOut(index, ..) => self.record_outcome(at, *index, Outcome::Info, None),
-            TraceEvent::Deliver(envelope, message) => self.record_message(at, *envelope, None, *message),
+            TraceEvent::TimedOut(index, ..) => self.record_outcome(now, *index, Outcome::Info, None),
+            TraceEvent::Deliver(envelope, message) => self.record_message(now, *envelope, None, *message),
             TraceEvent::Drop(envelope, cause, message) => {
-                self.record_message(at, *envelope, Some(*cause), *message);
+                self.record_message(now, *envelope, Some(*cause), *message);
             }
             TraceEvent::Timer(node, timer) => {
                 self.timer_name.clear();
                 _ = write!(self.timer_name, "{timer:?}");
                 let name = self.recording.timers.place(&self.timer_name);
-                self.recording.firings.push((at, *node, name));
-                self.handling = (*node, Handling::Other);
+                self.recording.firings.push((now, *node, name));
+                self.current_input = (*node, CurrentInput::Other);
             }
-            TraceEvent::Event(node, event) => self.record_event(at, *node, *event),
+            TraceEvent::Event(node, event) => self.record_event(now, *node, *event),
         }
     }
 }

@@ -92,7 +92,7 @@ impl Sightings {
         diff
     }
 
-    /// Forgets the values of a node that crashes. It is unknown what the node has after a restart.
+    /// Forgets the values of a node that crashes, since any of them may be missing after its restart.
     pub(super) fn forget(&mut self, node: NodeId) {
         self.values_mut(node).clear();
     }

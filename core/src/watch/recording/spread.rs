@@ -50,7 +50,8 @@ pub struct Stale {
     pub until: Time,
 }
 
-const MIN_PATIENCE: Span = Span::from_millis(500);
+/// Lower bound of [`Spread::patience`].
+const MIN_GRACE_PERIOD: Span = Span::from_millis(500);
 
 impl Spread {
     /// Computes how the values of a recording spread among these members.
@@ -64,24 +65,22 @@ impl Spread {
             }
         }
         set_times_to_all(run, members, &mut values);
-        let patience = patience(run, members, &values);
-        let mut holdings = Holdings::new(run, members, values, patience);
-        holdings.replay(run);
-        let Holdings { values, missing, mut stale, .. } = holdings;
+        let grace = grace_period(run, members, &values);
+        let mut tracker = HolderTracker::new(run, members, values, grace);
+        tracker.replay(run);
+        let HolderTracker { values, missing, mut stale, .. } = tracker;
         stale.sort_by_key(|stale| (stale.from, stale.node));
-        Spread { values, patience, missing, stale, regions: Vec::new() }
+        Spread { values, patience: grace, missing, stale, regions: Vec::new() }
     }
-}
 
-impl Spread {
     /// Returns whether any value reached more than one node.
     pub fn is_any(&self) -> bool {
         self.values.iter().flat_map(|spread| &spread.holders).any(|(_, count)| *count > 1)
     }
 }
 
-/// Returns twice the median time until 90 % of the nodes have a value, but at least [`MIN_PATIENCE`].
-fn patience(run: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
+/// Returns twice the median time until 90 % of the nodes have a value, but at least [`MIN_GRACE_PERIOD`].
+fn grace_period(run: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
     let threshold = members.present() - members.present() / 10;
     let (mut counts, mut times) = (vec![0; values.len()], Vec::new());
     for update in run.news.iter().filter(|update| update.how.is_new()) {
@@ -93,7 +92,7 @@ fn patience(run: &Recording, members: &Members, values: &[ValueSpread]) -> Span 
     }
     times.sort_unstable();
     let median = times.get(times.len() / 2).copied().unwrap_or_default();
-    Span::from_millis((median + median).as_millis().next_multiple_of(100)).max(MIN_PATIENCE)
+    Span::from_millis((median + median).as_millis().next_multiple_of(100)).max(MIN_GRACE_PERIOD)
 }
 
 /// Sets [`ValueSpread::to_all`] for each value, from its first arrival at each node.
@@ -124,7 +123,7 @@ fn set_times_to_all(run: &Recording, members: &Members, values: &mut [ValueSprea
 }
 
 /// The state of a pass over the recording: which nodes have which values.
-struct Holdings<'a> {
+struct HolderTracker<'a> {
     members: &'a Members,
     values: Vec<ValueSpread>,
     /// For each value: the nodes that have it.
@@ -138,30 +137,30 @@ struct Holdings<'a> {
     missing: Vec<(Time, u64)>,
     stale: Vec<Stale>,
     /// Pending changes, latest first, so that `pop` returns the next one.
-    changes: Vec<(Time, HoldingChange)>,
+    changes: Vec<(Time, PendingChange)>,
 }
 
 #[derive(Clone, Copy)]
-enum HoldingChange {
+enum PendingChange {
     Wipe(NodeId),
     Old(usize),
 }
 
-impl Holdings<'_> {
+impl HolderTracker<'_> {
     fn new<'a>(
         run: &Recording,
         members: &'a Members,
         values: Vec<ValueSpread>,
-        patience: Span,
-    ) -> Holdings<'a> {
+        grace: Span,
+    ) -> HolderTracker<'a> {
         let wipes = run.lives.iter().filter(|(.., change)| *change == Lifecycle::IsWiped);
-        let wipes = wipes.map(|(time, node, _)| (*time, HoldingChange::Wipe(*node)));
+        let wipes = wipes.map(|(time, node, _)| (*time, PendingChange::Wipe(*node)));
         let acknowledged =
             values.iter().enumerate().filter_map(|(index, value)| Some((index, value.acknowledged?)));
-        let old = acknowledged.map(|(index, time)| (time + patience, HoldingChange::Old(index)));
+        let old = acknowledged.map(|(index, time)| (time + grace, PendingChange::Old(index)));
         let mut changes: Vec<_> = wipes.chain(old.filter(|(time, _)| *time <= run.ended)).collect();
         changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
-        Holdings {
+        HolderTracker {
             members,
             holders: vec![NodeBitSet::default(); values.len()],
             is_old: vec![false; values.len()],
@@ -200,14 +199,14 @@ impl Holdings<'_> {
     fn apply_changes_until(&mut self, now: Time) {
         while let Some((time, change)) = self.changes.pop_if(|(time, _)| *time <= now) {
             match change {
-                HoldingChange::Old(index) if self.values[index].is_forgiven => {}
-                HoldingChange::Old(index) => {
+                PendingChange::Old(index) if self.values[index].is_forgiven => {}
+                PendingChange::Old(index) => {
                     self.is_old[index] = true;
                     let members = self.members;
                     let lacking = members.iter().filter(|node| !self.holders[index].contains(*node));
                     lacking.collect::<Vec<_>>().into_iter().for_each(|node| self.add_missing(time, node));
                 }
-                HoldingChange::Wipe(node) => {
+                PendingChange::Wipe(node) => {
                     for index in 0..self.holders.len() {
                         if self.lose(time, index, node) {
                             self.forgive(time, index);

@@ -59,7 +59,7 @@ const MAX_TEXT_BYTES: usize = 240;
 const MAX_STORED_BYTES: usize = 1 << 20;
 
 impl Texts {
-    /// Whether the body of message `index` can be stored: the range must stay contiguous, and the memory limit must not be reached.
+    /// Returns whether the body of message `index` can be stored: the range must stay contiguous, and the memory limit must not be reached.
     pub(super) fn has_room(&self, index: usize) -> bool {
         self.count == 0 || self.lines.len() < MAX_STORED_BYTES && index == self.first + self.count
     }

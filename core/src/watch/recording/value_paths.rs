@@ -49,7 +49,7 @@ pub(super) const RESERVED_KEYS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 const MAX_DEPTH: usize = 32;
 
 impl ValuePaths {
-    /// Whether a JSON path appears to hold client values: it never held another scalar, and its mean recency score is high enough.
+    /// Returns whether a JSON path appears to hold client values: it never held another scalar, and its mean recency score is high enough.
     pub(super) fn has_only_values(&self, path: PathHash) -> bool {
         let (count, sum) = self.recency.get(&path).copied().unwrap_or_default();
         !self.rejected.contains(&path) && sum >= MIN_MEAN_RECENCY * count

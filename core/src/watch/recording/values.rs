@@ -24,7 +24,7 @@ pub fn label_of(value: &str) -> String {
 }
 
 /// An event of a node about its values.
-pub(super) enum Announced {
+pub(super) enum NodeEvent {
     /// The node received a value.
     Value(Value, UpdateKind),
     /// A node added a number to its own slot of a counter. `extent` is the sum of the absolute values of all numbers in the slot.
@@ -36,13 +36,13 @@ pub(super) enum Announced {
 }
 
 /// Decodes a delivery, membership or counter event. Tries a downcast first, and falls back to a round trip through JSON.
-pub(super) fn read_event(event: &dyn Payload) -> Option<Announced> {
+pub(super) fn read_event(event: &dyn Payload) -> Option<NodeEvent> {
     if let Some(event) = event.as_any() {
         if let Some(event) = event.downcast_ref::<deliveries::Event>() {
             return Some(event.clone().into());
         }
         if let Some(event) = event.downcast_ref::<membership::Event>() {
-            return Some(Announced::Membership(*event));
+            return Some(NodeEvent::Membership(*event));
         }
         if let Some(event) = event.downcast_ref::<counter::Event>() {
             return Some(event.clone().into());
@@ -50,34 +50,34 @@ pub(super) fn read_event(event: &dyn Payload) -> Option<Announced> {
     }
     let body = event.body();
     let tag = tag(&body);
-    let values = decode::<deliveries::Event>(&tag, &body).map(Announced::from);
-    let members = || decode::<membership::Event>(&tag, &body).map(Announced::Membership);
-    let counters = || decode::<counter::Event>(&tag, &body).map(Announced::from);
+    let values = decode::<deliveries::Event>(&tag, &body).map(NodeEvent::from);
+    let members = || decode::<membership::Event>(&tag, &body).map(NodeEvent::Membership);
+    let counters = || decode::<counter::Event>(&tag, &body).map(NodeEvent::from);
     values.or_else(|_| members()).or_else(|_| counters()).ok()
 }
 
-impl From<deliveries::Event> for Announced {
-    fn from(event: deliveries::Event) -> Announced {
+impl From<deliveries::Event> for NodeEvent {
+    fn from(event: deliveries::Event) -> NodeEvent {
         match event {
-            deliveries::Event::Delivered { value, .. } => Announced::Value(value, UpdateKind::New),
-            deliveries::Event::Repaired { value } => Announced::Value(value, UpdateKind::Repair),
-            deliveries::Event::Redundant { value } => Announced::Value(value, UpdateKind::Known),
+            deliveries::Event::Delivered { value, .. } => NodeEvent::Value(value, UpdateKind::New),
+            deliveries::Event::Repaired { value } => NodeEvent::Value(value, UpdateKind::Repair),
+            deliveries::Event::Redundant { value } => NodeEvent::Value(value, UpdateKind::Known),
         }
     }
 }
 
-impl From<counter::Event> for Announced {
-    fn from(event: counter::Event) -> Announced {
+impl From<counter::Event> for NodeEvent {
+    fn from(event: counter::Event) -> NodeEvent {
         match event {
-            counter::Event::Added { slot, delta, extent } => Announced::Added { slot, delta, extent },
-            counter::Event::Learned { slot, extent } => Announced::Learned { slot, extent },
+            counter::Event::Added { slot, delta, extent } => NodeEvent::Added { slot, delta, extent },
+            counter::Event::Learned { slot, extent } => NodeEvent::Learned { slot, extent },
         }
     }
 }
 
 /// Returns whether an event reports values or counter increments that a node has.
 pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
-    !matches!(read_event(event), None | Some(Announced::Membership(_)))
+    !matches!(read_event(event), None | Some(NodeEvent::Membership(_)))
 }
 
 /// All values of a run, indexed in order of occurrence.
@@ -149,19 +149,19 @@ impl ValueTable {
     /// Adds an increment of a counter. Returns its index.
     pub(super) fn add_increment(&mut self, slot: Slot, delta: i64, extent: u64) -> u32 {
         let value = self.add(&format!("{delta:+} at {}", slot.node));
-        let adds = self.slots.entry(slot).or_default();
-        adds.push((extent, value));
-        self.learned.insert((slot.node, slot), adds.len());
+        let increments = self.slots.entry(slot).or_default();
+        increments.push((extent, value));
+        self.learned.insert((slot.node, slot), increments.len());
         value
     }
 
     /// Records that a node knows a slot up to `extent`, a sum of absolute values. Returns the increments that are new to the node.
     pub(super) fn learn_increments(&mut self, node: NodeId, slot: Slot, extent: u64) -> Vec<u32> {
-        let Some(adds) = self.slots.get(&slot) else { return Vec::new() };
+        let Some(increments) = self.slots.get(&slot) else { return Vec::new() };
         let count = self.learned.entry((node, slot)).or_default();
         let first = *count;
-        *count = first.max(adds.partition_point(|(sum, _)| *sum <= extent));
-        adds[first..*count].iter().map(|(_, value)| *value).collect()
+        *count = first.max(increments.partition_point(|(sum, _)| *sum <= extent));
+        increments[first..*count].iter().map(|(_, value)| *value).collect()
     }
 
     /// Records an acknowledgement. Returns whether it is the first one of the value.
