@@ -15,6 +15,8 @@ use crate::run::sweep::columns::{Column, Quantiles};
 
 pub(super) mod over_seeds;
 
+use over_seeds::SeedValues;
+
 /// Height of line charts, in pixels.
 const HEIGHT: u32 = 280;
 /// Left and right edge of the plotting area, in horizontal units.
@@ -107,95 +109,123 @@ fn x_grid(drawing: &mut Drawing, height: u32, marks: impl Iterator<Item = (u32, 
     }
 }
 
-/// Draws a figure against two varied settings as a heat map. The darker a cell, the worse its median run. Each cell shows the median and the worst
-/// value. A frame marks cells whose worst run misses the limit of the scenario, according to `misses_bound`.
+/// Draws a figure against two varied settings as a heat map. The darker a cell, the worse its median run. Each cell shows the median, the worst
+/// value, and the spread over the seeds. A frame marks cells whose worst run misses the limit of the scenario, according to `misses_bound`.
 pub(super) fn heat_map(
     column: &Column,
     [x_key, y_key]: [&str; 2],
     [x_names, y_names]: [&[String]; 2],
-    cells: &[Option<Quantiles>],
+    cells: &[Option<SeedValues>],
     misses_bound: impl Fn(f64) -> bool,
 ) -> Drawing {
-    const CELL_HEIGHT: u32 = 36;
+    const CELL_HEIGHT: u32 = 52;
     // Shares are shaded by their distance from 100 %, on a logarithmic scale.
     let is_share = matches!(column.unit, Unit::Share | Unit::Within);
     let badness = |value: f64| if is_share { (1.0 - value).max(1e-4) } else { value };
-    let values = || cells.iter().flatten().map(|x| badness(x.p50)).filter(|x| x.is_finite());
-    let (min, max) = (values().fold(f64::MAX, f64::min), values().fold(0.0, f64::max));
-    let scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::even(max) };
+    let scores = || cells.iter().flatten().map(|cell| badness(cell.quantiles.p50)).filter(|x| x.is_finite());
+    let (min, max) = (scores().fold(f64::MAX, f64::min), scores().fold(0.0, f64::max));
+    let shade_scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::even(max) };
+    let bar_scale = scale(column, cells.iter().flatten().flat_map(SeedValues::extremes));
     let width = (RIGHT - CELLS_LEFT) / x_names.len().max(1) as u32;
-    let x = |i: usize| CELLS_LEFT + width * i as u32;
+    let x = |index: usize| CELLS_LEFT + width * index as u32;
     let mut drawing = Drawing::default();
-    for (i, name) in x_names.iter().enumerate() {
-        drawing.text(x(i) + width / 2, 12, Anchor::Middle, "quiet", &shorten(name));
+    for (index, name) in x_names.iter().enumerate() {
+        drawing.text(x(index) + width / 2, 12, Anchor::Middle, "quiet", &shorten(name));
     }
     for (row, name) in y_names.iter().enumerate() {
         let top = 18 + CELL_HEIGHT * row as u32;
         drawing.text(0, top + CELL_HEIGHT / 2 + 4, Anchor::Start, "quiet", &shorten(name));
-        for (i, quantiles) in cells[row * x_names.len()..][..x_names.len()].iter().enumerate() {
-            let Some(stats) = quantiles else { continue };
-            let score = badness(stats.p50);
-            let opacity = match score.is_finite() {
+        let mut bars = SpreadBars::default();
+        for (index, cell) in cells[row * x_names.len()..][..x_names.len()].iter().enumerate() {
+            let Some(cell) = cell else { continue };
+            let Quantiles { p50, worst, .. } = cell.quantiles;
+            let opacity = match badness(p50).is_finite() {
                 true if min == max => 8,
-                true => 8 + scale.at(score, 42),
+                true => 8 + shade_scale.at(badness(p50), 42),
                 false => 60,
             };
-            let missed = misses_bound(stats.worst);
-            let title = format!(
-                "{}, {name}: 50 % {}, worst {}{}",
-                x_names[i],
-                format_value(column, stats.p50),
-                format_value(column, stats.worst),
-                if missed { ", misses the limit" } else { "" }
-            );
-            let edges = [x(i), x(i + 1) - 20];
-            drawing.cell(edges, top, CELL_HEIGHT - 2, opacity, &title);
-            if missed {
+            let is_missed = misses_bound(worst);
+            let tooltip = cell.tooltip(column) + if is_missed { ", misses the limit" } else { "" };
+            let edges = [x(index), x(index + 1) - 20];
+            drawing.cell(edges, top, CELL_HEIGHT - 2, opacity, &tooltip);
+            if is_missed {
                 drawing.band(edges, top + 1, CELL_HEIGHT - 4, "missed", "");
             }
+            bars.add(cell, &bar_scale, x(index) + width / 12, width * 5 / 6 - 20);
             if x_names.len() <= 12 {
-                let (middle, median) = (x(i) + width / 2, format_value(column, stats.p50));
-                drawing.text(middle, top + 15, Anchor::Middle, "strong bare", &median);
-                let worst =
-                    format!("{}{}", if missed { "✕ " } else { "" }, format_value(column, stats.worst));
+                let middle = x(index) + width / 2;
+                drawing.text(middle, top + 15, Anchor::Middle, "strong bare", &format_value(column, p50));
+                let worst = format!("{}{}", if is_missed { "✕ " } else { "" }, format_value(column, worst));
                 drawing.text(middle, top + 29, Anchor::Middle, "bare", &worst);
             }
         }
+        let paths = [("faint", &*bars.tracks), ("range", &bars.ranges), ("interval", &bars.intervals)];
+        drawing.paths(top + 35, 10, &paths);
     }
     let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
     with_axes(&drawing, &format!("{} \u{2193}", last_segment(y_key)), &last_segment(x_key))
 }
 
-/// A combination of varied settings, with its cost and its latency. `median` is the latency in the median run, `worst` that in the worst run.
-#[derive(Clone, Debug)]
+/// The paths of small error bars, in a strip that is 10 pixels high.
+#[derive(Default)]
+struct SpreadBars {
+    /// The whole scale.
+    tracks: String,
+    /// From the lowest to the highest run.
+    ranges: String,
+    /// The confidence intervals of the medians.
+    intervals: String,
+}
+
+impl SpreadBars {
+    /// Adds a bar whose scale begins at `left`. Runs that never finish are at its right end.
+    fn add(&mut self, values: &SeedValues, scale: &Scale, left: u32, width: u32) {
+        let x = |value: f64| left + scale.at(value, width);
+        _ = write!(self.tracks, "M{left} 5h{width}");
+        let [min, max] = values.extremes().map(x);
+        _ = write!(self.ranges, "M{min} 0v10m0 -5H{max}m0 -5v10");
+        if let Some([low, high]) = values.interval {
+            _ = write!(self.intervals, "M{} 5H{}", x(low), x(high));
+        }
+    }
+}
+
+/// A combination of varied settings, with its cost and its latency.
+#[derive(Debug)]
 pub(super) struct CostPoint {
     pub(super) name: String,
-    pub(super) cost: f64,
-    pub(super) median: f64,
-    pub(super) worst: f64,
+    pub(super) cost: SeedValues,
+    pub(super) latency: SeedValues,
     /// Whether no run failed and all runs stayed within the latency limit.
     pub(super) is_good: bool,
     /// Whether this is the answer: the cheapest choice that is good.
     pub(super) is_cheapest: bool,
 }
 
-/// Returns the indices of the choices on the Pareto front: no other choice is at least as fast in its worst run and costs less.
-pub(super) fn pareto_front(choices: &[CostPoint]) -> Vec<usize> {
-    let mut order: Vec<usize> = (0..choices.len()).filter(|i| choices[*i].worst.is_finite()).collect();
+impl CostPoint {
+    /// Returns the position of the mark: the median cost, and the latency of the worst run.
+    fn mark(&self) -> (f64, f64) {
+        (self.cost.quantiles.p50, self.latency.quantiles.worst)
+    }
+}
+
+/// Returns the indices of the choices on the Pareto front, given as (cost, latency): no other choice is at least as fast and costs less.
+fn pareto_front(choices: &[(f64, f64)]) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..choices.len()).filter(|i| choices[*i].1.is_finite()).collect();
     sort::by(&mut order, |a, b| {
         let (a, b) = (&choices[*a], &choices[*b]);
-        a.cost.total_cmp(&b.cost).then(a.worst.total_cmp(&b.worst))
+        a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
     });
     let mut best = f64::INFINITY;
     order.retain(|i| {
-        let is_better = choices[*i].worst < best;
-        best = best.min(choices[*i].worst);
+        let is_better = choices[*i].1 < best;
+        best = best.min(choices[*i].1);
         is_better
     });
     order
 }
 
-/// Draws latency against cost, with a line from the median to the worst run for each choice.
+/// Draws latency against cost, with a line from the median to the worst run for each choice, and error bars for both medians.
 pub(super) fn cost_chart(
     costs: &Column,
     latency: &Column,
@@ -205,10 +235,11 @@ pub(super) fn cost_chart(
     const COST_HEIGHT: u32 = 300;
     let times = choices
         .iter()
-        .flat_map(|choice| [choice.median, choice.worst])
+        .flat_map(|choice| choice.latency.extremes())
         .chain(limit.map(|limit| limit.as_nanos() as f64));
     let y_scale = scale(latency, times);
-    let x_scale = Scale::around(choices.iter().map(|choice| choice.cost));
+    let x_scale =
+        Scale::around(choices.iter().flat_map(|choice| choice.cost.interval.unwrap_or([choice.mark().0; 2])));
     let y = |value: f64| {
         if value.is_finite() { COST_HEIGHT - 8 - y_scale.at(value, COST_HEIGHT - 40) } else { 8 }
     };
@@ -230,31 +261,35 @@ pub(super) fn cost_chart(
         drawing.limit(y);
         drawing.text(WIDTH, y - 3, Anchor::End, "bad", &format!("limit {limit}"));
     }
-    let front = pareto_front(choices);
-    let path = polyline(front.iter().map(|i| (x(choices[*i].cost), y(choices[*i].worst))));
-    let whiskers: String = choices
-        .iter()
-        .map(|choice| format!("M{} {}V{}", x(choice.cost), y(choice.median), y(choice.worst)))
-        .collect();
-    drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &path)]);
-    for choice in choices {
-        let title = format!(
-            "{}: {} messages per value; 99 % of the values reach all nodes in {} in the median run, in {} in the worst run",
-            choice.name,
-            format_value(costs, choice.cost),
-            format_value(latency, choice.median),
-            format_value(latency, choice.worst)
-        );
+    let marks: Vec<(f64, f64)> = choices.iter().map(CostPoint::mark).collect();
+    let positions: Vec<(u32, u32)> = marks.iter().map(|(cost, worst)| (x(*cost), y(*worst))).collect();
+    let front = pareto_front(&marks);
+    let (mut whiskers, mut error_bars) = (String::new(), String::new());
+    for (choice, (mark_x, mark_y)) in choices.iter().zip(&positions) {
+        let median_y = y(choice.latency.quantiles.p50);
+        _ = write!(whiskers, "M{mark_x} {median_y}V{mark_y}");
+        if let Some([low, high]) = choice.cost.interval {
+            _ = write!(error_bars, "M{} {}v6m0 -3H{}m0 -3v6", x(low), median_y - 3, x(high));
+        }
+        if let Some([low, high]) = choice.latency.interval {
+            _ = write!(error_bars, "M{} {}h50m-25 0V{}m-25 0h50", mark_x - 25, y(low), y(high));
+        }
+    }
+    let front_line = polyline(front.iter().map(|i| positions[*i]));
+    drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &front_line), ("range", &error_bars)]);
+    for (choice, (x, y)) in choices.iter().zip(&positions) {
+        let tooltip =
+            format!("{}. {}. {}.", choice.name, choice.cost.tooltip(costs), choice.latency.tooltip(latency));
         match choice.is_good {
-            true => drawing.dot(x(choice.cost), y(choice.worst), "", &title, ""),
-            false => drawing.cross(x(choice.cost), y(choice.worst), &title),
+            true => drawing.dot(*x, *y, "", &tooltip, ""),
+            false => drawing.cross(*x, *y, &tooltip),
         }
     }
     // Label the cheapest choice first, then the rest of the front, then all others. Labels without room are left out.
     let mut order: Vec<usize> = (0..choices.len()).collect();
     sort::by_key(&mut order, |i| (!choices[*i].is_cheapest, !front.contains(i)));
     for i in order {
-        let CostPoint { name, cost, worst, is_cheapest, .. } = &choices[i];
+        let CostPoint { name, is_cheapest, .. } = &choices[i];
         let (class, name) = match is_cheapest {
             true if limit.is_some() => {
                 ("name strong", format!("cheapest within the limit: {}", shorten(name)))
@@ -263,9 +298,9 @@ pub(super) fn cost_chart(
             false => ("name", shorten(name)),
         };
         // No mark lies below and to the left of the front, so its names have room there.
-        let (x, y) = (x(*cost), y(*worst));
+        let (x, y) = positions[i];
         match front.contains(&i) && x > 3_000 {
-            true => drawing.text(x - 60, y + 15, Anchor::End, class, &name),
+            true => drawing.text(x - 130, y + 15, Anchor::End, class, &name),
             false => drawing.text(x + 60, y.saturating_sub(8), Anchor::Start, class, &name),
         }
     }
@@ -303,22 +338,8 @@ mod tests {
 
     #[test]
     fn the_pareto_front_has_no_choice_that_is_slower_and_costs_more() {
-        let choice = |cost: f64, worst: f64| CostPoint {
-            name: String::new(),
-            cost,
-            median: worst,
-            worst,
-            is_good: true,
-            is_cheapest: false,
-        };
-        let choices = [
-            choice(30.0, 5.0),
-            choice(10.0, 9.0),
-            choice(20.0, 9.0),
-            choice(10.0, 12.0),
-            choice(5.0, f64::INFINITY),
-            choice(40.0, 1.0),
-        ];
+        let choices =
+            [(30.0, 5.0), (10.0, 9.0), (20.0, 9.0), (10.0, 12.0), (5.0, f64::INFINITY), (40.0, 1.0)];
         assert_eq!(pareto_front(&choices), [1, 0, 5]);
     }
 }

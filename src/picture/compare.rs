@@ -6,7 +6,7 @@ use super::charts::format_value;
 use super::charts::over_seeds::{SeedValues, caption, strip_chart};
 use super::page::Page;
 use super::run::text_lines;
-use super::sweep::{Chart, figure_title, header, section, stacked};
+use super::sweep::{Chart, figure_title, header, section, stack_charts};
 use super::words::figure_label;
 use crate::base::sort;
 use crate::base::text::counted;
@@ -98,7 +98,7 @@ pub fn page(input: &Compared<'_>) -> String {
 /// Returns all charts in one drawing.
 pub fn drawing(input: &Compared<'_>) -> Drawing {
     let answer = sentence(input.names, input.columns, input.comparison);
-    stacked(&answer, &conditions(input), &charts(input), input.repeat)
+    stack_charts(&answer, &conditions(input), &charts(input), input.repeat)
 }
 
 fn conditions(input: &Compared<'_>) -> String {

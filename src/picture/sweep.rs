@@ -12,7 +12,7 @@ use crate::base::sort;
 use crate::base::text::{capitalized, counted};
 use crate::base::time::Span;
 use crate::picture::svg::{Drawing, escaped};
-use crate::run::sweep::columns::{Column, Quantiles};
+use crate::run::sweep::columns::Column;
 use crate::run::sweep::findings::{COST, Findings, LATENCY};
 use crate::run::sweep::survey::Row;
 use crate::run::sweep::vary::{Point, format_unquoted, label};
@@ -45,7 +45,7 @@ pub fn page(findings: &Findings<'_>) -> String {
         cheapest.iter().for_each(|line| _ = writeln!(body, "<li>{}</li>", escaped(line)));
         body.push_str("</ul>\n</details>\n");
     }
-    charts(findings, false).iter().for_each(|chart| body.push_str(&section(chart)));
+    charts(findings, Selection::All).iter().for_each(|chart| body.push_str(&section(chart)));
     _ = write!(body, "<section>\n<h2>The runs</h2>\n<pre>{}</pre>\n</section>\n", text_lines(rest));
     add_failure_kinds(&mut body, findings);
     add_table(&mut body, findings);
@@ -53,9 +53,14 @@ pub fn page(findings: &Findings<'_>) -> String {
     Page { title: name, body, data: Vec::new(), scripts: &[include_str!("charts.js")], style: "" }.html()
 }
 
-/// Returns a drawing of the charts for a slide: without the figures that only the page adds.
+/// Returns the main charts as one drawing, for a slide.
 pub fn drawing(findings: &Findings<'_>) -> Drawing {
-    stacked(&findings.answer(), &conditions(findings), &charts(findings, true), &findings.repeat)
+    stack_charts(
+        &findings.answer(),
+        &conditions(findings),
+        &charts(findings, Selection::Main),
+        &findings.repeat,
+    )
 }
 
 /// Returns the conditions under which the runs were made, in a phrase.
@@ -83,7 +88,7 @@ fn conditions(findings: &Findings<'_>) -> String {
 }
 
 /// Places charts below each other, each with its title and description, under a sentence that sums them up.
-pub(super) fn stacked(sentence: &str, conditions: &str, charts: &[Chart], repeat: &str) -> Drawing {
+pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], repeat: &str) -> Drawing {
     let mut stack = Drawing::default();
     stack.paragraph("large", sentence, 100);
     stack.paragraph("quiet", conditions, 150);
@@ -133,11 +138,19 @@ pub(super) fn section(chart: &Chart) -> String {
     )
 }
 
-fn charts(findings: &Findings<'_>, for_slide: bool) -> Vec<Chart> {
-    let summary = findings.survey;
+/// The figures that get a chart.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Selection {
+    /// The figures in the table of the sweep.
+    Main,
+    All,
+}
+
+fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
+    let survey = findings.survey;
     let mut charts: Vec<Chart> = tradeoff_chart(findings).into_iter().collect();
-    if summary.failures() > 0 && findings.points.len() > 1 {
-        let rows = findings.points.iter().zip(&summary.points);
+    if survey.failures() > 0 && findings.points.len() > 1 {
+        let rows = findings.points.iter().zip(&survey.points);
         let rows: Vec<_> =
             rows.take(MAX_CHART_ROWS).map(|(point, row)| (point.short(), row.rate())).collect();
         charts.push(Chart {
@@ -153,16 +166,17 @@ fn charts(findings: &Findings<'_>, for_slide: bool) -> Vec<Chart> {
     }
     // Figures with the same value in all runs come last, and only if the table has them.
     let mut constant = Vec::new();
-    for (index, column) in summary.all_columns().enumerate() {
-        let mut values = summary.points.iter().flat_map(|row| &row.values[index]);
+    for (index, column) in survey.all_columns().enumerate() {
+        let mut values = survey.points.iter().flat_map(|row| &row.values[index]);
         let Some(first) = values.next() else { continue };
-        let (is_in_table, varies) = (index < summary.columns.len(), values.any(|value| value != first));
-        if varies && (is_in_table || !for_slide) {
-            charts.extend(grid_chart(findings, column, index));
+        let (is_in_table, varies) = (index < survey.columns.len(), values.any(|value| value != first));
+        if varies && (is_in_table || selection == Selection::All) {
+            charts.extend(heat_map_chart(findings, column, index));
             charts.push(seeds_chart(findings, column, index));
         } else if is_in_table {
             constant.push(
-                grid_chart(findings, column, index).unwrap_or_else(|| seeds_chart(findings, column, index)),
+                heat_map_chart(findings, column, index)
+                    .unwrap_or_else(|| seeds_chart(findings, column, index)),
             );
         }
     }
@@ -173,37 +187,38 @@ fn charts(findings: &Findings<'_>, for_slide: bool) -> Vec<Chart> {
 /// Returns the chart of cost against latency.
 fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     // Several environments have no single cheapest setting.
-    let is_only_environment =
+    let has_one_environment =
         |first: &&Point| findings.points.iter().all(|point| point.given() == first.given());
     let best = findings
         .points
         .first()
-        .filter(is_only_environment)
+        .filter(has_one_environment)
         .and_then(|point| findings.best(&point.given()))
         .map(|(index, _)| index);
+    let find_column =
+        |name| findings.survey.all_columns().enumerate().find(|(_, column)| column.name == name);
+    let (costs, latency) = (find_column(COST)?, find_column(LATENCY)?);
     let choice = |(index, (point, row)): (usize, (&Point, &Row))| {
-        let (cost, latency) = (findings.quantiles(row, COST)?, findings.quantiles(row, LATENCY)?);
-        let is_good = findings.is_good(row);
-        Some(CostPoint {
-            name: point.short(),
-            cost: cost.p50,
-            median: latency.p50,
-            worst: latency.worst,
-            is_good,
-            is_cheapest: best == Some(index),
-        })
+        let [cost, latency] = [costs, latency].map(|(index, column)| {
+            SeedValues::new(capitalized(&figure_label(&column.name)), column, &row.values[index])
+        });
+        let (is_good, is_cheapest) = (findings.is_good(row), best == Some(index));
+        Some(CostPoint { name: point.short(), cost: cost?, latency: latency?, is_good, is_cheapest })
     };
     let choices: Vec<CostPoint> =
         findings.points.iter().zip(&findings.survey.points).enumerate().filter_map(choice).collect();
-    let column = |name: &str, unit| Column { name: name.to_owned(), unit };
-    let (costs, latency) = (column(COST, Unit::Number), column(LATENCY, Unit::Span));
+    let error_bars = match choices.iter().any(|choice| choice.latency.interval.is_some()) {
+        true => "Error bars there show the 95 % confidence intervals of the medians.",
+        false => "Error bars need 6 seeds.",
+    };
     (choices.len() > 1 && findings.has_choices()).then(|| Chart {
         title: "Cost and latency".to_owned(),
-        caption: "Each mark is a setting: the lower, the faster; the further left, the cheaper. Its height is the time of the worst run, and a \
-                thin line goes down to the median run. Nothing is both cheaper and faster than the settings on the thick line. \u{2715}: a \
-                run failed or exceeded the limit."
-            .to_owned(),
-        drawing: cost_chart(&costs, &latency, &choices, findings.within),
+        caption: format!(
+            "Each mark is a setting: the lower, the faster; the further left, the cheaper. Its height is the time of the worst run, and a \
+             thin line goes down to the median run. {error_bars} Nothing is both cheaper and faster than the settings on the thick line. \
+             \u{2715}: a run failed or exceeded the limit."
+        ),
+        drawing: cost_chart(costs.1, latency.1, &choices, findings.within),
     })
 }
 
@@ -240,7 +255,7 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
 }
 
 /// Returns the heat map of a figure, if two settings are varied and their values fit.
-fn grid_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<Chart> {
+fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<Chart> {
     let [down, across] = findings.manifest.vary.as_slice() else { return None };
     if across.values.len() > 20 || down.values.len() > 40 {
         return None;
@@ -248,20 +263,25 @@ fn grid_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<
     let bound = valid_bounds(&findings.scenario.expect.bounds)
         .find(|(name, _)| *name == column.name)
         .map(|(_, bound)| bound);
-    let misses_bound = |value: f64| bound.is_some_and(|bound| !bound.holds(metric(column, value)));
-    let mut caption = "The median run, and below it the worst run. The darker, the worse.".to_owned();
+    let misses_bound = |value: f64| bound.is_some_and(|bound| !bound.holds(to_metric(column, value)));
+    let cell = |(point, row): (&Point, &Row)| SeedValues::new(point.short(), column, &row.values[index]);
+    let cells: Vec<_> = findings.points.iter().zip(&findings.survey.points).map(cell).collect();
+    let mut caption = "The median run, and below it the worst run. The darker, the worse. The bars have one scale, and go from the lowest \
+                       to the highest run."
+        .to_owned();
+    if cells.iter().flatten().any(|cell| cell.interval.is_some()) {
+        caption += " Their thick part is the 95 % confidence interval of the median.";
+    }
     if bound.is_some() {
         caption += " \u{2715}: the worst run misses the limit of the scenario.";
     }
-    let cells: Vec<_> =
-        findings.survey.points.iter().map(|row| Quantiles::of(column, &row.values[index])).collect();
     let names = [across, down].map(|axis| axis.values.iter().map(label).collect::<Vec<_>>());
     let drawing = heat_map(column, [&across.key, &down.key], [&names[0], &names[1]], &cells, misses_bound);
     Some(Chart { title: format!("{}: overview", figure_title(column)), caption, drawing })
 }
 
 /// Returns a value of a figure in its own unit.
-fn metric(column: &Column, value: f64) -> Metric {
+fn to_metric(column: &Column, value: f64) -> Metric {
     match column.unit {
         _ if value.is_infinite() => Metric::Never,
         Unit::Span => Metric::Span(Span::from_nanos(value as u64)),

@@ -20,12 +20,12 @@ const STRIP_HEIGHT: u32 = 64;
 #[derive(Debug)]
 pub(in crate::picture) struct SeedValues {
     name: String,
-    /// Whether these runs are drawn in grey, as those that others are compared with.
+    /// Whether these runs are drawn in grey, as the baseline of a comparison.
     is_baseline: bool,
     sorted: Vec<f64>,
-    quantiles: Quantiles,
+    pub(in crate::picture) quantiles: Quantiles,
     /// The 95 % confidence interval of the median.
-    interval: Option<[f64; 2]>,
+    pub(in crate::picture) interval: Option<[f64; 2]>,
 }
 
 impl SeedValues {
@@ -41,6 +41,11 @@ impl SeedValues {
         SeedValues { is_baseline: true, ..self }
     }
 
+    /// Returns the lowest and the highest value.
+    pub(super) fn extremes(&self) -> [f64; 2] {
+        [self.sorted[0], self.sorted[self.sorted.len() - 1]]
+    }
+
     /// Samples values at evenly spaced ranks, including both extremes. Each comes with a jitter from 0 to 10, so that dots overlap less.
     fn dots(&self) -> impl Iterator<Item = (f64, u32)> {
         let (count, last) = (self.sorted.len().min(MAX_DOTS), self.sorted.len() - 1);
@@ -54,7 +59,7 @@ impl SeedValues {
         [(runs >= 20).then_some(("95 %", p95)), (runs >= 100).then_some(("99 %", p99))].into_iter().flatten()
     }
 
-    fn tooltip(&self, column: &Column) -> String {
+    pub(super) fn tooltip(&self, column: &Column) -> String {
         let Quantiles { runs, p50, p95, p99, worst, .. } = self.quantiles;
         let [p50, p95, p99, worst] = [p50, p95, p99, worst].map(|value| format_value(column, value));
         let interval = self.interval.map(|ends| ends.map(|end| format_value(column, end)));
