@@ -1,9 +1,9 @@
-//! What the nodes believe about each member over time: a row for each member that was ever doubted, removed or away.
+//! What the nodes believe about each member over time: a row for each member that was ever suspected, removed or down.
 //!
 //! The colour of a row shows how many nodes suspect the member or have removed it. A grey bar shows when the member was really down. So a false
 //! alarm is colour without grey, and a late detection is grey without colour.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::RunView;
@@ -20,12 +20,14 @@ const MAX_BELIEF_ROWS: usize = 60;
 /// Height of a row, and of the space for the names of faults, in pixels.
 const ROW_HEIGHT: u32 = 12;
 const HEADER_HEIGHT: u32 = 16;
+/// Minimum width of a bar, in horizontal units.
+const MIN_BAR_WIDTH: u32 = 8;
 /// Maximum number of crosses, which mark false removals of live members.
 const MAX_BELIEF_CROSSES: usize = 200;
 /// Crosses are labelled only if there are at most this many.
 const MAX_LABELLED_CROSSES: usize = 8;
 /// Classes for the share of nodes that have removed a member: up to a third, up to two thirds, more.
-const REMOVED: [&str; 3] = ["removed1", "removed2", "removed3"];
+const REMOVED_CLASSES: [&str; 3] = ["removed1", "removed2", "removed3"];
 
 /// What one node believes about another.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,23 +36,36 @@ enum Belief {
     Removed,
 }
 
-/// How many nodes suspect a member, and how many have removed it, since some time.
+/// How many nodes suspect a member, and how many have removed it.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct BeliefCount {
     pub(super) suspect: u32,
     pub(super) removed: u32,
 }
 
-/// Returns a time series for each member: how many nodes suspect it or have removed it, after each change.
-pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCount)>> {
-    let mut beliefs: BTreeMap<(NodeId, NodeId), Belief> = BTreeMap::new();
-    let mut counts: BTreeMap<NodeId, Vec<(Time, BeliefCount)>> = BTreeMap::new();
-    let mut set_belief = |time: Time, observer: NodeId, peer: NodeId, new: Option<Belief>| {
-        let old = match new {
-            Some(belief) => beliefs.insert((observer, peer), belief),
-            None => beliefs.remove(&(observer, peer)),
+/// The current beliefs of all nodes, and their counts over time. Both are indexed by node id.
+struct BeliefTracker {
+    /// The members that each node suspects or has removed.
+    beliefs: Vec<BTreeMap<NodeId, Belief>>,
+    counts: Vec<Vec<(Time, BeliefCount)>>,
+}
+
+impl BeliefTracker {
+    /// Records what `observer` now believes about `peer`. `None` means that it is alive.
+    fn set(&mut self, time: Time, observer: NodeId, peer: NodeId, new: Option<Belief>) {
+        // A program in another language can report any node.
+        let (Some(beliefs), Some(history)) =
+            (self.beliefs.get_mut(observer.index()), self.counts.get_mut(peer.index()))
+        else {
+            return;
         };
-        let history = counts.entry(peer).or_default();
+        let old = match new {
+            Some(belief) => beliefs.insert(peer, belief),
+            None => beliefs.remove(&peer),
+        };
+        if old == new {
+            return;
+        }
         let mut count = history.last().map_or(BeliefCount::default(), |(_, count)| *count);
         for (belief, delta) in [(old, -1), (new, 1)] {
             match belief {
@@ -60,43 +75,42 @@ pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCo
             }
         }
         history.push((time, count));
-    };
-    let mut peers_of: BTreeMap<NodeId, BTreeSet<NodeId>> = BTreeMap::new();
-    // What a node believed when it crashed or left no longer counts.
+    }
+
+    /// Discards the beliefs of a node that crashes, leaves or restarts.
+    fn reset(&mut self, time: Time, observer: NodeId) {
+        let peers = self.beliefs.get(observer.index()).into_iter().flat_map(BTreeMap::keys);
+        for peer in peers.copied().collect::<Vec<_>>() {
+            self.set(time, observer, peer, None);
+        }
+    }
+}
+
+/// Returns a time series for each member that was ever suspected or removed: by how many nodes, after each change.
+pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCount)>> {
+    let nodes = view.members.id_count() as usize;
+    let mut tracker =
+        BeliefTracker { beliefs: vec![BTreeMap::new(); nodes], counts: vec![Vec::new(); nodes] };
     let crashes =
         view.run.lives.iter().filter(|(.., event)| matches!(event, Lifecycle::Crashes | Lifecycle::IsWiped));
-    let mut ends: Vec<(Time, NodeId)> =
+    let mut exits: Vec<(Time, NodeId)> =
         crashes.map(|(time, node, _)| (*time, *node)).chain(leaves(view)).collect();
-    ends.sort_unstable();
-    let mut ends = ends.into_iter().peekable();
-    for (time, observer, event) in &view.run.beliefs {
-        while let Some((ended, node)) = ends.next_if(|(ended, _)| ended <= time) {
-            for peer in peers_of.remove(&node).into_iter().flatten() {
-                set_belief(ended, node, peer, None);
-            }
+    exits.sort_unstable();
+    let mut exits = exits.into_iter().peekable();
+    for &(time, observer, event) in &view.run.beliefs {
+        while let Some((exited_at, node)) = exits.next_if(|(exited_at, _)| *exited_at <= time) {
+            tracker.reset(exited_at, node);
         }
-        let (peer, new) = match *event {
-            Event::Began { .. } => {
-                // The node starts again, and has forgotten what it believed.
-                for peer in peers_of.remove(observer).into_iter().flatten() {
-                    set_belief(*time, *observer, peer, None);
-                }
-                continue;
-            }
-            Event::Renewed => continue,
-            Event::Joined { peer } | Event::Refuted { peer } => (peer, None),
-            Event::Suspected { peer } => (peer, Some(Belief::Suspect)),
-            Event::Removed { peer } => (peer, Some(Belief::Removed)),
-        };
-        peers_of.entry(*observer).or_default().insert(peer);
-        set_belief(*time, *observer, peer, new);
-    }
-    for (ended, node) in ends {
-        for peer in peers_of.remove(&node).into_iter().flatten() {
-            set_belief(ended, node, peer, None);
+        match event {
+            Event::Began { .. } => tracker.reset(time, observer),
+            Event::Renewed => {}
+            Event::Joined { peer } | Event::Refuted { peer } => tracker.set(time, observer, peer, None),
+            Event::Suspected { peer } => tracker.set(time, observer, peer, Some(Belief::Suspect)),
+            Event::Removed { peer } => tracker.set(time, observer, peer, Some(Belief::Removed)),
         }
     }
-    counts
+    exits.for_each(|(exited_at, node)| tracker.reset(exited_at, node));
+    (0..).map(NodeId).zip(tracker.counts).filter(|(_, history)| !history.is_empty()).collect()
 }
 
 /// Returns the invocation time and the node of each successful `leave` request.
@@ -139,6 +153,31 @@ pub(super) fn downtimes(
     down
 }
 
+/// Horizontal bars as (top, left, right). A long run has thousands of changes within the width of one bar, so bars that touch are merged.
+#[derive(Default)]
+struct Bars(Vec<(u32, u32, u32)>);
+
+impl Bars {
+    /// Adds a bar. Those of one row must be added from left to right.
+    fn add(&mut self, top: u32, left: u32, right: u32) {
+        let right = right.max(left + MIN_BAR_WIDTH);
+        match self.0.last_mut() {
+            Some((last_top, _, last_right)) if *last_top == top && left <= *last_right => {
+                *last_right = right.max(*last_right);
+            }
+            Some(_) | None => self.0.push((top, left, right)),
+        }
+    }
+
+    fn path(&self, height: u32) -> String {
+        let mut path = String::new();
+        self.0
+            .iter()
+            .for_each(|(top, left, right)| _ = write!(path, "M{left} {top}H{right}v{height}H{left}z"));
+        path
+    }
+}
+
 /// Draws a timeline for each member that was suspected, removed or down. Returns `None` if the run has no membership events.
 pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     if view.run.beliefs.is_empty() {
@@ -149,11 +188,8 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
         let removed = counts.get(node).into_iter().flatten().map(|(_, count)| count.removed);
         removed.max().unwrap_or(0)
     };
-    let has_changed = |node: &NodeId| {
-        let history = counts.get(node).into_iter().flatten();
-        history.into_iter().any(|(_, count)| *count != BeliefCount::default())
-            || down.get(node).is_some_and(|times| !times.is_empty())
-    };
+    let has_changed =
+        |node: &NodeId| counts.contains_key(node) || down.get(node).is_some_and(|times| !times.is_empty());
     let mut rows: Vec<NodeId> = view.members.iter().filter(has_changed).collect();
     let omitted = rows.len().saturating_sub(MAX_BELIEF_ROWS);
     if omitted > 0 {
@@ -169,14 +205,13 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     let others = view.members.present().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
-    let (mut suspected, mut removed, mut absent) =
-        (String::new(), [const { String::new() }; 3], String::new());
+    let (mut suspected, mut outages) = (Bars::default(), Bars::default());
+    let mut removed: [Bars; 3] = Default::default();
     for (row, node) in (0..).zip(&rows) {
         let top = row * ROW_HEIGHT;
-        let bar = |path: &mut String, from: Time, until: Time, top: u32, height: u32| {
+        let bar = |bars: &mut Bars, from: Time, until: Time, top: u32| {
             if view.stretch.touches(from, until) {
-                let (x, end) = (view.stretch.x(from), view.stretch.x(until));
-                _ = write!(path, "M{x} {top}H{}v{height}H{x}z", end.max(x + 8));
+                bars.add(top, view.stretch.x(from), view.stretch.x(until));
             }
         };
         let history = counts.get(node).map_or(&[][..], |history| history);
@@ -184,7 +219,7 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
         for ((from, count), until) in history.iter().zip(ends).filter(|((from, _), until)| from < until) {
             if count.removed > 0 {
                 let shade = ((count.removed * 3).div_ceil(others).clamp(1, 3) - 1) as usize;
-                bar(&mut removed[shade], *from, until, top + 1, ROW_HEIGHT - 4);
+                bar(&mut removed[shade], *from, until, top + 1);
                 let is_down =
                     down.get(node).into_iter().flatten().any(|(since, end)| since <= from && from < end);
                 if !is_down && view.stretch.shows(*from) && crosses.len() < MAX_BELIEF_CROSSES {
@@ -201,15 +236,17 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
                     ));
                 }
             } else if count.suspect > 0 {
-                bar(&mut suspected, *from, until, top + 1, ROW_HEIGHT - 4);
+                bar(&mut suspected, *from, until, top + 1);
             }
         }
         for (from, until) in down.get(node).into_iter().flatten() {
-            bar(&mut absent, *from, *until, top + ROW_HEIGHT - 3, 3);
+            bar(&mut outages, *from, *until, top + ROW_HEIGHT - 3);
         }
     }
-    let mut paths = vec![("suspected", suspected.as_str()), ("down", absent.as_str())];
-    paths.extend(REMOVED.into_iter().zip(removed.iter().map(String::as_str)));
+    let (suspected, outages) = (suspected.path(ROW_HEIGHT - 4), outages.path(3));
+    let removed = removed.map(|bars| bars.path(ROW_HEIGHT - 4));
+    let mut paths = vec![("suspected", suspected.as_str()), ("down", outages.as_str())];
+    paths.extend(REMOVED_CLASSES.into_iter().zip(removed.iter().map(String::as_str)));
     drawing.paths(HEADER_HEIGHT, height, &paths);
     // Each row changes often while the removal spreads, so only a few crosses are named.
     let has_labels = crosses.len() <= MAX_LABELLED_CROSSES;

@@ -51,7 +51,7 @@ pub struct Recording {
     pub missed: Vec<(u32, u32)>,
     /// Starts, crashes and pauses of nodes.
     pub lives: Vec<(Time, NodeId, Lifecycle)>,
-    /// Timers that fired. The number is an index into `timers`.
+    /// The first 100,000 timers that fired. The number is an index into `timers`.
     pub firings: Vec<(Time, NodeId, u16)>,
     /// Membership events: changes in a node's view of which peers are alive.
     pub beliefs: Vec<(Time, NodeId, membership::Event)>,

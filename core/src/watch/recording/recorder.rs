@@ -33,6 +33,9 @@ enum CurrentInput {
 const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
+/// Maximum number of recorded timers. Pages use them only to compress the times of messages, and naming millions of them costs a tenth of a
+/// run.
+const MAX_TIMERS: usize = 100_000;
 
 /// An observer that records a run.
 #[derive(Debug)]
@@ -384,10 +387,12 @@ impl Observer for Recorder {
                 self.record_message(now, *envelope, Some(*cause), *message);
             }
             TraceEvent::Timer(node, timer) => {
-                self.timer_name.clear();
-                _ = write!(self.timer_name, "{timer:?}");
-                let name = self.recording.timers.place(&self.timer_name);
-                self.recording.firings.push((now, *node, name));
+                if self.recording.firings.len() < MAX_TIMERS {
+                    self.timer_name.clear();
+                    _ = write!(self.timer_name, "{timer:?}");
+                    let name = self.recording.timers.place(&self.timer_name);
+                    self.recording.firings.push((now, *node, name));
+                }
                 self.current_input = (*node, CurrentInput::Other);
             }
             TraceEvent::Event(node, event) => self.record_event(now, *node, *event),
