@@ -1,4 +1,4 @@
-//! Compact encoding of many numbers for HTML pages: columns of bytes, compressed with Deflate and written as Base64.
+//! Compact encoding of tables for HTML pages: columns of bytes, compressed with Deflate and written as Base64.
 
 use std::io::Write as _;
 
@@ -8,12 +8,21 @@ use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use serde::Serialize;
 
-/// Description of a column. For numbers: its name, how many numbers it has, and the bytes per number. For text: its name, its length in
-/// bytes, and 0.
+/// Description of a column: its table, its name, the start and the end of its bytes, the bytes per number (0 for text), and its encodings in
+/// the order in which they are decoded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct ColumnHeader(&'static str, usize, u8);
+pub(super) struct ColumnHeader(&'static str, &'static str, usize, usize, u32, &'static [Encoding]);
 
-/// Columns under construction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Encoding {
+    /// 0 for an empty cell, or else the number plus 1.
+    Optional,
+    /// The difference from the previous number.
+    Delta,
+}
+
+/// Columns under construction. Each is named `table.column`.
 #[derive(Debug, Default)]
 pub(super) struct Columns {
     headers: Vec<ColumnHeader>,
@@ -21,21 +30,36 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Adds a column of numbers as byte planes (byte 0 of every number, then byte 1, and so on), which compress better.
-    pub(super) fn numbers(&mut self, name: &'static str, numbers: impl Iterator<Item = u64>) {
-        let numbers: Vec<u64> = numbers.collect();
-        let max = numbers.iter().copied().max().unwrap_or(0);
-        let width = (64 - max.leading_zeros()).div_ceil(8).max(1);
-        for plane in 0..width {
-            self.bytes.extend(numbers.iter().map(|number| (number >> (8 * plane)) as u8));
-        }
-        self.headers.push(ColumnHeader(name, numbers.len(), width as u8));
+    /// Adds a column of numbers.
+    pub(super) fn numbers(&mut self, name: &'static str, numbers: impl Iterator<Item = impl Into<u64>>) {
+        self.add_planes(name, &numbers.map(Into::into).collect::<Vec<_>>(), &[]);
+    }
+
+    /// Adds a column of numbers that never decrease.
+    pub(super) fn ascending(&mut self, name: &'static str, numbers: impl Iterator<Item = u64>) {
+        self.add_planes(name, &numbers.map(delta_encoder()).collect::<Vec<_>>(), &[Encoding::Delta]);
+    }
+
+    /// Adds a column with empty cells.
+    pub(super) fn optional(&mut self, name: &'static str, cells: impl Iterator<Item = Option<u64>>) {
+        self.add_planes(name, &cells.map(encode_optional).collect::<Vec<_>>(), &[Encoding::Optional]);
+    }
+
+    /// Adds a column with empty cells, whose numbers never decrease.
+    pub(super) fn optional_ascending(
+        &mut self,
+        name: &'static str,
+        cells: impl Iterator<Item = Option<u64>>,
+    ) {
+        let mut delta = delta_encoder();
+        let numbers: Vec<u64> = cells.map(|cell| encode_optional(cell.map(&mut delta))).collect();
+        self.add_planes(name, &numbers, &[Encoding::Optional, Encoding::Delta]);
     }
 
     /// Adds a column of text, in which each line ends with `\n`.
     pub(super) fn lines(&mut self, name: &'static str, lines: &str) {
         self.bytes.extend_from_slice(lines.as_bytes());
-        self.headers.push(ColumnHeader(name, lines.len(), 0));
+        self.end_column(name, 0, &[]);
     }
 
     /// Returns the descriptions of the columns, and their content as text.
@@ -45,6 +69,31 @@ impl Columns {
         deflated.write_all(&self.bytes).expect("writing to a vector never fails");
         (self.headers, STANDARD.encode(deflated.finish().expect("writing to a vector never fails")))
     }
+
+    /// Adds numbers as byte planes (byte 0 of every number, then byte 1, and so on), which compress better.
+    fn add_planes(&mut self, name: &'static str, numbers: &[u64], encodings: &'static [Encoding]) {
+        let max = numbers.iter().copied().max().unwrap_or(0);
+        let width = (64 - max.leading_zeros()).div_ceil(8).max(1);
+        for plane in 0..width {
+            self.bytes.extend(numbers.iter().map(|number| (number >> (8 * plane)) as u8));
+        }
+        self.end_column(name, width, encodings);
+    }
+
+    fn end_column(&mut self, name: &'static str, width: u32, encodings: &'static [Encoding]) {
+        let (table, column) = name.split_once('.').expect("a column's name begins with its table");
+        let start = self.headers.last().map_or(0, |ColumnHeader(_, _, _, end, ..)| *end);
+        self.headers.push(ColumnHeader(table, column, start, self.bytes.len(), width, encodings));
+    }
+}
+
+fn delta_encoder() -> impl FnMut(u64) -> u64 {
+    let mut previous = 0;
+    move |number| number - std::mem::replace(&mut previous, number)
+}
+
+fn encode_optional(cell: Option<u64>) -> u64 {
+    cell.map_or(0, |number| number + 1)
 }
 
 #[cfg(test)]
@@ -56,18 +105,18 @@ mod tests {
     #[test]
     fn packed_columns_round_trip() {
         let mut columns = Columns::default();
-        columns.numbers("small", [1, 2, 255].into_iter());
-        columns.numbers("large", [1, 258].into_iter());
-        columns.numbers("none", std::iter::empty());
-        columns.lines("words", "a\nü\n");
+        columns.numbers("a.large", [1_u32, 258].into_iter());
+        columns.ascending("a.none", std::iter::empty());
+        columns.optional_ascending("b.sparse", [Some(3), None, Some(7)].into_iter());
+        columns.lines("b.words", "a\nü\n");
         let (headers, text) = columns.pack();
         assert_eq!(
             serde_json::to_string(&headers).unwrap(),
-            r#"[["small",3,1],["large",2,2],["none",0,1],["words",5,0]]"#
+            r#"[["a","large",0,4,2,[]],["a","none",4,4,1,["delta"]],["b","sparse",4,7,1,["optional","delta"]],["b","words",7,12,0,[]]]"#
         );
         let mut bytes = Vec::new();
         let deflated = STANDARD.decode(text).unwrap();
         flate2::read::DeflateDecoder::new(&deflated[..]).read_to_end(&mut bytes).unwrap();
-        assert_eq!(bytes, [&[1, 2, 255, 1, 2, 0, 1][..], "a\nü\n".as_bytes()].concat());
+        assert_eq!(bytes, [&[1, 2, 0, 1, 4, 0, 5][..], "a\nü\n".as_bytes()].concat());
     }
 }

@@ -3,44 +3,43 @@
 use serde::Serialize;
 
 use super::RunView;
-use super::data::Subject;
+use super::data::{Subject, TimeUnit};
 use super::moments::Moment;
 use crate::base::time::Time;
 use crate::watch::recording::spread::ValueSpread;
 
 /// The selected value, the selected time, and the visible time range.
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct InitialView {
-    #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<usize>,
     /// The cursor time. If `None`, the page chooses the selected value's worst moment.
-    #[serde(skip_serializing_if = "Option::is_none")]
     at: Option<u64>,
     from: u64,
     until: u64,
     /// Whether busy times get more room on the time axis.
-    stretched: bool,
+    is_stretched: bool,
 }
 
 impl InitialView {
-    /// Chooses the view. `cursor` is a time that the user wants to see. `to_units` converts times to the time unit of the page.
+    /// Chooses the view. `cursor` is a time that the user wants to see.
     pub(super) fn choose(
         view: &RunView<'_>,
         subject: Subject,
         value: Option<usize>,
         cursor: Option<Time>,
         moments: &[Moment],
-        to_units: impl Fn(Time) -> u64,
+        unit: TimeUnit,
     ) -> InitialView {
         let is_full_run = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
         let until = if is_full_run { busy_until(view, subject) } else { view.stretch.until };
         let worst = moments.iter().find(|moment| moment.is_worst && is_full_run && value.is_none());
         InitialView {
             value,
-            at: cursor.or(worst.map(|moment| moment.time)).map(&to_units),
-            from: to_units(view.stretch.from),
-            until: to_units(until),
-            stretched: is_full_run && is_steep(view, until),
+            at: cursor.or(worst.map(|moment| moment.time)).map(|time| unit.time(time)),
+            from: unit.time(view.stretch.from),
+            until: unit.time(until),
+            is_stretched: is_full_run && is_steep(view, until),
         }
     }
 }

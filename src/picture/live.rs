@@ -8,8 +8,10 @@ use serde::Serialize;
 
 use super::RunView;
 use super::moments::without_index;
-use super::page::{Page, json};
-use super::run::{About, SCRIPTS, StaticDrawings, build_page};
+use super::page::{Page, RUN_SCRIPTS, json};
+use super::run::{About, StaticDrawings, build_page};
+use super::svg::escaped;
+use crate::base::text::cut_short;
 use crate::sim::fault::Fault;
 use crate::watch::descriptions;
 
@@ -24,11 +26,42 @@ pub(crate) struct Slider {
     pub(crate) initial: String,
 }
 
+impl Slider {
+    /// Returns the text that the page shows for a step.
+    fn text(&self, step: &str) -> String {
+        match (step, step.parse::<f64>()) {
+            ("null" | "false", _) => "off".to_owned(),
+            ("true", _) => "on".to_owned(),
+            (_, Ok(share)) if self.key.ends_with(".loss") => format!("{} %", (share * 1e6).round() / 1e4),
+            _ => step.to_owned(),
+        }
+    }
+
+    fn html(&self) -> String {
+        let [key, label, text] =
+            [&self.key, &self.label, &self.text(&self.initial)].map(|text| escaped(text));
+        let (max, index) = (self.steps.len() - 1, self.steps.iter().position(|step| *step == self.initial));
+        format!(
+            "<label title=\"{key}\">{label} <b>{text}</b><input type=\"range\" name=\"{key}\" max=\"{max}\" value=\"{}\" \
+             aria-valuetext=\"{text}\" autocomplete=\"off\"></label>",
+            index.unwrap_or(0)
+        )
+    }
+}
+
 /// Everything that the page can change.
 #[derive(Debug, Serialize)]
 pub(crate) struct Controls<'a> {
-    sliders: &'a [Slider],
+    sliders: Vec<ListedSlider<'a>>,
     faults: Vec<ListedFault<'a>>,
+}
+
+#[derive(Debug, Serialize)]
+struct ListedSlider<'a> {
+    #[serde(flatten)]
+    slider: &'a Slider,
+    /// The text of each step.
+    texts: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -40,21 +73,37 @@ struct ListedFault<'a> {
 
 impl<'a> Controls<'a> {
     pub(crate) fn new(sliders: &'a [Slider], faults: &'a [Fault]) -> Controls<'a> {
-        let describe = |(index, entry)| {
-            let text = without_index(&descriptions::fault(index, entry)).to_owned();
+        let list_slider = |slider: &'a Slider| ListedSlider {
+            slider,
+            texts: slider.steps.iter().map(|step| slider.text(step)).collect(),
+        };
+        let list_fault = |(index, entry): (usize, &'a Fault)| {
+            let description = descriptions::fault(index, entry);
+            let text = format!("{} {}", cut_short(without_index(&description), 60), fault_times(entry));
             ListedFault { entry, text, at_ns: entry.at.as_nanos() }
         };
-        Controls { sliders, faults: faults.iter().enumerate().map(describe).collect() }
+        Controls {
+            sliders: sliders.iter().map(list_slider).collect(),
+            faults: faults.iter().enumerate().map(list_fault).collect(),
+        }
     }
+}
+
+/// Returns the start and the duration of a fault as a scenario file has them, such as "at 5s for 4s".
+fn fault_times(fault: &Fault) -> String {
+    let entry = serde_json::json!(fault);
+    let times = ["at", "for"].into_iter().filter_map(|key| Some(format!("{key} {}", entry[key].as_str()?)));
+    times.collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the page as HTML.
 pub(crate) fn page(view: &RunView<'_>, about: &About<'_>, controls: &Controls<'_>) -> String {
     let mut page = build_page(view, about, StaticDrawings::Included);
-    page.body.insert_str(0, include_str!("script/live.html"));
+    let sliders: String = controls.sliders.iter().map(|listed| listed.slider.html()).collect();
+    page.body.insert_str(0, &include_str!("script/live.html").replace("SLIDERS", &sliders));
     page.data.push(("controls", json(controls)));
     let scripts =
-        &[SCRIPTS, &[include_str!("script/comparison.js"), include_str!("script/live.js")]].concat();
+        &[RUN_SCRIPTS, &[include_str!("script/comparison.js"), include_str!("script/live.js")]].concat();
     let style = concat!(include_str!("run.css"), include_str!("live.css"));
     Page { scripts, style, ..page }.html_with_policy("connect-src 'self'; ")
 }

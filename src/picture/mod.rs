@@ -33,6 +33,7 @@ mod slowest;
 pub mod spacetime;
 pub mod svg;
 pub mod sweep;
+mod tables;
 mod thinned;
 mod time_axis;
 mod words;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::RunView;
 use super::data::Subject;
-use super::periods::{Period, PeriodKind};
+use super::periods::{Period, PeriodKind, stale_counts};
 use super::words::format_duration;
 use crate::base::sort;
 use crate::base::text::cut_short;
@@ -60,26 +60,15 @@ fn just_before(until: Time, from: Time) -> Time {
 
 /// Returns when the most nodes lacked old values, and when all had caught up after the last fault.
 fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
-    let stale = || periods.iter().filter(|period| period.kind == PeriodKind::Stale);
-    let mut steps: Vec<(Time, i32)> =
-        stale().flat_map(|period| [(period.from, 1), (period.until, -1)]).collect();
-    steps.sort_unstable();
-    let (mut count, mut peak_time, mut peak_count) = (0, Time::ZERO, 0);
-    for (time, delta) in steps {
-        count += delta;
-        if count > peak_count {
-            (peak_time, peak_count) = (time, count);
-        }
-    }
-    let nodes = view.members.present();
-    let mut moments = Vec::new();
-    if peak_count > 0 {
-        let text = format!("{peak_count} of {nodes} nodes lack old values");
-        moments.push(Moment { time: peak_time, text, is_worst: true });
-        if let Some(last) = stale().map(|period| period.until).max().filter(|last| *last < view.run.ended) {
-            let text = "All nodes have all old values from now on".to_owned();
-            moments.push(Moment { time: last, text, is_worst: false });
-        }
+    let counts = stale_counts(periods);
+    let Some((time, count)) = counts.iter().max_by_key(|(time, count)| (*count, Reverse(*time))) else {
+        return Vec::new();
+    };
+    let text = format!("{count} of {} nodes lack old values", view.members.present());
+    let mut moments = vec![Moment { time: *time, text, is_worst: true }];
+    if let Some((time, _)) = counts.last().filter(|(time, _)| *time < view.run.ended) {
+        let text = "All nodes have all old values from now on".to_owned();
+        moments.push(Moment { time: *time, text, is_worst: false });
     }
     moments
 }
@@ -94,11 +83,11 @@ fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let is_down = |removal: &Period| {
         outages.get(removal.node.index()).into_iter().flatten().any(|down| down.contains(&removal.from))
     };
-    let mistake =
+    let false_alarm =
         removed().filter(|period| !is_down(period)).max_by_key(|period| (period.count, Reverse(period.from)));
     let others = view.members.present().saturating_sub(1);
     let detection = removed().find(|period| 2 * period.count >= others && is_down(period));
-    let mistake = mistake.map(|period| Moment {
+    let false_alarm = false_alarm.map(|period| Moment {
         time: period.from,
         text: format!("{} of {others} others have removed {}, which is alive", period.count, period.node),
         is_worst: true,
@@ -106,9 +95,9 @@ fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let detection = detection.map(|period| Moment {
         time: period.from,
         text: format!("{} of {others} others know that {} is down", period.count, period.node),
-        is_worst: mistake.is_none(),
+        is_worst: false_alarm.is_none(),
     });
-    mistake.into_iter().chain(detection).collect()
+    false_alarm.into_iter().chain(detection).collect()
 }
 
 /// Returns the first request with an unknown outcome, and the slowest one.
@@ -116,8 +105,8 @@ fn request_moments(view: &RunView<'_>) -> Vec<Moment> {
     let operations = || view.run.operations.iter();
     let latency =
         |operation: &&Operation| operation.ended.map_or(Span::ZERO, |ended| ended.since(operation.asked));
-    let failed = operations().find(|op| op.outcome == Outcome::Info);
-    let failed = failed.map(|op| Moment {
+    let unanswered = operations().find(|op| op.outcome == Outcome::Info);
+    let unanswered = unanswered.map(|op| Moment {
         time: just_before(op.ended.unwrap_or(view.run.ended), op.asked),
         text: format!("{} gets no answer from {}", op.client, op.node),
         is_worst: true,
@@ -126,7 +115,7 @@ fn request_moments(view: &RunView<'_>) -> Vec<Moment> {
     let slowest = slowest.filter(|op| latency(op) > Span::ZERO).map(|op| Moment {
         time: just_before(op.ended.unwrap_or(view.run.ended), op.asked),
         text: format!("The slowest request takes {}", format_duration(latency(&op).as_nanos() as f64)),
-        is_worst: failed.is_none(),
+        is_worst: unanswered.is_none(),
     });
-    failed.into_iter().chain(slowest).collect()
+    unanswered.into_iter().chain(slowest).collect()
 }

@@ -1,10 +1,13 @@
-//! The vertical order of the nodes in drawings. Nodes on the same side of a partition are placed next to each other.
+//! How drawings arrange the nodes: the order of their rows, and the areas, links and shape of the cluster.
 
 use std::collections::BTreeSet;
+
+use serde::Serialize;
 
 use super::RunView;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::sort;
+use crate::base::topology::Topology;
 use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
 
@@ -34,6 +37,75 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
         sort::by_key(&mut nodes, |node| cut[node.index()].unwrap_or(u32::MAX));
     }
     nodes
+}
+
+/// Maximum number of nodes of a drawing with the links between neighbours.
+const MAX_LINKED_NODES: u32 = 400;
+
+/// Returns each link between neighbours once. Large clusters, and those in which all nodes are neighbours, have none in drawings.
+pub(super) fn links(members: &Members, topology: Option<Topology>) -> Vec<(NodeId, NodeId)> {
+    let (count, mut links) = (members.id_count(), Vec::new());
+    if let Some(topology) =
+        topology.filter(|topology| *topology != Topology::Total && count <= MAX_LINKED_NODES)
+    {
+        let neighbours = topology.all_neighbours(count);
+        for node in members.iter() {
+            let is_new = |other: &NodeId| *other > node || !neighbours[other.index()].contains(&node);
+            let others = neighbours[node.index()].iter().copied().filter(|other| members.contains(*other));
+            links.extend(others.filter(is_new).map(|other| (node, other)));
+        }
+    }
+    links
+}
+
+/// Returns the nodes in depth-first order of their links, so that neighbours tend to be adjacent.
+pub(super) fn sorted_by_links(members: &Members, links: &[(NodeId, NodeId)]) -> Vec<NodeId> {
+    let (mut sorted, mut visited) = (Vec::new(), BTreeSet::new());
+    let mut stack: Vec<NodeId> = members.iter().collect();
+    stack.reverse();
+    while let Some(node) = stack.pop() {
+        if visited.insert(node) {
+            sorted.push(node);
+            let own_links = links.iter().rev().filter(|(from, to)| *from == node || *to == node);
+            stack.extend(own_links.map(|(from, to)| if *from == node { *to } else { *from }));
+        }
+    }
+    sorted
+}
+
+/// The rows of node ids in a cluster that is drawn in the shape of its topology.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Shape {
+    Tree(Vec<Vec<u32>>),
+    Grid(Vec<Vec<u32>>),
+}
+
+/// Smaller grids are drawn as a circle.
+const MIN_GRID_NODES: u32 = 6;
+
+/// Returns the shape of a tree or a grid. Regions take precedence over it.
+pub(super) fn shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
+    let count = view.members.id_count();
+    let rows = |first_length: u32, growth: u32| {
+        let next_row = |(start, length): &(u32, u32)| Some((start + length, length * growth));
+        let rows = std::iter::successors(Some((0, first_length)), next_row);
+        let rows = rows.take_while(|(start, _)| *start < count);
+        rows.map(|(start, length)| (start..count.min(start + length)).collect()).collect()
+    };
+    match topology {
+        _ if !view.spread.regions.is_empty() => None,
+        Topology::Tree | Topology::Tree2 => Some(Shape::Tree(rows(1, 2))),
+        Topology::Tree3 => Some(Shape::Tree(rows(1, 3))),
+        Topology::Tree4 => Some(Shape::Tree(rows(1, 4))),
+        Topology::Grid => (count >= MIN_GRID_NODES).then(|| Shape::Grid(rows((count - 1).isqrt() + 1, 1))),
+        Topology::Line
+        | Topology::Total
+        | Topology::Ring
+        | Topology::RandomRegular(_)
+        | Topology::Random { .. }
+        | Topology::SmallWorld { .. } => None,
+    }
 }
 
 /// Smaller clusters are drawn as one area, unless they have regions.

@@ -23,6 +23,24 @@ pub(super) struct Page<'a> {
 
 const STYLE: &str = include_str!("page.css");
 
+/// The scripts of a run's page.
+pub(super) const RUN_SCRIPTS: &[&str] = &[
+    include_str!("script/lists.js"),
+    include_str!("script/recording.js"),
+    include_str!("script/state.js"),
+    include_str!("script/text.js"),
+    include_str!("script/canvas.js"),
+    include_str!("script/layout.js"),
+    include_str!("script/cluster.js"),
+    include_str!("script/timeline.js"),
+    include_str!("script/playback.js"),
+    include_str!("script/details.js"),
+    include_str!("script/value.js"),
+    include_str!("script/input.js"),
+    include_str!("script/address.js"),
+    include_str!("script/page.js"),
+];
+
 impl Page<'_> {
     /// Returns the HTML file. The output is deterministic.
     pub(super) fn html(&self) -> String {

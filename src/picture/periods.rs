@@ -1,4 +1,4 @@
-//! The periods in which something was wrong with a node: it lacked old values, was down or paused, or others doubted that it was alive.
+//! The periods in which something was wrong with a node: it lacked old values, was down or paused, or others suspected or had removed it.
 
 use std::collections::BTreeMap;
 
@@ -39,10 +39,10 @@ pub(super) struct Period {
 /// Returns all periods, ordered by their beginning.
 pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
     let stale = view.spread.stale.iter();
-    let stale = stale.map(|lag| Period {
-        from: lag.from,
-        until: lag.until,
-        node: lag.node,
+    let stale = stale.map(|stale| Period {
+        from: stale.from,
+        until: stale.until,
+        node: stale.node,
         kind: PeriodKind::Stale,
         count: 1,
     });
@@ -65,6 +65,22 @@ pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
     periods.retain(|period| period.from < period.until);
     periods.sort_by_key(|period| (period.from, period.node, period.kind));
     periods
+}
+
+/// Returns the number of nodes that lack old values over time, as a step function.
+pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, u32)> {
+    let stale = periods.iter().filter(|period| period.kind == PeriodKind::Stale);
+    let mut changes: Vec<(Time, i32)> =
+        stale.flat_map(|period| [(period.from, 1), (period.until, -1)]).collect();
+    changes.sort_unstable();
+    let mut count = 0_u32;
+    let at_same_time = changes.chunk_by(|(one, _), (other, _)| one == other);
+    at_same_time
+        .map(|changes| {
+            count = count.saturating_add_signed(changes.iter().map(|(_, delta)| delta).sum());
+            (changes[0].0, count)
+        })
+        .collect()
 }
 
 /// Returns when nodes were paused or waited for a sync. A crash ends both.

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use super::beliefs::beliefs;
 use super::data::{Subject, data};
 use super::overview::overview;
-use super::page::Page;
+use super::page::{Page, RUN_SCRIPTS};
 use super::report_data::ReportData;
 use super::sentence::sentence;
 use super::sequence::sequence;
@@ -36,9 +36,9 @@ pub struct About<'a> {
     pub topology: Option<Topology>,
     /// The value that is selected when the page opens, as JSON.
     pub value: Option<&'a str>,
-    /// Text of the command. A short one is above the drawings, and a long one below them.
+    /// Text that the command prints. A short one is above the drawings, and a long one below them.
     pub note: &'a str,
-    /// HTML of the command, below the drawings.
+    /// HTML that the command adds below the drawings.
     pub above: &'a str,
     /// The time that is selected when the page opens.
     pub at: Option<Time>,
@@ -69,8 +69,7 @@ fn render_page<'a>(
     about: &About<'a>,
     drawings: StaticDrawings,
 ) -> Page<'a> {
-    let selected = about.value.map(label);
-    let value = selected.and_then(|selected| view.run.values.iter().position(|value| *value == selected));
+    let value = selected_value(view, about);
     let thinned = thinned(view, about.at, MAX_PAGE_EVENTS);
     let full_run = &RunView { stretch: Stretch::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
@@ -81,7 +80,7 @@ fn render_page<'a>(
         let drawing = drawing.inline("the decisive events");
         _ = write!(body, "<section id=\"sequence\">\n<h2>What decided it</h2>\n{drawing}</section>\n");
     }
-    _ = write!(body, "{PLAYER}</main>\n{}", omitted_messages_note(view.run, &thinned));
+    _ = write!(body, "{PLAYER}</main>\n{}", omitted_messages_note(view.run, &thinned.run));
     if drawings == StaticDrawings::Included {
         add_static_drawings(&mut body, view, full_run);
     }
@@ -99,7 +98,7 @@ fn render_page<'a>(
     }
     add_slow_values(&mut body, full_run);
     if let Some(report) = about.told {
-        figures(&mut body, &report.figures);
+        add_figures(&mut body, &report.figures);
     }
     _ = write!(
         body,
@@ -107,29 +106,25 @@ fn render_page<'a>(
         env!("CARGO_PKG_VERSION")
     );
     // Without a problem, the page opens with the slowest value.
-    let is_whole = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
+    let is_full_run = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
     let slowest = || slowest_first(full_run).first().map(|(index, _)| *index);
-    let initial_value = value.or_else(|| if is_whole { slowest() } else { None });
+    let initial_value = value.or_else(|| if is_full_run { slowest() } else { None });
     let report = about.told.map(|report| ReportData::new(report, &title));
-    let data =
-        data(&RunView { run: &thinned, ..*view }, subject, about.topology, initial_value, about.at, report);
-    Page { title: about.name, body, data: data.to_vec(), scripts: SCRIPTS, style: include_str!("run.css") }
+    let data = data(view, &thinned, subject, about, initial_value, report);
+    Page {
+        title: about.name,
+        body,
+        data: data.to_vec(),
+        scripts: RUN_SCRIPTS,
+        style: include_str!("run.css"),
+    }
 }
 
-/// The scripts of the page, in the order in which they are loaded.
-pub(super) const SCRIPTS: &[&str] = &[
-    include_str!("script/recording.js"),
-    include_str!("script/state.js"),
-    include_str!("script/text.js"),
-    include_str!("script/canvas.js"),
-    include_str!("script/layout.js"),
-    include_str!("script/cluster.js"),
-    include_str!("script/timeline.js"),
-    include_str!("script/film.js"),
-    include_str!("script/details.js"),
-    include_str!("script/input.js"),
-    include_str!("script/page.js"),
-];
+/// Returns the index of the value that the user or the report has selected.
+fn selected_value(view: &RunView<'_>, about: &About<'_>) -> Option<usize> {
+    let selected = label(about.value?);
+    view.run.values.iter().position(|value| *value == selected)
+}
 
 /// Returns what the drawings of a run are about.
 fn subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
@@ -182,10 +177,12 @@ fn add_static_drawings(body: &mut String, view: &RunView<'_>, full_run: &RunView
 
 /// Returns a sentence if the page has only a part of the messages.
 fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
+    let suspicions =
+        if run.beliefs.is_empty() { "" } else { " Elsewhere, a suspicion has its highest count." };
     match (thinned.messages.len(), run.messages.len()) {
         (kept, total) if kept == total => String::new(),
         (kept, total) => format!(
-            "<p id=\"omitted\" class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes. \
+            "<p id=\"omitted\" class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes.{suspicions} \
              For another part of the run, use <code>--from</code> and <code>--until</code>.</p>\n",
             grouped(total as u64),
             grouped(kept as u64)
@@ -216,8 +213,7 @@ fn draw_run(view: &RunView<'_>, about: &About<'_>) -> Drawing {
     drawing.paragraph("large", &sentence(view, about.told), 100);
     drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
     drawing.leave(8);
-    let selected = about.value.map(label);
-    let value = selected.and_then(|selected| view.run.values.iter().position(|value| *value == selected));
+    let value = selected_value(view, about);
     if let Some(diagram) = failure_diagram(view, about.told, value) {
         drawing.append(&diagram);
         return drawing;
@@ -265,8 +261,9 @@ fn lanes_caption(view: &RunView<'_>) -> String {
 fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
     let About { name, subject, told: report, note, .. } = about;
     // A generated name only repeats the protocol and the workload, which are the start of the subject.
-    let parts = subject.split_once(", ").and_then(|(names, rest)| Some((names.split_once(" under ")?, rest)));
-    let (name, subject) = match parts {
+    let generated =
+        subject.split_once(", ").and_then(|(names, rest)| Some((names.split_once(" under ")?, rest)));
+    let (name, subject) = match generated {
         Some(((protocol, workload), rest))
             if protocol == workload && *name == format!("{workload}-{protocol}") =>
         {
@@ -357,14 +354,14 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
     let count = report.problems.len();
     if count > 1 {
         let lines: String = report.problems.iter().take(MAX_PAGE_PROBLEMS).map(line).collect();
-        let first = if count > MAX_PAGE_PROBLEMS {
+        let cutoff = if count > MAX_PAGE_PROBLEMS {
             format!(", the first {MAX_PAGE_PROBLEMS}")
         } else {
             String::new()
         };
         _ = write!(
             body,
-            "<details id=\"problems\"><summary>{} problems{first}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n",
+            "<details id=\"problems\"><summary>{} problems{cutoff}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n",
             grouped(count as u64)
         );
     }
@@ -426,7 +423,7 @@ fn add_slow_values(body: &mut String, view: &RunView<'_>) {
     body.push_str("</table></details>\n");
 }
 
-fn figures(body: &mut String, figures: &[ReportedFigure]) {
+fn add_figures(body: &mut String, figures: &[ReportedFigure]) {
     body.push_str("<details><summary>All figures</summary>\n<div class=\"wide\"><table id=\"figures\">\n");
     for ReportedFigure { key, value, text, about } in figures {
         let raw = escaped(&page::json(value));

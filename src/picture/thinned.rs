@@ -1,11 +1,14 @@
-//! Downsamples the messages and timers of a page. An hour of a failure detector has millions of repetitive ones.
+//! Downsamples the messages, timers and suspicions of a page. An hour of a failure detector has millions of repetitive ones.
 //!
 //! Events near a fault or a node's state change are kept, as are all messages that carry a value.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::RunView;
+use super::periods::{Period, PeriodKind, periods};
+use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Recording, Texts};
@@ -13,16 +16,52 @@ use crate::watch::recording::{Recording, Texts};
 /// Maximum number of messages and timers for the page of a run in which few of them matter.
 pub(super) const MAX_PAGE_EVENTS: usize = 100_000;
 
+/// The part of a run that its page shows.
+pub(super) struct Thinned<'a> {
+    pub(super) run: Cow<'a, Recording>,
+    pub(super) periods: Vec<Period>,
+}
+
 /// Thins the recording to about `limit` messages and timers. Messages that carry values or lie in the selected time range are always kept. `cursor`
 /// is the selected time.
-pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize) -> Cow<'a, Recording> {
-    let run = view.run;
+pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize) -> Thinned<'a> {
+    let (run, periods) = (view.run, periods(view));
     if run.messages.len() + run.firings.len() <= limit {
-        return Cow::Borrowed(run);
+        return Thinned { run: Cow::Borrowed(run), periods };
     }
+    let windows = detail_windows(view, cursor, limit);
+    Thinned { run: Cow::Owned(thin_events(run, &windows)), periods: merge_suspicions(periods, &windows) }
+}
+
+/// Merges the consecutive periods in which a member is suspected, outside the windows. The result has the highest count.
+///
+/// A suspicion spreads to all nodes, and so does its refutation. Without merging, that makes two periods for each node.
+fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period> {
+    let mut merged: Vec<Period> = Vec::new();
+    // For each member, the index of its latest suspicion outside the windows.
+    let mut latest: BTreeMap<NodeId, usize> = BTreeMap::new();
+    for period in periods {
+        let next_window = windows.get(windows.partition_point(|window| window.end <= period.from));
+        if period.kind == PeriodKind::Suspected
+            && next_window.is_none_or(|window| period.until <= window.start)
+        {
+            let previous = latest.get(&period.node).map(|index| &mut merged[*index]);
+            if let Some(previous) = previous.filter(|previous| previous.until == period.from) {
+                (previous.until, previous.count) = (period.until, previous.count.max(period.count));
+                continue;
+            }
+            latest.insert(period.node, merged.len());
+        }
+        merged.push(period);
+    }
+    merged
+}
+
+/// Returns a copy of the recording without the messages and timers outside the windows, except for messages with values or stored bodies.
+fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
     let (mut is_kept, mut firings) = (vec![false; run.messages.len()], Vec::new());
-    for window in detail_windows(view, cursor, limit) {
-        let (messages, timers) = indices_in(run, &window);
+    for window in windows {
+        let (messages, timers) = indices_in(run, window);
         is_kept[messages].fill(true);
         firings.extend_from_slice(&run.firings[timers]);
     }
@@ -33,12 +72,12 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
     // Bodies are stored for a contiguous range of messages, so all of these are kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
-    let (mut messages, mut index) = (Vec::new(), vec![0; is_kept.len()]);
+    let (mut messages, mut new_index) = (Vec::new(), vec![0; is_kept.len()]);
     for (old_index, _) in is_kept.iter().enumerate().filter(|(_, is_kept)| **is_kept) {
-        index[old_index] = messages.len() as u32;
+        new_index[old_index] = messages.len() as u32;
         messages.push(run.messages[old_index]);
     }
-    // `..run.clone()` would copy all messages and timers.
+    // `..run.clone()` would copy all messages and timers. The periods replace the beliefs.
     let mut thinned = Recording {
         messages,
         firings,
@@ -47,7 +86,7 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
         news: run.news.clone(),
         missed: run.missed.clone(),
         lives: run.lives.clone(),
-        beliefs: run.beliefs.clone(),
+        beliefs: Vec::new(),
         events: run.events.clone(),
         operations: run.operations.clone(),
         deviations: run.deviations.clone(),
@@ -63,13 +102,13 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
         last_reads: run.last_reads.clone(),
     };
     thinned.news.iter_mut().filter_map(|update| update.message.as_mut()).for_each(|message| {
-        *message = index[*message as usize];
+        *message = new_index[*message as usize];
     });
-    thinned.missed.iter_mut().for_each(|(message, _)| *message = index[*message as usize]);
+    thinned.missed.iter_mut().for_each(|(message, _)| *message = new_index[*message as usize]);
     let unsent = run.unsent.iter().filter(|message| is_kept[**message as usize]);
-    thinned.unsent.extend(unsent.map(|message| index[*message as usize]));
-    thinned.bodies.first = index.get(first).map_or(0, |index| *index as usize);
-    Cow::Owned(thinned)
+    thinned.unsent.extend(unsent.map(|message| new_index[*message as usize]));
+    thinned.bodies.first = new_index.get(first).map_or(0, |index| *index as usize);
+    thinned
 }
 
 /// Returns the indices of the messages and of the timers in a time window.
@@ -122,13 +161,28 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::id::NodeId;
     use crate::picture::Stretch;
     use crate::protocol::gossip::Gossip;
     use crate::run::{of, read};
     use crate::watch::recording::spread::Spread;
     use crate::watch::recording::{Recorder, UpdateKind};
     use crate::watch::transcript::Window;
+
+    #[test]
+    fn suspicions_are_merged_outside_the_windows() {
+        let suspicion = |(from, until, count)| Period {
+            from: Time::from_nanos(from),
+            until: Time::from_nanos(until),
+            node: NodeId(0),
+            kind: PeriodKind::Suspected,
+            count,
+        };
+        let periods =
+            [(0, 1, 1), (1, 2, 5), (2, 3, 2), (4, 5, 1), (5, 6, 2), (6, 7, 3), (7, 8, 4), (8, 9, 1)];
+        let merged =
+            merge_suspicions(periods.map(suspicion).into(), &[Time::from_nanos(5)..Time::from_nanos(7)]);
+        assert_eq!(merged, [(0, 3, 5), (4, 5, 1), (5, 6, 2), (6, 7, 3), (7, 9, 4)].map(suspicion));
+    }
 
     #[test]
     fn messages_near_changes_and_with_values_stay() {
@@ -147,8 +201,8 @@ mod tests {
             stretch: Stretch::new(Time::ZERO, run.ended),
             why: &[],
         };
-        assert!(matches!(thinned(&view, None, MAX_PAGE_EVENTS), Cow::Borrowed(_)));
-        let reduced = thinned(&view, None, 300);
+        assert!(matches!(thinned(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
+        let reduced = thinned(&view, None, 300).run;
         let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
         let (kept, all) = (reduced.messages.len(), run.messages.len());
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");
@@ -160,8 +214,9 @@ mod tests {
         assert!(near_crash(&run) > 0 && near_crash(&reduced) == near_crash(&run));
         // Each value still came with the same message.
         let arrivals = |run: &Recording| -> Vec<(NodeId, Time, Option<Time>)> {
-            let news = run.news.iter().filter(|news| news.how == UpdateKind::New);
-            news.map(|update| (update.node, update.at, update.message.map(|i| run.messages[i as usize].at)))
+            let updates = run.news.iter().filter(|update| update.how == UpdateKind::New);
+            updates
+                .map(|update| (update.node, update.at, update.message.map(|i| run.messages[i as usize].at)))
                 .collect()
         };
         assert_eq!(arrivals(&reduced), arrivals(&run));

@@ -5,7 +5,7 @@ use std::process::{Child, Stdio};
 
 use serde_json::{Value as Json, json};
 
-use crate::{Chrome, Desk, position, text};
+use crate::{Chrome, Workspace, position, text};
 
 /// A server that stops when it is dropped.
 pub(crate) struct Server(Child);
@@ -18,9 +18,9 @@ impl Drop for Server {
 }
 
 /// Starts a server, and opens its page.
-pub(crate) fn open(desk: &Desk, chrome: &mut Chrome, scenario: &str) -> Server {
+pub(crate) fn open(workspace: &Workspace, chrome: &mut Chrome, scenario: &str) -> Server {
     let mut server =
-        Server(desk.command(&format!("view --live {scenario}")).stdout(Stdio::piped()).spawn().unwrap());
+        Server(workspace.command(&format!("view --live {scenario}")).stdout(Stdio::piped()).spawn().unwrap());
     let url = BufReader::new(server.0.stdout.take().unwrap()).lines().nth(1).unwrap().unwrap();
     chrome.resize(1_400, 900);
     chrome.open_url(&url);
@@ -29,7 +29,7 @@ pub(crate) fn open(desk: &Desk, chrome: &mut Chrome, scenario: &str) -> Server {
 
 /// Runs a script that changes the scenario. Returns the milliseconds until the result is painted.
 fn change(chrome: &mut Chrome, script: &str) -> u64 {
-    let elapsed = chrome.ask(&format!(
+    let elapsed = chrome.eval(&format!(
         "new Promise((done, fail) => {{ const start = performance.now(), progress = byId('progress'); setTimeout(fail, 20000, 'no result'); \
          const finish = () => requestAnimationFrame(() => setTimeout(() => done(Math.round(performance.now() - start)))); \
          new MutationObserver(() => /^(Ran|Not)/.test(progress.textContent) && finish()).observe(progress, {{ childList: true }}); {script} }})"
@@ -41,7 +41,7 @@ pub(crate) fn slide(chrome: &mut Chrome, key: &str, step: &str) -> u64 {
     let script = format!(
         "const input = document.getElementsByName('{key}')[0]; \
          input.value = controls.sliders.find((it) => it.key === '{key}').steps.indexOf('{step}'); \
-         for (const type of ['input', 'change']) input.dispatchEvent(new Event(type));"
+         for (const type of ['input', 'change']) input.dispatchEvent(new Event(type, {{ bubbles: true }}));"
     );
     change(chrome, &script)
 }
@@ -61,17 +61,17 @@ fn assert_shows(chrome: &mut Chrome, selector: &str, expected: &str) {
     assert!(shown.contains(expected), "{shown}");
 }
 
-pub(crate) fn sliders(desk: &Desk, chrome: &mut Chrome) {
-    let _server = open(desk, chrome, "quickstart");
+pub(crate) fn sliders(workspace: &Workspace, chrome: &mut Chrome) {
+    let _server = open(workspace, chrome, "quickstart");
     slide(chrome, "protocol.gossip.anti_entropy", "250ms");
     assert_shows(chrome, "h1", "the slowest after 4.52 s");
     assert_shows(chrome, "#changed", "5.96 s4.52 s");
     assert_shows(chrome, "#before", "anti entropy 1s11 of 25 nodes have value 27");
     assert_eq!(
-        chrome.ask("dispatchEvent(new KeyboardEvent('keydown', { key: 's' })); byId('before').hidden"),
+        chrome.eval("dispatchEvent(new KeyboardEvent('keydown', { key: 's' })); byId('before').hidden"),
         true
     );
-    chrome.ask("byId('compare').click()");
+    chrome.eval("byId('compare').click()");
     let mut times = [1, 2, 3, 4, 5, 6, 7].map(|seed| slide(chrome, "seed", &seed.to_string()));
     times.sort_unstable();
     println!("    changes painted after {times:?} ms");
@@ -81,57 +81,58 @@ pub(crate) fn sliders(desk: &Desk, chrome: &mut Chrome) {
     assert_shows(chrome, "#details", "lack the value at the end");
     slide(chrome, "nodes", "5");
     assert_shows(chrome, ".outdated #progress", "there is no n11");
-    assert_eq!(chrome.troubles().len(), 1, "the browser logs the rejected request");
+    assert_eq!(chrome.errors().len(), 1, "the browser logs the rejected request");
     press(chrome, "✕");
     assert_shows(chrome, "body:not(.outdated) header", " 5 nodes");
     chrome.resize(360, 800);
     text(chrome, "#now");
-    assert_eq!(chrome.ask("document.documentElement.scrollWidth"), 360, "nothing sticks out");
+    assert_eq!(chrome.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
 }
 
-pub(crate) fn faults(desk: &Desk, chrome: &mut Chrome) {
-    let _server = open(desk, chrome, "quickstart");
-    let node = position(chrome, "map", ["plan.x[7]", "plan.y[7]"]);
+pub(crate) fn faults(workspace: &Workspace, chrome: &mut Chrome) {
+    let _server = open(workspace, chrome, "quickstart");
+    let node = position(chrome, "map", ["layout.points[7][0]", "layout.points[7][1]"]);
     chrome.drag([node, node], false);
     for (second, label, expected) in
         [(1, "crash n7", "crash n7"), (10, "pause n7", "pause n7"), (14, "cut n7 off", "partition n7")]
     {
-        chrome.ask(&format!("moveTo({second}e6); paint()"));
+        chrome.eval(&format!("jump({{ at: {second}e6 }}); paint()"));
         press(chrome, label);
         assert_shows(chrome, "#now", expected);
     }
-    chrome.ask("moveTo(15e6); paint()");
+    chrome.eval("jump({ at: 15e6 }); paint()");
     press(chrome, "heal");
     assert_shows(chrome, "#faults", "at 14s for 1s");
-    chrome.tell("Page.setDownloadBehavior", json!({ "behavior": "allow", "downloadPath": desk.file("") }));
-    chrome.ask("save()");
+    chrome
+        .call("Page.setDownloadBehavior", json!({ "behavior": "allow", "downloadPath": workspace.file("") }));
+    chrome.eval("save()");
     let command = text(chrome, "#saved code");
     let file = command.strip_prefix("rumormill run ").unwrap();
     let is_saved = |_| {
         std::thread::sleep(std::time::Duration::from_millis(25));
-        std::fs::metadata(desk.file(file)).is_ok_and(|file| file.len() > 0)
+        std::fs::metadata(workspace.file(file)).is_ok_and(|file| file.len() > 0)
     };
     assert!((0..400).any(is_saved), "{file}");
-    let report: Json = serde_json::from_slice(&desk.rumormill(&format!("run {file} --json"))).unwrap();
+    let report: Json = serde_json::from_slice(&workspace.rumormill(&format!("run {file} --json"))).unwrap();
     assert_shows(chrome, "footer", report["digest"].as_str().unwrap());
 }
 
-pub(crate) fn waiting(desk: &Desk, chrome: &mut Chrome) {
-    let server = open(desk, chrome, "two-losses");
+pub(crate) fn waiting(workspace: &Workspace, chrome: &mut Chrome) {
+    let server = open(workspace, chrome, "two-losses");
     // Holds the next request back until the page says that it waits.
-    chrome.ask(
+    chrome.eval(
         "{ const send = fetch; fetch = async (...request) => { fetch = send; \
          while (!byId('progress').textContent.startsWith('Waiting')) await new Promise((done) => setTimeout(done, 20)); \
          return send(...request); }; }",
     );
     slide(chrome, "protocol.gossip.anti_entropy", "200ms");
     assert_shows(chrome, "h1", "PASS");
-    assert_eq!(chrome.ask("byId('sequence') === null"), true);
+    assert_eq!(chrome.eval("byId('sequence') === null"), true);
     slide(chrome, "protocol.gossip.anti_entropy", "null");
     assert_shows(chrome, "#sequence", "rumor 1, lost");
-    assert_eq!(chrome.troubles(), [""; 0]);
+    assert_eq!(chrome.errors(), [""; 0]);
     drop(server);
     slide(chrome, "seed", "1");
     assert_shows(chrome, "#progress", "the server does not answer");
-    assert_eq!(chrome.troubles().len(), 1, "the browser logs the failed request");
+    assert_eq!(chrome.errors().len(), 1, "the browser logs the failed request");
 }

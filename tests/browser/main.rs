@@ -1,7 +1,7 @@
 //! Pages in a real browser: `cargo test --test browser`. It needs Chromium, so `cargo test` alone leaves it out.
 //!
 //! With `-- pictures` it makes the screenshots of docs/seeing.md in place of the tests. Other words select tests by name; "labels" needs the pages of the others.
-#![expect(clippy::print_stdout, reason = "it says how long pages take")]
+#![expect(clippy::print_stdout, reason = "it prints how long pages take")]
 #![expect(clippy::unwrap_used, clippy::disallowed_methods, reason = "it is a test, and looks for a browser")]
 
 use std::os::unix::process::CommandExt as _;
@@ -17,10 +17,10 @@ mod live;
 
 use chrome::Chrome;
 
-/// A folder for pages.
-struct Desk(TempDir);
+/// A temporary folder for pages.
+struct Workspace(TempDir);
 
-impl Desk {
+impl Workspace {
     fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
         // Pages show the command, so it has the name of the installed program.
@@ -40,24 +40,24 @@ impl Desk {
 }
 
 fn main() {
-    let (desk, mut chrome) = (Desk(tempfile::tempdir().unwrap()), Chrome::start());
+    let (workspace, mut chrome) = (Workspace(tempfile::tempdir().unwrap()), Chrome::start());
     if std::env::args().any(|argument| argument == "pictures") {
-        return pictures(&desk, &mut chrome);
+        return pictures(&workspace, &mut chrome);
     }
     let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
-    desk.rumormill("view quickstart");
+    workspace.rumormill("view quickstart");
     for (name, test) in [
-        ("figures are those of --json", figures as fn(&Desk, &mut Chrome)),
+        ("figures are those of --json", figures as fn(&Workspace, &mut Chrome)),
         ("the cluster, the text and the details show the same moment", moment),
         ("each key does what the page says", keys),
         ("a click or a drag selects what is below it", pointer),
         ("a link shows the same again", links),
         ("a small failure begins with its sequence diagram", failure),
-        ("a lost value is told with the hop that failed", lost),
+        ("a lost value is shown with the hop that failed", lost),
         ("one value, thousands of values, regions, thousands of nodes", sizes),
         ("requests, members and programs in other languages", workloads),
-        ("nothing hostile is a program", hostile),
-        ("in the dark, on a small screen and on paper", elsewhere),
+        ("hostile names and values are not executed", hostile),
+        ("in the dark, on a small screen and on paper", other_media),
         ("without a script", without_script),
         ("live: a slider changes the sentence, beside the run before", live::sliders),
         ("live: faults by click, and a saved scenario with the same digest", live::faults),
@@ -70,20 +70,20 @@ fn main() {
             continue;
         }
         chrome.new_page();
-        test(&desk, &mut chrome);
-        assert_eq!(chrome.troubles(), [""; 0], "{name}");
+        test(&workspace, &mut chrome);
+        assert_eq!(chrome.errors(), [""; 0], "{name}");
         println!("ok  {name}");
     }
 }
 
-fn figures(desk: &Desk, chrome: &mut Chrome) {
+fn figures(workspace: &Workspace, chrome: &mut Chrome) {
     let report: Json =
-        serde_json::from_slice(&desk.rumormill("run quickstart --json --html quickstart.html")).unwrap();
-    chrome.open(&desk.file("quickstart.html"));
-    let shown = chrome.ask(
+        serde_json::from_slice(&workspace.rumormill("run quickstart --json --html quickstart.html")).unwrap();
+    chrome.open(&workspace.file("quickstart.html"));
+    let shown = chrome.eval(
         "Object.fromEntries([...document.querySelectorAll('[data-figure]')].map((it) => [it.dataset.figure, JSON.parse(it.dataset.raw)]))",
     );
-    // A browser knows no 1.0.
+    // JavaScript prints 1.0 as 1.
     let number =
         |figure: &Json| figure.as_f64().map_or_else(|| figure.to_string(), |number| number.to_string());
     let (shown, wanted) = (shown.as_object().unwrap(), report["figures"].as_object().unwrap());
@@ -91,35 +91,35 @@ fn figures(desk: &Desk, chrome: &mut Chrome) {
     for (name, figure) in wanted {
         assert_eq!(number(&shown[name]), number(figure), "{name}");
     }
-    assert_eq!(chrome.ask("document.querySelector('.verdict').textContent"), "PASS");
+    assert_eq!(chrome.eval("document.querySelector('.verdict').textContent"), "PASS");
 }
 
 /// Opens a page, and returns the text below its cluster.
-fn open(desk: &Desk, chrome: &mut Chrome, page: &str) -> String {
-    chrome.open(&desk.file(page));
+fn open(workspace: &Workspace, chrome: &mut Chrome, page: &str) -> String {
+    chrome.open(&workspace.file(page));
     text(chrome, "#now")
 }
 
 /// Waits until the page has drawn, and returns the text of an element.
 fn text(chrome: &mut Chrome, selector: &str) -> String {
-    chrome.ask("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done, 50))))");
-    chrome.ask(&format!("document.querySelector('{selector}').textContent")).as_str().unwrap().to_owned()
+    chrome.eval("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done, 50))))");
+    chrome.eval(&format!("document.querySelector('{selector}').textContent")).as_str().unwrap().to_owned()
 }
 
-/// How bright the cluster is just below the name of a node, from 0 to 765: the same for all who see no colours.
+/// Returns the brightness of a pixel just below the name of a node, from 0 to 765. It does not depend on colour vision.
 fn brightness(chrome: &mut Chrome, node: u32) -> u64 {
     let dot = format!(
         "(() => {{ const map = document.getElementById('map'), ratio = map.width / map.clientWidth, dot = document.createElement('canvas'); \
          const pen = dot.getContext('2d', {{ willReadFrequently: true }}); \
-         pen.drawImage(map, -Math.round(plan.x[{node}] * ratio), -Math.round((plan.y[{node}] + plan.radius * 0.6) * ratio)); \
+         pen.drawImage(map, -Math.round(layout.points[{node}][0] * ratio), -Math.round((layout.points[{node}][1] + layout.radius * 0.6) * ratio)); \
          const [red, green, blue] = pen.getImageData(0, 0, 1, 1).data; return red + green + blue; }})()"
     );
-    chrome.ask(&dot).as_u64().unwrap()
+    chrome.eval(&dot).as_u64().unwrap()
 }
 
-fn moment(desk: &Desk, chrome: &mut Chrome) {
+fn moment(workspace: &Workspace, chrome: &mut Chrome) {
     // It opens with the slowest value, just before the partition ends.
-    let now = open(desk, chrome, "quickstart.html");
+    let now = open(workspace, chrome, "quickstart.html");
     assert_eq!(now, "9.000 s: 11 of 25 nodes have value 27 · partition n0..n11 | the rest");
     let (has, lacks) = (brightness(chrome, 0), brightness(chrome, 24));
     assert!(has + 200 < lacks, "a full node is darker than a hollow one: {has}, {lacks}");
@@ -131,22 +131,23 @@ fn moment(desk: &Desk, chrome: &mut Chrome) {
         "{title} {details}"
     );
     assert_eq!(
-        open(desk, chrome, "quickstart.html#at=12&value=27"),
+        open(workspace, chrome, "quickstart.html#at=12&value=27"),
         "12.000 s: 25 of 25 nodes have value 27"
     );
     assert!(brightness(chrome, 24) < lacks);
-    let now = open(desk, chrome, "quickstart.html#at=8");
+    let now = open(workspace, chrome, "quickstart.html#at=8");
     assert!(now.starts_with("8.000 s: 25 of 25 nodes lack old values"), "{now}");
     assert!(text(chrome, "#details").contains("The slowest of 96 values"));
 }
 
-fn keys(desk: &Desk, chrome: &mut Chrome) {
-    open(desk, chrome, "quickstart.html#at=10&value=27");
+fn keys(workspace: &Workspace, chrome: &mut Chrome) {
+    open(workspace, chrome, "quickstart.html#at=10&value=27");
     let mut view = |key: &str| {
-        chrome.ask(&format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}))"));
+        chrome.eval(&format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}))"));
         std::thread::sleep(std::time::Duration::from_millis(100));
-        let view = chrome
-            .ask("[view.at, view.from, view.until, +view.isStretched, view.value ?? -1].map((it) => it * 1)");
+        let view = chrome.eval(
+            "[view.at, view.from, view.until, +view.isStretched, view.value ?? -1].map((it) => it * 1)",
+        );
         let number = |index: usize| view[index].as_f64().unwrap();
         (number(0) / 1e6, number(1) / 1e6, number(2) / 1e6, number(3), number(4))
     };
@@ -175,17 +176,17 @@ fn keys(desk: &Desk, chrome: &mut Chrome) {
 
 /// Returns a position in the window, from a JavaScript expression for the element and the position in it.
 fn position(chrome: &mut Chrome, id: &str, [x, y]: [&str; 2]) -> (f64, f64) {
-    let position = chrome.ask(&format!(
+    let position = chrome.eval(&format!(
         "(() => {{ const it = document.getElementById('{id}'); it.scrollIntoView({{ block: 'center' }}); \
          const box = it.getBoundingClientRect(); return [box.left + {x}, box.top + {y}]; }})()"
     ));
     (position[0].as_f64().unwrap(), position[1].as_f64().unwrap())
 }
 
-fn pointer(desk: &Desk, chrome: &mut Chrome) {
-    open(desk, chrome, "quickstart.html#from=6&to=6.4");
+fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
+    open(workspace, chrome, "quickstart.html#from=6&to=6.4");
     // A message in the rows: its text and its body.
-    let mark = "rows.marks.find((mark) => mark.message !== undefined && run.brought[mark.message] > 0)";
+    let mark = "rows.marks.find((mark) => run.messages.brought[mark.selection.message] === NEW)";
     let middle = |axis: u8| format!("({mark}.from[{axis}] + {mark}.to[{axis}]) / 2");
     let at = position(chrome, "rows", [&middle(0), &middle(1)]);
     chrome.drag([at, at], false);
@@ -193,7 +194,7 @@ fn pointer(desk: &Desk, chrome: &mut Chrome) {
     assert!(details.contains("It arrived after") && details.contains("{\"type\": \""), "{details}");
     assert!(text(chrome, "#tip").contains("sent at"));
     // A node in the cluster, and a node in the rows.
-    let at = position(chrome, "map", ["plan.x[7]", "plan.y[7]"]);
+    let at = position(chrome, "map", ["layout.points[7][0]", "layout.points[7][1]"]);
     chrome.drag([at, at], false);
     assert!(text(chrome, "#details").contains("Node n7It runs at"));
     let at = position(chrome, "rows", ["10", "12"]);
@@ -206,143 +207,140 @@ fn pointer(desk: &Desk, chrome: &mut Chrome) {
     assert_eq!(text(chrome, "#clock"), "6.300000 s");
     chrome.drag(ends, true);
     assert_eq!(
-        chrome.ask("[view.from, view.until].map((at) => Math.round(at / 1e4))"),
+        chrome.eval("[view.from, view.until].map((at) => Math.round(at / 1e4))"),
         serde_json::json!([610, 630])
     );
     // A link in the details: the time at which a node got the value.
-    open(desk, chrome, "quickstart.html");
-    chrome.ask("[...document.querySelectorAll('.tree .link')].find((link) => link.textContent === '+51.1 ms').click()");
+    open(workspace, chrome, "quickstart.html");
+    chrome.eval("[...document.querySelectorAll('.tree .link')].find((link) => link.textContent === '+51.1 ms').click()");
     assert!(text(chrome, "#now").starts_with("5.251 s: 2 of 25 nodes have value 27"));
 }
 
-fn links(desk: &Desk, chrome: &mut Chrome) {
+fn links(workspace: &Workspace, chrome: &mut Chrome) {
     // The addresses of earlier versions stay valid.
     let address = "#from=6.25&to=7.5&value=40&node=n3&kind=rumor&at=6.5&order=name";
-    open(desk, chrome, &format!("quickstart.html{address}"));
+    open(workspace, chrome, &format!("quickstart.html{address}"));
     std::thread::sleep(std::time::Duration::from_millis(400));
-    assert_eq!(chrome.ask("location.hash"), address);
-    let shown = "[view.from / 1e6, view.until / 1e6, run.labels[view.value], view.node, run.kinds[view.kind], view.at / 1e6, view.order].join(' ')";
-    assert_eq!(chrome.ask(shown), "6.25 7.5 40 3 rumor 6.5 name");
+    assert_eq!(chrome.eval("location.hash"), address);
+    let shown = "[view.from / 1e6, view.until / 1e6, run.values.label[view.value], view.node, run.kinds[view.kind], view.at / 1e6, view.order].join(' ')";
+    assert_eq!(chrome.eval(shown), "6.25 7.5 40 3 rumor 6.5 name");
     for order in ["topology", "arrival"] {
-        open(desk, chrome, &format!("quickstart.html#value=40&order={order}"));
-        assert_eq!(chrome.ask("document.getElementById('order').value"), order);
+        open(workspace, chrome, &format!("quickstart.html#value=40&order={order}"));
+        assert_eq!(chrome.eval("document.getElementById('order').value"), order);
     }
     // A value alone is shown at its worst moment.
     assert!(text(chrome, "#now").starts_with("9.000 s: 12 of 25 nodes have value 40"));
 }
 
-fn failure(desk: &Desk, chrome: &mut Chrome) {
-    desk.rumormill("view two-losses -o two-losses.html");
-    let now = open(desk, chrome, "two-losses.html");
+fn failure(workspace: &Workspace, chrome: &mut Chrome) {
+    workspace.rumormill("view two-losses -o two-losses.html");
+    let now = open(workspace, chrome, "two-losses.html");
     assert_eq!(now, "0.100 s: 1 of 3 nodes have value 1");
-    let places = "['sequence', 'map'].map((id) => document.getElementById(id).getBoundingClientRect()).map((box) => [box.left, box.top])";
-    let places = chrome.ask(places);
-    assert!(places[0][0].as_f64() < places[1][0].as_f64(), "the diagram comes first: {places}");
+    let positions = "['sequence', 'map'].map((id) => document.getElementById(id).getBoundingClientRect()).map((box) => [box.left, box.top])";
+    let positions = chrome.eval(positions);
+    assert!(positions[0][0].as_f64() < positions[1][0].as_f64(), "the diagram comes first: {positions}");
     assert!(text(chrome, "#sequence").contains("n0 to n1: rumor 1, lost"));
     assert!(text(chrome, "#details").contains("rumor n0 → n1 was lost by the network"));
 }
 
-fn lost(desk: &Desk, chrome: &mut Chrome) {
-    desk.rumormill("view lossy-without-repair -o lossy.html");
-    open(desk, chrome, "lossy.html");
+fn lost(workspace: &Workspace, chrome: &mut Chrome) {
+    workspace.rumormill("view lossy-without-repair -o lossy.html");
+    open(workspace, chrome, "lossy.html");
     let story = text(chrome, "#details");
     assert!(
         story.contains("lack the value at the end") && story.contains("was lost by the network"),
         "{story}"
     );
     assert!(story.contains("No message with the value was sent to"), "{story}");
-    desk.rumormill("why two-losses --set deviations=[] --set network.loss=0.3 --seed 2 --html why.html");
-    open(desk, chrome, "why.html");
+    workspace.rumormill("why two-losses --set deviations=[] --set network.loss=0.3 --seed 2 --html why.html");
+    open(workspace, chrome, "why.html");
     assert_eq!(
-        chrome.ask("view.at === run.open.at && view.value !== null"),
+        chrome.eval("view.at === run.open.at && view.value !== null"),
         true,
         "it opens at the decisive time"
     );
 }
 
 /// Writes a scenario with gossip under broadcast, and shows it.
-fn gossip(desk: &Desk, chrome: &mut Chrome, name: &str, nodes: u32, more: &str) -> String {
+fn gossip(workspace: &Workspace, chrome: &mut Chrome, name: &str, nodes: u32, more: &str) -> String {
     let scenario = format!(
         r#"{{ "name": "{name}", "seed": 3, "nodes": {nodes}, "protocol": {{ "gossip": {{ "fanout": 3, "anti_entropy": "500ms" }} }}, {more} }}"#
     );
-    std::fs::write(desk.file(&format!("{name}.json")), scenario).unwrap();
-    desk.rumormill(&format!("view {name}.json -o {name}.html"));
-    open(desk, chrome, &format!("{name}.html"))
+    std::fs::write(workspace.file(&format!("{name}.json")), scenario).unwrap();
+    workspace.rumormill(&format!("view {name}.json -o {name}.html"));
+    open(workspace, chrome, &format!("{name}.html"))
 }
 
-fn sizes(desk: &Desk, chrome: &mut Chrome) {
+fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
     let one = r#""workload": { "broadcast": { "rate": 0, "time_limit": "1s" } }, "settle": "9s",
         "network": { "latency": { "exponential": { "mean": "5ms" } } },
         "operations": [{ "at": "1ms", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }]"#;
-    assert!(gossip(desk, chrome, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
-    let now = gossip(desk, chrome, "one", 64, one);
+    assert!(gossip(workspace, chrome, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
+    let now = gossip(workspace, chrome, "one", 64, one);
     assert!(now.ends_with(" of 64 nodes have value 1"), "{now}");
     assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes within "));
     // The time in which most nodes get the value fills most of the time axis.
-    let share = "(() => { const { at, count } = run.spreads[0], { x } = axisOf(view, 1052); \
-        return (x(at[count.indexOf(57)]) - x(at[0])) / 1000; })()";
-    assert!(chrome.ask(share).as_f64().unwrap() > 0.3);
+    let share = "(() => { const { at, count } = run.spreads[0], { x, right } = timeAxis(); \
+        return (x(at[count.indexOf(57)]) - x(at[0])) / (right - GUTTER); })()";
+    assert!(chrome.eval(share).as_f64().unwrap() > 0.3);
 
     let many = r#""workload": { "broadcast": { "rate": 220, "time_limit": "20s" } }, "settle": "10s",
         "faults": [{ "at": "5s", "for": "4s", "fault": { "partition": [["n0..n11"], ["rest"]] } }]"#;
-    let now = gossip(desk, chrome, "many", 25, many);
+    let now = gossip(workspace, chrome, "many", 25, many);
     assert!(now.contains(" of 25 nodes have value "), "{now}");
-    assert!(chrome.ask("run.labels.length").as_u64().unwrap() > 2_000);
+    assert!(chrome.eval("run.values.label.length").as_u64().unwrap() > 2_000);
 
     let regions = r#""regions": { "nodes": { "eu": ["n0..n129"], "us": ["n130..n219"], "asia": ["n220..n299"] }, "within": "2ms", "between": "60ms" },
         "workload": { "broadcast": { "rate": 2, "time_limit": "10s" } }, "settle": "10s",
         "faults": [{ "at": "4s", "for": "5s", "fault": { "partition": [["asia"], ["rest"]] } }]"#;
-    let now = gossip(desk, chrome, "regions", 300, regions);
+    let now = gossip(workspace, chrome, "regions", 300, regions);
     assert!(now.starts_with("9.000 s: 220 of 300 nodes have value "), "{now}");
-    let areas = chrome.ask("plan.areas.map(({ name, nodes }) => `${name} ${nodes.length}`).sort().join()");
+    let areas = chrome.eval("layout.areas.map(({ name, nodes }) => `${name} ${nodes.length}`).sort().join()");
     assert_eq!(areas, "asia 80,eu 130,us 90");
 
-    let now = gossip(desk, chrome, "large", 5_000, &one.replace("1s", "2s"));
+    let now = gossip(workspace, chrome, "large", 5_000, &one.replace("1s", "2s"));
     assert!(now.ends_with(" of 5000 nodes have value 1"), "{now}");
-    assert!(chrome.ask(&share.replace("57", "4500")).as_f64().unwrap() > 0.3);
-    assert_eq!(
-        chrome.ask("new Set(run.present.map((node) => `${plan.x[node]} ${plan.y[node]}`)).size"),
-        5_000
-    );
+    assert!(chrome.eval(&share.replace("57", "4500")).as_f64().unwrap() > 0.3);
+    assert_eq!(chrome.eval("new Set(run.present.map((node) => layout.points[node].join())).size"), 5_000);
 }
 
-fn workloads(desk: &Desk, chrome: &mut Chrome) {
+fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
     for workload in ["txn-list-append", "kafka", "lin-kv"] {
-        desk.rumormill(&format!(
+        workspace.rumormill(&format!(
             "test -w {workload} --nemesis partition --time-limit 20 --latency 10 --html {workload}.html"
         ));
-        let now = open(desk, chrome, &format!("{workload}.html"));
+        let now = open(workspace, chrome, &format!("{workload}.html"));
         assert!(now.contains(" without an answer"), "{now}");
         assert!(text(chrome, "#requests").contains("waits for "), "{workload}");
         assert_eq!(
-            chrome.ask("getComputedStyle(document.getElementById('curves')).display"),
+            chrome.eval("getComputedStyle(document.getElementById('curves')).display"),
             "none",
             "no values"
         );
     }
     let members = r#"{ "name": "members", "nodes": 12, "protocol": { "swim": { "suspicion": 1 } }, "workload": { "membership": { "time_limit": "40s" } },
         "faults": [{ "at": "5s", "for": "12s", "fault": { "pause": ["n3"] } }, { "at": "25s", "for": "ever", "fault": { "crash": ["n7"] } }] }"#;
-    std::fs::write(desk.file("members.json"), members).unwrap();
-    desk.rumormill("view members.json -o members.html");
-    let now = open(desk, chrome, "members.html#at=16");
+    std::fs::write(workspace.file("members.json"), members).unwrap();
+    workspace.rumormill("view members.json -o members.html");
+    let now = open(workspace, chrome, "members.html#at=16");
     assert!(now.starts_with("16.000 s: 1 live member removed by mistake"), "{now}");
     assert_eq!(
-        chrome.ask("appearance({ run, state, plan, value: null }, 3).sign"),
+        chrome.eval("appearance({ run, state, value: null }, 3, state.troubles(3)).sign"),
         "−11",
         "a pause hides no doubts"
     );
-    let now = open(desk, chrome, "members.html#at=45&node=n7");
+    let now = open(workspace, chrome, "members.html#at=45&node=n7");
     assert!(now.starts_with("45.000 s: no live member is removed · 1 node down or paused"), "{now}");
     assert!(text(chrome, "#status").starts_with("It is down at 45.000 s; 11 others have removed it"));
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/broadcast.py").display().to_string();
-    desk.rumormill(&format!(
+    workspace.rumormill(&format!(
         "test -w broadcast --bin {program} --time-limit 2 --settle 1 --html program.html"
     ));
-    let now = open(desk, chrome, "program.html");
+    let now = open(workspace, chrome, "program.html");
     assert!(now.contains(" of 5 nodes have value "), "{now}");
 }
 
-fn hostile(desk: &Desk, chrome: &mut Chrome) {
+fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
     let value = |text: &str| serde_json::to_string(text).unwrap();
     let values = [
         "</script><script>document.title = 'taken'</script>",
@@ -358,90 +356,104 @@ fn hostile(desk: &Desk, chrome: &mut Chrome) {
         value("<script>document.title = 'taken'<script>"),
         operations.join(", ")
     );
-    std::fs::write(desk.file("hostile.json"), scenario).unwrap();
-    desk.rumormill("view hostile.json -o hostile.html");
-    chrome.open(&desk.file("hostile.html"));
-    for place in 0..values.len() {
-        chrome.ask(&format!("follow({place})"));
+    std::fs::write(workspace.file("hostile.json"), scenario).unwrap();
+    workspace.rumormill("view hostile.json -o hostile.html");
+    chrome.open(&workspace.file("hostile.html"));
+    for index in 0..values.len() {
+        chrome.eval(&format!("selectValue({index})"));
         assert!(text(chrome, "#details").contains("nodes received it"));
     }
-    assert_eq!(chrome.ask("document.title.startsWith('<script>') && document.images.length"), 0);
+    assert_eq!(chrome.eval("document.title.startsWith('<script>') && document.images.length"), 0);
     // Three with data, and the scripts of the page.
-    assert_eq!(chrome.ask("document.scripts.length"), 15);
+    assert_eq!(chrome.eval("document.scripts.length"), 18);
 }
 
-fn elsewhere(desk: &Desk, chrome: &mut Chrome) {
+fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
     chrome.colours("dark");
-    open(desk, chrome, "quickstart.html");
-    assert_eq!(chrome.ask("getComputedStyle(document.documentElement).backgroundColor"), "rgb(20, 24, 29)");
+    open(workspace, chrome, "quickstart.html");
+    assert_eq!(chrome.eval("getComputedStyle(document.documentElement).backgroundColor"), "rgb(20, 24, 29)");
     let (has, lacks) = (brightness(chrome, 0), brightness(chrome, 24));
     assert!(has > lacks + 200, "a full node is brighter than a hollow one: {has}, {lacks}");
     chrome.resize(360, 800);
     std::thread::sleep(std::time::Duration::from_millis(200));
-    assert_eq!(chrome.ask("document.documentElement.scrollWidth"), 360, "nothing sticks out");
+    assert_eq!(chrome.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
     // Paper has light colours, and no buttons.
-    chrome.tell("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
+    chrome.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
     std::thread::sleep(std::time::Duration::from_millis(200));
     assert_eq!(
-        chrome.ask("getComputedStyle(document.documentElement).backgroundColor"),
+        chrome.eval("getComputedStyle(document.documentElement).backgroundColor"),
         "rgb(255, 255, 255)"
     );
     assert!(brightness(chrome, 0) + 200 < brightness(chrome, 24));
-    assert_eq!(chrome.ask("document.getElementById('bar').getBoundingClientRect().height"), 0);
-    chrome.tell("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
+    assert_eq!(chrome.eval("document.getElementById('bar').getBoundingClientRect().height"), 0);
+    chrome.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
     // The browser prints what is drawn on a canvas as lines. Without the drawings there is far less on paper.
     let printed = |chrome: &mut Chrome| {
-        let pdf = chrome.tell("Page.printToPDF", serde_json::json!({ "printBackground": true }));
+        let pdf = chrome.call("Page.printToPDF", serde_json::json!({ "printBackground": true }));
         pdf["data"].as_str().unwrap().len()
     };
     let with_drawings = printed(chrome);
-    chrome.ask("paint = paintPictures = () => {}; document.querySelectorAll('canvas').forEach((canvas) => { canvas.width = 1; })");
+    chrome.eval("paint = paintThumbnails = () => {}; document.querySelectorAll('canvas').forEach((canvas) => { canvas.width = 1; })");
     let without = printed(chrome);
     assert!(with_drawings > without + 50_000, "{with_drawings}, {without}");
 }
 
-fn without_script(desk: &Desk, chrome: &mut Chrome) {
-    let page = desk.file("quickstart.html");
-    chrome.tell("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
-    chrome.tell("Page.navigate", serde_json::json!({ "url": format!("file://{page}") }));
+fn without_script(workspace: &Workspace, chrome: &mut Chrome) {
+    let page = workspace.file("quickstart.html");
+    chrome.call("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
+    chrome.call("Page.navigate", serde_json::json!({ "url": format!("file://{page}") }));
     let is_loaded = |_| {
         std::thread::sleep(std::time::Duration::from_millis(25));
-        chrome.ask("document.getElementById('run') !== null") == true
+        chrome.eval("document.getElementById('run') !== null") == true
     };
     assert!((0..400).any(is_loaded));
-    let shown = chrome.ask("document.body.innerText");
+    let shown = chrome.eval("document.body.innerText");
     let shown = shown.as_str().unwrap();
     assert!(shown.contains("PASS") && shown.contains("time to all") && !shown.contains("play"), "{shown}");
     assert_eq!(
-        chrome.ask("document.querySelectorAll('section.still')[1].getBoundingClientRect().height > 200"),
+        chrome.eval("document.querySelectorAll('section.still')[1].getBoundingClientRect().height > 200"),
         true
     );
 }
 
-fn charts(desk: &Desk, chrome: &mut Chrome) {
+fn charts(workspace: &Workspace, chrome: &mut Chrome) {
     let sweep =
         "sweep quickstart --seeds 0..8 --vary protocol.gossip.fanout=2..=4 --vary network.loss=0,0.1 --out";
-    desk.rumormill(&format!("{sweep} one --html sweep.html"));
-    desk.rumormill(&format!("{sweep} other --set protocol.gossip.anti_entropy=2s"));
-    desk.rumormill("compare one other --html compare.html");
+    workspace.rumormill(&format!("{sweep} one --html sweep.html"));
+    workspace.rumormill(&format!("{sweep} other --set protocol.gossip.anti_entropy=2s"));
+    workspace.rumormill("compare one other --html compare.html");
+    chrome.open(&workspace.file("sweep.html"));
+    for (title, class) in [("Cost and latency", "range"), ("overview", "range"), ("overview", "interval")] {
+        let chart = format!(
+            "[...document.querySelectorAll('.chart')].find((it) => it.querySelector('h2').textContent.includes('{title}'))"
+        );
+        assert_eq!(
+            chrome.eval(&format!("{chart}.querySelector('path.{class}') !== null")),
+            true,
+            "{title}: error bars"
+        );
+    }
     for page in ["sweep.html", "compare.html"] {
-        chrome.open(&desk.file(page));
+        chrome.open(&workspace.file(page));
         assert!(
-            chrome.ask("document.querySelectorAll('.chart svg').length").as_u64().unwrap() >= 3,
+            chrome.eval("document.querySelectorAll('.chart svg').length").as_u64().unwrap() >= 3,
             "{page}"
         );
         // Saving makes a file of its own, which the page names.
-        chrome.ask("(() => { const make = URL.createObjectURL; URL.createObjectURL = (it) => { window.saved = it; return make(it); }; })()");
-        chrome.ask("document.querySelector('button.save').click()");
-        let saved = chrome.ask("window.saved.text()");
+        chrome.eval("(() => { const make = URL.createObjectURL; URL.createObjectURL = (it) => { window.saved = it; return make(it); }; })()");
+        chrome.eval("document.querySelector('button.save').click()");
+        let saved = chrome.eval("window.saved.text()");
         let saved = saved.as_str().unwrap();
         let is_whole = saved.starts_with("<svg ") && saved.contains("http://www.w3.org/2000/svg");
         assert!(is_whole && saved.contains("<style>"), "{saved}");
+        // The page's security policy also applies to a parsed copy, and forbids its style element.
+        let errors = "window.saved.text().then((text) => new DOMParser().parseFromString(text.replaceAll('style>', 'desc>'), 'image/svg+xml').querySelectorAll('parsererror').length)";
+        assert_eq!(chrome.eval(errors), 0);
     }
 }
 
 /// Pairs of labels that overlap, and labels that leave their drawing.
-const CROWDED: &str = "[...document.querySelectorAll('svg.drawing')].flatMap((drawing) => { \
+const MISPLACED_LABELS: &str = "[...document.querySelectorAll('svg.drawing')].flatMap((drawing) => { \
     const frame = drawing.getBoundingClientRect(), found = []; \
     if (frame.width === 0) return found; \
     const texts = [...drawing.querySelectorAll('text:not(.mark)')].filter((text) => getComputedStyle(text).visibility !== 'hidden'); \
@@ -453,8 +465,8 @@ const CROWDED: &str = "[...document.querySelectorAll('svg.drawing')].flatMap((dr
       } }); \
     return found; })";
 
-/// Looks at pages at three widths, and at drawings as files.
-fn labels(desk: &Desk, chrome: &mut Chrome) {
+/// Checks the labels of pages at three widths, and those of SVG files.
+fn labels(workspace: &Workspace, chrome: &mut Chrome) {
     for scenario in [
         "partition-heals",
         "two-losses",
@@ -463,18 +475,19 @@ fn labels(desk: &Desk, chrome: &mut Chrome) {
         "thousand-nodes",
         "counter-survives",
     ] {
-        desk.rumormill(&format!("view {scenario} -o {scenario}.html"));
-        desk.rumormill(&format!("view {scenario} --svg {scenario}.svg"));
+        workspace.rumormill(&format!("view {scenario} -o {scenario}.html"));
+        workspace.rumormill(&format!("view {scenario} --svg {scenario}.svg"));
     }
     let many = "sweep quickstart --seeds 0..2 --set workload.broadcast.time_limit=2s --set faults=[]";
-    desk.rumormill(&format!("{many} --vary protocol.gossip.fanout=1..=3 --html three.html --svg three.svg"));
-    desk.rumormill(&format!("{many} --vary protocol.gossip.fanout=1..=5 --vary network.loss=0..=0 --vary nodes=10..=15 --html thirty.html --svg thirty.svg"));
-    desk.rumormill(&format!(
+    workspace
+        .rumormill(&format!("{many} --vary protocol.gossip.fanout=1..=3 --html three.html --svg three.svg"));
+    workspace.rumormill(&format!("{many} --vary protocol.gossip.fanout=1..=5 --vary network.loss=0..=0 --vary nodes=10..=15 --html thirty.html --svg thirty.svg"));
+    workspace.rumormill(&format!(
         "{many} --vary protocol.gossip.fanout=1..=15 --vary nodes=5..=14 --html many.html --svg many.svg"
     ));
-    desk.rumormill("spread -n 40 -k 3 --rounds 8 --svg spread.svg");
-    desk.rumormill("fanout -n 40 --rounds 5 --target 0.99 --svg fanout.svg");
-    let pages: Vec<String> = std::fs::read_dir(desk.0.path())
+    workspace.rumormill("spread -n 40 -k 3 --rounds 8 --svg spread.svg");
+    workspace.rumormill("fanout -n 40 --rounds 5 --target 0.99 --svg fanout.svg");
+    let pages: Vec<String> = std::fs::read_dir(workspace.0.path())
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .filter(|name| name.ends_with(".html") || name.ends_with(".svg"))
@@ -484,33 +497,36 @@ fn labels(desk: &Desk, chrome: &mut Chrome) {
     for page in pages {
         let is_page = page.ends_with(".html");
         if is_page {
-            chrome.open(&desk.file(&page));
+            chrome.open(&workspace.file(&page));
         } else {
-            chrome
-                .tell("Page.navigate", serde_json::json!({ "url": format!("file://{}", desk.file(&page)) }));
+            chrome.call(
+                "Page.navigate",
+                serde_json::json!({ "url": format!("file://{}", workspace.file(&page)) }),
+            );
             std::thread::sleep(std::time::Duration::from_millis(100));
         }
         for width in if is_page { &[380, 800, 1_280][..] } else { &[1_280] } {
             chrome.resize(*width, 900);
             std::thread::sleep(std::time::Duration::from_millis(60));
-            let crowded = chrome.ask(CROWDED);
-            assert_eq!(crowded, serde_json::json!([]), "{page} at {width} px");
+            let misplaced = chrome.eval(MISPLACED_LABELS);
+            assert_eq!(misplaced, serde_json::json!([]), "{page} at {width} px");
         }
     }
 }
 
-/// So many milliseconds for the first painting of so many events, at most; twice that on a machine that is busy.
-const PATIENCE: [(&str, u64, u64); 3] = [
+/// Runs, each with its minimum number of events and the maximum milliseconds until its page is painted. A busy machine may take twice as long.
+const TIMED_RUNS: [(&str, u64, u64); 4] = [
     ("quickstart", 10_000, 500),
     ("thousand-nodes --set workload.broadcast.rate=5", 100_000, 500),
     ("thousand-nodes --set workload.broadcast.rate=35", 1_000_000, 1_500),
+    ("failure-detector", 4_000_000, 500),
 ];
 
-/// The first painting of a page, and the median and the slowest frame while its cursor moves, in ms.
-fn timed(desk: &Desk, chrome: &mut Chrome) -> (u64, u64, u64) {
+/// Returns the milliseconds until a page is painted, and those of the median and the slowest frame while its cursor moves.
+fn measure_page(workspace: &Workspace, chrome: &mut Chrome) -> (u64, u64, u64) {
     chrome.new_page();
-    let painted = chrome.open(&desk.file("timed.html"));
-    let frames = chrome.ask(
+    let painted = chrome.open(&workspace.file("timed.html"));
+    let frames = chrome.eval(
         "(async () => { const frames = []; let before = performance.now(); \
          for (let frame = 0; frame < 41; frame++) { \
            dispatchEvent(new KeyboardEvent('keydown', { key: frame === 0 ? '+' : frame % 20 < 10 ? 'ArrowRight' : 'ArrowLeft' })); \
@@ -518,23 +534,25 @@ fn timed(desk: &Desk, chrome: &mut Chrome) -> (u64, u64, u64) {
            const now = performance.now(); frames.push(now - before); before = now; } \
          frames.shift(); return frames.sort((one, other) => one - other); })()",
     );
-    let frame = |place: usize| frames[place].as_f64().unwrap() as u64;
+    let frame = |index: usize| frames[index].as_f64().unwrap() as u64;
     (painted, frame(20), frame(39))
 }
 
-fn times(desk: &Desk, chrome: &mut Chrome) {
-    for (run, least, most) in PATIENCE {
+fn times(workspace: &Workspace, chrome: &mut Chrome) {
+    for (run, min_events, max_millis) in TIMED_RUNS {
         let report: Json =
-            serde_json::from_slice(&desk.rumormill(&format!("run {run} --json --html timed.html"))).unwrap();
+            serde_json::from_slice(&workspace.rumormill(&format!("run {run} --json --html timed.html")))
+                .unwrap();
         let (events, size) = (
             report["figures"]["events"].as_u64().unwrap(),
-            std::fs::metadata(desk.file("timed.html")).unwrap().len(),
+            std::fs::metadata(workspace.file("timed.html")).unwrap().len(),
         );
-        assert!(events > least, "{events}");
+        assert!(events > min_events, "{events}");
         // On a busy machine one of some attempts must be quick enough.
         let mut attempts = Vec::new();
-        let mut tried = (0..5).map(|_| timed(desk, chrome)).inspect(|attempt| attempts.push(*attempt));
-        let quick = tried.find(|(painted, frame, _)| *painted < 2 * most && *frame < 100);
+        let mut tried =
+            (0..5).map(|_| measure_page(workspace, chrome)).inspect(|attempt| attempts.push(*attempt));
+        let quick = tried.find(|(painted, frame, _)| *painted < 2 * max_millis && *frame < 100);
         let Some((painted, frame, slowest)) = quick else { panic!("{events} events: {attempts:?} ms") };
         println!(
             "    {events} events: {size} bytes, painted in {painted} ms, a frame while the cursor moves {frame} ms in the median, {slowest} ms at most"
@@ -542,35 +560,35 @@ fn times(desk: &Desk, chrome: &mut Chrome) {
     }
 }
 
-/// The pages of docs/seeing.md.
-fn pictures(desk: &Desk, chrome: &mut Chrome) {
+/// Writes the pictures in docs/.
+fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
-    let server = live::open(desk, chrome, "quickstart");
+    let server = live::open(workspace, chrome, "quickstart");
     live::slide(chrome, "protocol.gossip.anti_entropy", "250ms");
     // The duration of the run would make each picture different.
-    chrome.ask("moveTo(9.6e6); showProgress('')");
+    chrome.eval("jump({ at: 9.6e6 }); showProgress('')");
     let picture = base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_400, 900)).unwrap();
     std::fs::write(docs.join("seeing-live.png"), picture).unwrap();
     drop(server);
     let mut take = |page: &str, name: &str, height: u32| {
         chrome.new_page();
-        chrome.open(&desk.file(page));
+        chrome.open(&workspace.file(page));
         let picture =
             base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_280, height)).unwrap();
         let path: PathBuf = docs.join(name);
         println!("{}: {} bytes", path.display(), picture.len());
         std::fs::write(path, picture).unwrap();
     };
-    desk.rumormill("view quickstart -o quickstart.html");
+    workspace.rumormill("view quickstart -o quickstart.html");
     take("quickstart.html", "seeing-run.png", 1_000);
-    desk.rumormill("view two-losses -o two-losses.html");
+    workspace.rumormill("view two-losses -o two-losses.html");
     take("two-losses.html", "seeing-failure.png", 900);
-    desk.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --within 400ms --html sweep.html --out before");
+    workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --within 400ms --html sweep.html --out before");
     take("sweep.html", "seeing-sweep.png", 1_250);
-    desk.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --set network.loss=0.06 --out after");
-    desk.rumormill("compare before after --html compare.html");
+    workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --set network.loss=0.06 --out after");
+    workspace.rumormill("compare before after --html compare.html");
     take("compare.html", "seeing-comparison.png", 900);
-    desk.rumormill("new two-regions --regions 2");
+    workspace.rumormill("new two-regions --regions 2");
     let drawing = |name: &str| docs.join(name).display().to_string();
     for (command, name) in [
         ("view quickstart --until 22s", "quickstart.svg"),
@@ -584,7 +602,7 @@ fn pictures(desk: &Desk, chrome: &mut Chrome) {
         ("spread -n 40 -k 3 --rounds 8", "spread.svg"),
         ("fanout -n 40 --rounds 5 --target 0.99", "fanout.svg"),
     ] {
-        desk.rumormill(&format!("{command} --svg {}", drawing(name)));
+        workspace.rumormill(&format!("{command} --svg {}", drawing(name)));
         println!("{}", drawing(name));
     }
 }

@@ -104,7 +104,8 @@ fn files_and_updates_have_the_same_documented_data() {
             );
         }
         let run: Json = serde_json::from_str(update["run"].as_str().unwrap()).unwrap();
-        let columns = run["columns"].as_array().unwrap().iter().map(|column| column[0].as_str().unwrap());
+        let columns = run["columns"].as_array().unwrap().iter();
+        let columns = columns.flat_map(|column| [0, 1].map(|part| column[part].as_str().unwrap()));
         for name in columns.chain(run.as_object().unwrap().keys().map(String::as_str)) {
             assert!(manual.contains(&format!("`{name}`")), "docs/page-data.md lacks {name}");
         }

@@ -66,7 +66,7 @@ fn a_page_contains_the_result_and_is_deterministic() {
         assert!(page.contains(&format!("data-figure=\"{key}\" data-raw=\"{raw}\"")), "{key}: {raw}");
     }
     assert!(page.contains(json["digest"].as_str().unwrap()) && page.contains("Content-Security-Policy"));
-    assert!(!page.contains("http://") && !page.contains("https://"), "it speaks of no other place");
+    assert!(!page.contains("http://") && !page.contains("https://"), "it has no external address");
     // The trace has the same data, except for the file that the page links to.
     rumormill(folder, &["view", "trace.jsonl", "-o", "kept.html"]);
     let kept = read(folder, "kept.html");
@@ -80,19 +80,38 @@ fn a_page_contains_the_result_and_is_deterministic() {
 #[test]
 fn a_page_is_small() {
     let workspace = tempfile::tempdir().unwrap();
-    for (run, least) in [("quickstart", 10_000), ("thousand-nodes", 100_000)] {
+    for (run, min_events) in [("quickstart", 10_000), ("thousand-nodes", 100_000)] {
         let report = rumormill(workspace.path(), &["run", run, "--json", "--html", "page.html"]);
         let report: Json = serde_json::from_slice(&report.stdout).unwrap();
         let (events, page) =
             (report["figures"]["events"].as_u64().unwrap() as usize, read(workspace.path(), "page.html"));
         let bodies = data(&page, "bodies").len();
         assert!(
-            events > least && page.len() - bodies < 4 * events + 112_000,
+            events > min_events && page.len() - bodies < 4 * events + 112_000,
             "{} bytes for {events} events",
             page.len()
         );
-        assert!(bodies < 300_000, "{bodies} bytes of what was said");
+        assert!(bodies < 300_000, "{bodies} bytes of bodies");
     }
+}
+
+#[test]
+fn the_scripts_are_short() {
+    let mut total = 0;
+    for folder in ["src/picture", "src/picture/script"] {
+        let paths = std::fs::read_dir(root().join(folder)).unwrap().map(|entry| entry.unwrap().path());
+        for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "js")) {
+            let (name, script) = (path.display(), std::fs::read_to_string(&path).unwrap());
+            assert!(script.starts_with("// "), "{name} does not say what it is");
+            assert!(script.lines().count() <= 200, "{name} has over 200 lines; does it have two jobs?");
+            assert!(
+                script.lines().all(|line| line.chars().count() <= 150),
+                "{name} has a line of over 150 characters"
+            );
+            total += script.lines().count();
+        }
+    }
+    assert!((1..=1_400).contains(&total), "the scripts have {total} lines");
 }
 
 /// Names and values that could be interpreted as markup, end of a script, formulas or commands.
@@ -114,8 +133,8 @@ fn names_and_values_are_escaped() {
     let hostile = HOSTILE.replace("LONG", &"<b>".repeat(100_000));
     let mut harmless: Json = serde_json::from_str(&hostile).unwrap();
     harmless["name"] = "name".into();
-    for place in 0..3 {
-        harmless["operations"][place]["request"]["message"] = format!("value {place}").into();
+    for index in 0..3 {
+        harmless["operations"][index]["request"]["message"] = format!("value {index}").into();
     }
     for (name, text) in [("hostile", hostile), ("harmless", harmless.to_string())] {
         std::fs::write(folder.join(format!("{name}.json")), text).unwrap();
@@ -127,7 +146,7 @@ fn names_and_values_are_escaped() {
     let before_script = |page: &'static str| page.split("<script nonce").next().unwrap();
     let (hostile, harmless): (&str, &str) = (hostile.leak(), harmless.leak());
     assert_eq!(tags(before_script(hostile)), tags(before_script(harmless)));
-    assert!(hostile.len() < harmless.len() + 20_000, "what is long is cut short");
+    assert!(hostile.len() < harmless.len() + 20_000, "long values are truncated");
     for format in ["csv", "perfetto", "mermaid"] {
         let output = rumormill(folder, &["view", "hostile.json", "--format", format]);
         let text = String::from_utf8(output.stdout).unwrap();
@@ -248,5 +267,5 @@ fn the_page_of_an_hour_of_membership_is_small() {
     let workspace = tempfile::tempdir().unwrap();
     rumormill(workspace.path(), &["view", "failure-detector", "-o", "page.html"]);
     let bytes = read(workspace.path(), "page.html").len();
-    assert!(bytes < 3_000_000, "{bytes} bytes");
+    assert!(bytes < 700_000, "{bytes} bytes");
 }

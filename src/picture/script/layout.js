@@ -1,82 +1,69 @@
 // Where the nodes are in the drawing of the cluster.
 
-const BRANCHES = { tree: 2, tree2: 2, tree3: 3, tree4: 4 };
 // Larger groups of nodes are blocks instead of circles.
-const MOST_ON_CIRCLE = 40;
+const MAX_ON_CIRCLE = 40;
 // Partitions with more sides do not move apart.
-const MOST_SIDES = 6;
+const MAX_SIDES = 6;
 
 const isIn = (ranges, node) => ranges.some(([first, last]) => first <= node && node <= last);
-const sideOf = (fault, node) => fault.groups.findIndex((ranges) => isIn(ranges, node));
-const cutsAt = (run, at) => run.faults.filter((fault) => fault.groups && fault.from <= at && at < fault.until);
+const sideOf = (cut, node) => cut.groups.findIndex((ranges) => isIn(ranges, node));
+const isActive = (fault, at) => fault.from <= at && at < fault.until;
 
 // Splits a box among areas by their numbers of nodes, always across its longer side.
 function split(areas, box, use) {
   if (areas.length === 1) return use(areas[0], box);
-  const size = (some) => some.reduce((sum, area) => sum + area.nodes.length, 0), all = size(areas);
+  const size = (some) => some.reduce((sum, area) => sum + area.nodes.length, 0), all = size(areas), gap = 18;
   let first = 1;
   while (first < areas.length - 1 && size(areas.slice(0, first + 1)) <= all / 2) first++;
-  const share = Math.min(Math.max(size(areas.slice(0, first)) / all, 0.15), 0.85), gap = 18;
-  const { left, top, width, height } = box, isWide = width >= height;
-  const room = ((isWide ? width : height) - gap) * share, rest = (isWide ? width : height) - gap - room;
-  split(areas.slice(0, first), isWide ? { ...box, width: room } : { ...box, height: room }, use);
-  split(areas.slice(first), isWide ? { ...box, left: left + room + gap, width: rest } : { ...box, top: top + room + gap, height: rest }, use);
+  const [start, length] = box.width >= box.height ? ["left", "width"] : ["top", "height"];
+  const room = (box[length] - gap) * clamp(size(areas.slice(0, first)) / all, 0.15, 0.85);
+  split(areas.slice(0, first), { ...box, [length]: room }, use);
+  split(areas.slice(first), { ...box, [start]: box[start] + room + gap, [length]: box[length] - room - gap }, use);
 }
 
-// Returns the position of each node, their radius, and the named areas.
-function layout(run, width, height) {
-  const x = new Float32Array(run.nodes), y = new Float32Array(run.nodes), plan = { x, y, radius: 17, areas: [], links: run.links };
+// Returns the position of each node, their radius, the named areas, and whether links can be told apart.
+const layoutOf = memoized((run, width, height) => {
+  const areas = run.areas.map(([name, ranges]) => ({ name, nodes: run.present.filter((node) => isIn(ranges, node)) }));
+  const layout = { points: [], radius: 17, areas: areas.filter((area) => area.name !== ""), hasLinks: true };
   const margin = Math.min(width / 16, 40), box = { left: margin, top: margin, width: width - 2 * margin, height: height - 2 * margin };
   const inRows = (rows, { left, top, width, height }, isCentred) => {
     const longest = Math.max(...rows.map((row) => row.length)), across = width / longest, down = height / rows.length;
-    plan.radius = Math.min(plan.radius, Math.min(across, down) * (rows.length * longest > 1000 ? 0.46 : 0.36));
-    rows.forEach((row, index) => row.forEach((node, place) => {
-      x[node] = left + (place + 0.5) * (isCentred ? width / row.length : across);
-      y[node] = top + (index + 0.5) * down;
+    layout.radius = Math.min(layout.radius, Math.min(across, down) * (rows.length * longest > 1000 ? 0.46 : 0.36));
+    rows.forEach((nodes, row) => nodes.forEach((node, column) => {
+      layout.points[node] = [left + (column + 0.5) * (isCentred ? width / nodes.length : across), top + (row + 0.5) * down];
     }));
   };
-  const rowsOf = (nodes, size) => Array.from({ length: Math.ceil(nodes.length / size) }, (_, row) => nodes.slice(row * size, (row + 1) * size));
-  const inArea = ({ name, nodes }, box) => {
-    if (name !== "") plan.areas.push({ name, nodes });
-    if (nodes.length > MOST_ON_CIRCLE) {
-      plan.links = [];
-      return inRows(rowsOf(nodes, Math.max(Math.round(Math.sqrt(nodes.length * box.width / box.height)), 1)), box, false);
-    }
-    const inset = Math.min(14, height / 12), across = Math.min(box.width / 2, box.height * 0.9) - inset, down = box.height / 2 - inset;
-    plan.radius = Math.min(plan.radius, 1.3 * (across + down) / nodes.length, Math.max(Math.min(across, down) / 3, 3));
+  const inBlock = (nodes, box) => {
+    const size = Math.max(Math.round(Math.sqrt(nodes.length * box.width / box.height)), 1);
+    layout.hasLinks = false;
+    inRows(Array.from({ length: Math.ceil(nodes.length / size) }, (_, row) => nodes.slice(row * size, (row + 1) * size)), box, false);
+  };
+  const onCircle = (nodes, { left, top, width, height: room }) => {
+    const inset = Math.min(14, height / 12), across = Math.min(width / 2, room * 0.9) - inset, down = room / 2 - inset;
+    layout.radius = Math.min(layout.radius, 1.3 * (across + down) / nodes.length, Math.max(Math.min(across, down) / 3, 3));
     nodes.forEach((node, index) => {
-      const angle = 2 * Math.PI * index / nodes.length - Math.PI / 2, size = nodes.length === 1 ? 0 : 1;
-      x[node] = box.left + box.width / 2 + size * across * Math.cos(angle);
-      y[node] = box.top + box.height / 2 + size * down * Math.sin(angle);
+      const angle = 2 * Math.PI * index / nodes.length, size = nodes.length === 1 ? 0 : 1;
+      layout.points[node] = [left + width / 2 + size * across * Math.sin(angle), top + room / 2 - size * down * Math.cos(angle)];
     });
   };
-  const all = Array.from({ length: run.nodes }, (_, node) => node), hasShape = run.links.length > 0 && run.areas.every(([name]) => name === "");
-  if (hasShape && run.topology in BRANCHES) {
-    const levels = [];
-    for (let first = 0, size = 1; first < run.nodes; first += size, size *= BRANCHES[run.topology]) levels.push(all.slice(first, first + size));
-    inRows(levels, box, true);
-  } else if (hasShape && run.topology === "grid" && run.nodes > 5) {
-    const across = Math.min(box.width, box.height * 2);
-    inRows(rowsOf(all, Math.ceil(Math.sqrt(run.nodes))), { ...box, left: (width - across) / 2, width: across }, false);
-  } else {
-    split(run.areas.map(([name, ranges]) => ({ name, nodes: run.present.filter((node) => isIn(ranges, node)) })), box, inArea);
-  }
-  return plan;
-}
+  const { tree, grid } = run.shape ?? {}, gridWidth = Math.min(box.width, box.height * 2);
+  if (tree) inRows(tree, box, true);
+  else if (grid) inRows(grid, { ...box, left: (width - gridWidth) / 2, width: gridWidth }, false);
+  else split(areas, box, ({ nodes }, box) => (nodes.length > MAX_ON_CIRCLE ? inBlock : onCircle)(nodes, box));
+  return layout;
+});
 
-// Moves the sides of a partition apart. `share` is 0 for a healed partition and 1 for one that is fully open.
-function apart(run, plan, cut, share, width) {
-  const x = plan.x.slice(), y = plan.y.slice(), sides = new Map();
-  for (const node of run.present) {
-    const side = sideOf(cut, node);
-    if (!sides.has(side)) sides.set(side, []);
-    sides.get(side).push(node);
+// Returns the layout with the sides of partitions moved apart. `opennessOf` returns 0 for a healed partition and 1 for one that is fully open.
+function partitionedLayout(run, { width, height }, opennessOf) {
+  const layout = layoutOf(run, width, height), points = layout.points.slice();
+  const centreOf = (nodes) => [0, 1].map((axis) => nodes.reduce((sum, node) => sum + layout.points[node][axis], 0) / nodes.length);
+  for (const cut of run.faults.filter((fault) => fault.groups?.length <= MAX_SIDES)) {
+    const distance = opennessOf(cut) * Math.min(22, width / 40);
+    if (distance === 0) continue;
+    for (const nodes of Map.groupBy(run.present, (node) => sideOf(cut, node)).values()) {
+      const [[x, y], [centreX, centreY]] = [nodes, run.present].map(centreOf), factor = distance / (Math.hypot(x - centreX, y - centreY) || 1);
+      for (const node of nodes) points[node] = [points[node][0] + (x - centreX) * factor, points[node][1] + (y - centreY) * factor];
+    }
   }
-  const middle = (positions, nodes) => nodes.reduce((sum, node) => sum + positions[node], 0) / nodes.length;
-  for (const nodes of sides.values()) {
-    const right = middle(plan.x, nodes) - middle(plan.x, run.present), down = middle(plan.y, nodes) - middle(plan.y, run.present);
-    const far = share * Math.min(22, width / 40) / (Math.hypot(right, down) || 1);
-    for (const node of nodes) { x[node] += right * far; y[node] += down * far; }
-  }
-  return { ...plan, x, y };
+  return { ...layout, points };
 }

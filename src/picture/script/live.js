@@ -5,18 +5,11 @@ const SLOW_RUN = 300;
 const controls = JSON.parse(byId("controls").textContent), settings = {};
 let faults = controls.faults.map((fault) => fault.entry), shownFaults = faults;
 // `baseline` is the state of the run at the start of a change, so a whole drag is compared with one run.
-let baseline = null, latestId = 0, sentId = 0, pending = null;
+let baseline = null, isDragging = false, latestId = 0, sentId = 0, pending = null;
 
-const button = (text, click, attributes = {}) => element("button", { type: "button", click, ...attributes }, text);
 const cursorNanos = () => Math.floor(view.at * run.unit / 1e6) * 1e6;
 const showProgress = (text, className = "quiet") => Object.assign(byId("progress"), { textContent: text, className });
-
-function stepText({ key, initial }) {
-  const step = settings[key] ?? initial;
-  return { null: "off", false: "off", true: "on" }[step] ?? (key.endsWith(".loss") ? `${+(100 * step).toFixed(4)} %` : step);
-}
-
-const settingTexts = () => controls.sliders.map((slider) => `${slider.label} ${stepText(slider)}`);
+const settingTexts = () => Array.from(byId("sliders").children, (label) => label.textContent);
 
 async function post(path) {
   const request = { method: "POST", headers: { "X-Token": location.pathname.split("/")[1] }, body: JSON.stringify({ settings, faults }) };
@@ -41,7 +34,7 @@ async function fetchRun(id) {
   }, SLOW_RUN);
   sentId = id;
   try {
-    const update = await post("run"), next = await readRun(update.run, update.columns, update.bodies);
+    const update = await post("run"), next = await readRun((name) => update[name]);
     if (id !== sentId) return;
     replaceText(update.html);
     replaceRun(next, sent === shownFaults);
@@ -73,32 +66,26 @@ function replaceText(html) {
 
 // Keeps the time and the selection. If `mayJump`, a lost value replaces the selected one, and so does the slowest if the requests are others.
 function replaceRun(next, mayJump) {
-  const old = run, scale = old.unit / next.unit, index = next.labels.indexOf(old.labels[view.value]), worst = next.open.value;
-  const isSame = index >= 0 && next.values.asked[index] === old.values.asked[view.value] * scale;
-  const jumps = mayJump && view.value !== null && worst !== undefined && (!isSame || next.spreads[worst].isLost && !next.spreads[index].isLost);
-  const isZoomed = view.from !== old.open.from || view.until !== old.open.until, node = next.present.includes(view.node) ? view.node : null;
+  const scale = run.unit / next.unit, value = sameValueIn(next), worst = next.open.value;
+  const isSame = value !== null && next.values.askedAt[value] === run.values.askedAt[view.value] * scale;
+  const jumps = mayJump && view.value !== null && worst !== null && (!isSame || next.spreads[worst].isLost && !next.spreads[value].isLost);
+  const isZoomed = view.from !== run.open.from || view.until !== run.open.until, node = next.present.includes(view.node) ? view.node : null;
   const at = view.at * scale, [from, until] = isZoomed ? [view.from * scale, view.until * scale] : [next.open.from, Math.max(next.open.until, at)];
-  pause();
   before = baseline;
   setRun(next);
-  look({ value: index < 0 ? null : index, node, at, from, until });
-  if (jumps) follow(worst);
+  jump({ value, node, at, from, until });
+  if (jumps) selectValue(worst);
   showChangedFigures();
-  document.dispatchEvent(new Event("toggle"));
+  fitAllLabels();
 }
 
-function slider(setting) {
-  const { key, label, steps, initial } = setting, shown = element("b", {}, stepText(setting));
-  let isDragged = false;
-  const input = ({ target }) => {
-    if (!isDragged) baseline = state;
-    isDragged = true;
-    settings[key] = steps[target.value];
-    shown.textContent = target.ariaValueText = stepText(setting);
-    rerun();
-  };
-  const range = { type: "range", name: key, max: steps.length - 1, value: steps.indexOf(initial), "aria-valuetext": stepText(setting) };
-  return element("label", { title: key }, label, shown, element("input", { ...range, input, change: () => { isDragged = false; } }));
+function slide({ target: slider }) {
+  const { steps, texts } = controls.sliders.find(({ key }) => key === slider.name);
+  if (!isDragging) baseline = state;
+  isDragging = true;
+  settings[slider.name] = steps[slider.value];
+  slider.previousSibling.textContent = slider.ariaValueText = texts[slider.value];
+  rerun();
 }
 
 function setFaults(changed) {
@@ -108,29 +95,29 @@ function setFaults(changed) {
 
 function listFaults(listed, entries, texts) {
   shownFaults = entries;
-  const lines = listed.map(({ text, entry }) => `${shortened(text, 60)} at ${entry.at}${entry.for ? ` for ${entry.for}` : ""}`);
-  run.settings = [...texts, ...lines];
-  byId("faults").replaceChildren(...listed.map(({ at_ns: start }, index) => {
+  run.settings = [...texts, ...listed.map((fault) => fault.text)];
+  byId("faults").replaceChildren(...listed.map(({ text, at_ns: start }, index) => {
     const replace = (...others) => setFaults(faults.flatMap((entry) => (entry === entries[index] ? others : [entry])));
     const heal = () => replace({ ...entries[index], for: `${cursorNanos() - start}ns` });
-    return element("li", {}, element("span", {}, lines[index]), button("heal", heal, { title: "end it at the cursor", "data-start": start }),
+    return element("li", {}, element("span", {}, text), button("heal", heal, { title: "end it at the cursor", "data-start": start }),
       button("✕", () => replace(), { title: "remove it", "aria-label": "remove" }));
   }));
 }
 
 // Offers faults for the selected node. The buttons stay while the cursor moves, so they can be clicked while the run plays.
-function offerFaults() {
-  for (const heal of byId("faults").querySelectorAll("[data-start]")) heal.disabled = cursorNanos() <= +heal.dataset.start;
-  const actions = byId("actions"), node = `n${view.node}`;
-  if (actions.node === node) return;
-  actions.node = node;
+const offerFaults = memoized((selected) => {
   const add = (text, fault) => button(text, () => setFaults([...faults, { at: `${cursorNanos()}ns`, for: "3s", fault }]));
-  const cutOff = (name) => add(`cut ${name} off`, { partition: [[name], ["rest"]] });
-  const regions = run.areas.filter(([name, ranges]) => name !== "" && isIn(ranges, view.node)).map(([name]) => name);
-  const buttons = view.node === null ? [add("cut the cluster in two", { partition: "halves" }), "or click a node to crash it"]
-    : [add(`crash ${node}`, { crash: [node] }), add(`pause ${node}`, { pause: [node] }), [node, ...regions].map(cutOff)];
-  actions.replaceChildren(paragraph("Add one at the cursor, for 3 s:"), element("p", { class: "tools" }, buttons));
-}
+  const cutOff = (name) => add(`cut ${name} off`, { partition: [[name], ["rest"]] }), node = `n${selected}`;
+  const regions = layout.areas.filter(({ nodes }) => nodes.includes(selected)).map(({ name }) => name);
+  const buttons = selected === null ? [add("cut the cluster in two", { partition: "halves" }), "or click a node to crash it"]
+    : [add(`crash ${node}`, { crash: [node] }), add(`pause ${node}`, { pause: [node] }), ...[node, ...regions].map(cutOff)];
+  byId("actions").replaceChildren(...buttons);
+});
+
+addEventListener("painted", () => {
+  for (const heal of byId("faults").querySelectorAll("[data-start]")) heal.disabled = cursorNanos() <= +heal.dataset.start;
+  offerFaults(view.node);
+});
 
 async function save() {
   const { name, text, command } = await post("save"), href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
@@ -140,9 +127,8 @@ async function save() {
 }
 
 started.then(() => {
-  byId("sliders").append(...controls.sliders.map(slider));
+  Object.assign(byId("sliders"), { oninput: slide, onchange: () => { isDragging = false; } });
   listFaults(controls.faults, faults, settingTexts());
   byId("save").addEventListener("click", () => save().catch((error) => showProgress(`Not saved: ${error.message}`, "bad")));
-  addEventListener("painted", offerFaults);
-  paintSoon();
+  setView({});
 });

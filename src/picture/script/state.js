@@ -2,62 +2,53 @@
 
 const [STALE, DOWN, PAUSED, SUSPECTED, REMOVED, SYNCING] = [0, 1, 2, 3, 4, 5];
 
-// Returns all times at which a node gains or loses a value, in order.
-function changesOf({ news, lives, nodes, labels, end }) {
-  const changes = { at: [], node: [], value: [] }, known = new Uint8Array(Math.ceil(nodes * labels.length / 8));
-  const hold = (at, node, value, holds) => {
-    const index = value * nodes + node, bit = 1 << (index & 7);
-    if ((known[index >>> 3] & bit) !== 0 === holds) return;
-    known[index >>> 3] ^= bit;
+// Returns `changes`: all times at which a node gains or loses a value, in order. And `spreads`: for each value the times at which the number of
+// nodes with it changed, and these numbers.
+function replayUpdates(run) {
+  const { updates, lifecycle, values } = run, state = new State(run), wipes = rowsWith(lifecycle.kind, WIPED);
+  const changes = { at: [], node: [], value: [] }, spreads = values.label.map(() => ({ at: [], count: [] }));
+  const set = (at, node, value, knows) => {
+    if (state.knows(node, value) === knows) return;
+    state.flip(node, value);
     changes.at.push(at); changes.node.push(node); changes.value.push(value);
+    spreads[value].at.push(at); spreads[value].count.push(state.holders[value]);
   };
-  let life = 0;
   const wipeUntil = (until) => {
-    for (; lives.at[life] <= until; life++) {
-      if (lives.kind[life] === WIPED) labels.forEach((_, value) => hold(lives.at[life], lives.node[life], value, false));
+    while (lifecycle.at[wipes[0]] <= until) {
+      const wipe = wipes.shift();
+      spreads.forEach((_, value) => set(lifecycle.at[wipe], lifecycle.node[wipe], value, false));
     }
   };
-  for (let index = 0; index < news.count; index++) {
-    const isGone = news.how[index] === MISSING && news.message[index] < 0;
-    if (news.how[index] > REPAIR && !isGone) continue;
-    wipeUntil(news.at[index]);
-    hold(news.at[index], news.node[index], news.value[index], !isGone);
-  }
-  wipeUntil(end);
-  return changes;
-}
-
-// Returns for each value the times at which the number of nodes with it changed, and these numbers.
-function spreadsOf({ changes, labels, nodes, present, values }) {
-  const changesOfValue = groupBy(changes.value, labels.length);
-  return labels.map((_, value) => {
-    const indices = changesOfValue(value), at = Float64Array.from(indices, (index) => changes.at[index]), holds = new Uint8Array(nodes);
-    let holders = 0;
-    const count = Uint32Array.from(indices, (index) => (holders += (holds[changes.node[index]] ^= 1) === 1 ? 1 : -1));
-    const isLost = holders < present.length && values.acked[value] < Infinity && values.forgiven[value] === Infinity;
-    return { at, count, isLost, first: at[0] ?? Infinity, last: at.at(-1) ?? -Infinity };
+  updates.kind.forEach((kind, update) => {
+    const isGone = kind === MISSING && updates.message[update] === NONE;
+    if (kind > REPAIR && !isGone) return;
+    wipeUntil(updates.at[update]);
+    set(updates.at[update], updates.node[update], updates.value[update], !isGone);
   });
+  wipeUntil(run.end);
+  const isLost = (value) => state.holders[value] < run.present.length && values.ackedAt[value] !== NONE && values.forgivenAt[value] === NONE;
+  return { changes, spreads: spreads.map((spread, value) => ({ ...spread, isLost: isLost(value) })) };
 }
 
-// Moving to another time costs as much as there are changes in between, in both directions: each change turns one flag.
+// Moving to another time costs as much as there are changes in between, in both directions: each change flips one bit.
 class State {
   constructor(run) {
-    const values = run.labels.length;
+    const values = run.values.label.length;
     Object.assign(this, { run, at: -1, next: 0, known: new Uint8Array(Math.ceil(run.nodes * values / 8)), holders: new Uint32Array(values) });
   }
 
-  seek(at) {
-    const times = this.run.changes.at;
-    while (this.next < times.length && times[this.next] <= at) this.turn(this.next++);
-    while (this.next > 0 && times[this.next - 1] > at) this.turn(--this.next);
-    this.at = at;
+  seek(time) {
+    const { at, node, value } = this.run.changes;
+    for (; at[this.next] <= time; this.next++) this.flip(node[this.next], value[this.next]);
+    for (; at[this.next - 1] > time; this.next--) this.flip(node[this.next - 1], value[this.next - 1]);
+    this.at = time;
     return this;
   }
 
-  turn(change) {
-    const { node, value } = this.run.changes, index = value[change] * this.run.nodes + node[change];
+  flip(node, value) {
+    const index = value * this.run.nodes + node;
     this.known[index >>> 3] ^= 1 << (index & 7);
-    this.holders[value[change]] += this.knows(node[change], value[change]) ? 1 : -1;
+    this.holders[value] += this.knows(node, value) ? 1 : -1;
   }
 
   knows(node, value) {
@@ -67,17 +58,29 @@ class State {
 
   // Returns what is wrong with a node: for each kind of period, how many other nodes think so.
   troubles(node) {
-    const { periods, periodsOf } = this.run, troubles = [0, 0, 0, 0, 0, 0];
-    for (const index of periodsOf(node)) {
-      if (periods.at[index] > this.at) break;
-      if (this.at < periods.until[index]) troubles[periods.kind[index]] = periods.count[index];
+    const { at, length, kind, count } = this.run.periods, troubles = [0, 0, 0, 0, 0, 0];
+    for (const period of this.run.periodsOf(node)) {
+      if (at[period] > this.at) break;
+      if (this.at < at[period] + length[period]) troubles[kind[period]] = count[period];
     }
     return troubles;
   }
 
   // Returns how many old values a node lacks.
   missing(node) {
-    const { acked, forgiven } = this.run.values, { patience } = this.run;
-    return acked.reduce((count, at, value) => count + (at + patience <= this.at && this.at < forgiven[value] && !this.knows(node, value) ? 1 : 0), 0);
+    const { values: { ackedAt, forgivenAt }, grace } = this.run;
+    return ackedAt.filter((at, value) => at + grace <= this.at && this.at < forgivenAt[value] && !this.knows(node, value)).length;
+  }
+
+  // Returns the latest requests so far, the newest first.
+  latestRequests(max) {
+    const count = lowerBound(this.run.operations.at, this.at + 1);
+    return Array.from({ length: Math.min(count, max) }, (_, index) => count - 1 - index);
+  }
+
+  // Returns the requests without an answer.
+  openRequests() {
+    const { at, took, outcome } = this.run.operations;
+    return this.latestRequests(400).filter((operation) => outcome[operation] === OPEN || at[operation] + took[operation] > this.at);
   }
 }

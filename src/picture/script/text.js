@@ -1,53 +1,86 @@
 // Texts of the page, and the elements that contain them.
 
-const FATES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused or syncing, which then crashed",
+const DELIVERIES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused or syncing, which then crashed",
   "had an absent receiver", "was not read by the receiver", "was still in flight at the end", "waited too long for bandwidth"];
 const OUTCOMES = ["has no answer", "succeeded", "failed", "has an unknown outcome"];
+const LIFECYCLE = ["starts", "crashes", "crashes and loses its disk", "is paused", "resumes", "misses the answer of a service",
+  "begins a sync", "has synced", "loses unsynced writes"];
 
 const byId = (id) => document.getElementById(id);
+const paragraph = (...children) => element("p", {}, ...children);
+const button = (children, click, attributes = {}) => element("button", { type: "button", click, ...attributes }, children);
 
 function element(tag, attributes = {}, ...children) {
-  const made = document.createElement(tag);
+  const created = document.createElement(tag);
   for (const [key, value] of Object.entries(attributes)) {
-    if (typeof value === "function") made.addEventListener(key, value); else made.setAttribute(key, value);
+    if (typeof value === "function") created.addEventListener(key, value); else created.setAttribute(key, value);
   }
-  made.append(...children.flat(Infinity));
-  return made;
+  created.append(...children.flat(Infinity));
+  return created;
 }
 
-const seconds = (run, at, digits = 3) => `${(at * run.unit / 1e9).toFixed(digits)} s`;
+const seconds = (at, digits = 3) => `${(at * run.unit / 1e9).toFixed(digits)} s`;
 const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
-const shortened = (text, most) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
+const shortened = (text, max) => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
 
 // Formats a duration as the report does (src/picture/words.rs), which rounds ties to even digits.
-function duration(run, span) {
+function duration(span) {
   const ns = span * run.unit, [unit, name] = [[1e9, "s"], [1e6, "ms"], [1e3, "us"]].find(([unit]) => ns >= unit) ?? [1, "ns"];
   const number = ns / unit, digits = number < 10 ? 2 : number < 100 ? 1 : 0, scale = 10 ** digits, isTie = number * 2 ** (digits + 1) % 2 === 1;
   return `${+(isTie ? 2 * Math.round(number * scale / 2) / scale : number).toFixed(digits)} ${name}`;
 }
 
-const messageText = ({ kinds, messages: { kind, src, dst } }, message) => `${kinds[kind[message]]} n${src[message]} → n${dst[message]}`;
-const requestText = ({ operations: { client, node } }, operation) => `c${client[operation]} → n${node[operation]}`;
+const messageText = (message) => `${run.kinds[run.messages.kind[message]]} n${run.messages.src[message]} → n${run.messages.dst[message]}`;
+const requestText = (operation) => `c${run.operations.client[operation]} → n${run.operations.node[operation]}`;
+const functionText = (operation) => run.functions[run.operations.function[operation]];
 
-function fateText(run, message) {
-  const { fate, sent, at, cutBy } = run.messages, fault = cutBy(message);
-  if (fate[message] === CUT) return `was stopped by ${fault ? shortened(fault.words, 60) : "a cut link"}`;
-  return FATES[fate[message]] + (fate[message] === ARRIVED ? ` after ${duration(run, at[message] - sent[message])}` : "");
+function deliveryText(message) {
+  const { delivery, sent, at, cutBy } = run.messages;
+  if (delivery[message] === CUT) return `was stopped by ${shortened(run.faults[cutBy[message]]?.text ?? "a cut link", 60)}`;
+  return DELIVERIES[delivery[message]] + (delivery[message] === ARRIVED ? ` after ${duration(at[message] - sent[message])}` : "");
 }
 
-function outcomeText(run, operation) {
+function outcomeText(operation) {
   const { outcome, took } = run.operations;
-  return `${OUTCOMES[outcome[operation]]}${took[operation] > 0 ? ` after ${duration(run, took[operation])}` : ""}`;
+  return `${OUTCOMES[outcome[operation]]}${took[operation] > 0 ? ` after ${duration(took[operation])}` : ""}`;
 }
 
 // Describes what the pointer points at.
-function markText(run, { message, operation }) {
-  if (message === undefined) return `${requestText(run, operation)}: ${run.operations.name(operation)}, the request ${outcomeText(run, operation)}`;
-  return `${messageText(run, message)}, sent at ${seconds(run, run.messages.sent[message], 6)}: it ${fateText(run, message)}`;
+function tooltipText({ message, operation }) {
+  if (operation !== undefined) return `${requestText(operation)}: ${functionText(operation)}, the request ${outcomeText(operation)}`;
+  return message === undefined ? "" : `${messageText(message)}, sent at ${seconds(run.messages.sent[message], 6)}: it ${deliveryText(message)}`;
 }
 
 // Returns the body of a request or an answer without quotes and without the name of its type.
 function bodyText(body, name) {
   const fields = (body ?? "").replace(/^\{"type": ?"[^"]*"(, ?)?/, "").replace(/\}$/, "").replaceAll('"', "");
   return shortened(fields.startsWith(`${name}: `) ? fields.slice(name.length + 2) : fields, 120);
+}
+
+const countNodes = (state, matches) => state.run.present.filter((node) => matches(state.troubles(node))).length;
+
+function summaryText(state, value) {
+  const { present, values, shows } = state.run;
+  if (value !== null) return `${state.holders[value]} of ${present.length} nodes have value ${shortened(values.label[value], 30)}`;
+  if (shows === "requests") return `${counted(state.openRequests().length, "request")} without an answer`;
+  const count = countNodes(state, (troubles) => troubles[STALE] || troubles[REMOVED] && !troubles[DOWN]);
+  if (shows === "values") return count === 0 ? "all nodes have all old values" : `${count} of ${present.length} nodes lack old values`;
+  return count === 0 ? "no live member is removed" : `${counted(count, "live member")} removed by mistake`;
+}
+
+// Returns the caption of the cluster.
+function nowText() {
+  const faults = run.faults.filter((fault) => isActive(fault, view.at)).slice(0, 2).map((fault) => shortened(fault.text, 60));
+  const away = countNodes(state, (troubles) => troubles[DOWN] || troubles[PAUSED]);
+  const awayText = away > 0 ? `${counted(away, "node")} down or paused` : [];
+  return [`${seconds(view.at)}: ${summaryText(state, view.value)}`, awayText, faults].flat().join(" · ");
+}
+
+// Says what is wrong with a node at the time of the cursor.
+function statusText(node) {
+  const troubles = state.troubles(node);
+  const status = troubles[DOWN] ? "is down" : troubles[PAUSED] ? "is paused" : troubles[SYNCING] ? "waits for its disk" : "runs";
+  const lacks = run.shows === "values" ? `, and lacks ${counted(state.missing(node), "old value")}` : "";
+  const doubts = run.shows === "members" ? `; ${troubles[REMOVED]} others have removed it, and ${troubles[SUSPECTED]} suspect it` : "";
+  return `It ${status} at ${seconds(view.at)}${lacks}${doubts}.`;
 }

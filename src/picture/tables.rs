@@ -1,0 +1,202 @@
+//! The tables in the data of a run's page: messages, values, requests and the states of nodes.
+//!
+//! `docs/page-data.md` describes every column, and `script/recording.js` has the same codes.
+
+use super::RunView;
+use super::columns::Columns;
+use super::data::TimeUnit;
+use super::node_order::{sorted_by_links, sorted_by_partition};
+use super::periods::{Period, stale_counts};
+use super::send_times::add_send_times;
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::sim::Cause;
+use crate::watch::recording::spread::ValueSpread;
+use crate::watch::recording::{Lifecycle, Message, Outcome, Recording, UpdateKind, ValueUpdate};
+
+/// Maximum size of the texts of all requests, and of all responses, in bytes.
+const MAX_BODY_BYTES: usize = 1 << 19;
+
+/// Returns the tables that the page needs when it opens. `thinned` has the messages that it shows.
+pub(super) fn tables(
+    view: &RunView<'_>,
+    thinned: &Recording,
+    periods: &[Period],
+    links: &[(NodeId, NodeId)],
+    unit: TimeUnit,
+) -> Columns {
+    let mut columns = Columns::default();
+    add_messages(&mut columns, thinned, unit);
+    add_send_times(&mut columns, thinned, unit);
+    add_updates(&mut columns, thinned, unit);
+    add_node_events(&mut columns, view.run, unit);
+    add_operations(&mut columns, view.run, unit);
+    add_values(&mut columns, view, unit);
+    add_periods(&mut columns, periods, unit);
+    add_traffic(&mut columns, view);
+    columns.numbers("links.from", links.iter().map(|(node, _)| node.0));
+    columns.numbers("links.to", links.iter().map(|(_, other)| other.0));
+    for (name, nodes) in [
+        ("orders.name", view.members.iter().collect()),
+        ("orders.fault", sorted_by_partition(view.run, view.members)),
+        ("orders.topology", sorted_by_links(view.members, links)),
+    ] {
+        columns.numbers(name, nodes.iter().map(|node| node.0));
+    }
+    columns
+}
+
+/// Returns the texts of messages, requests and responses, which the page decodes only when they are needed.
+pub(super) fn bodies(run: &Recording) -> Columns {
+    let mut columns = Columns::default();
+    columns.lines("bodies.messages", &run.bodies.lines);
+    columns.lines("bodies.requests", &lines(run.operations.iter().map(|op| &*op.request), MAX_BODY_BYTES));
+    columns.lines("bodies.answers", &lines(run.operations.iter().map(|op| &*op.answer), MAX_BODY_BYTES));
+    columns
+}
+
+fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
+    let messages = || run.messages.iter();
+    columns.ascending("messages.at", messages().map(|message| unit.time(message.at)));
+    columns.numbers("messages.src", messages().map(|message| message.passage.src.0));
+    columns.numbers("messages.dst", messages().map(|message| message.passage.dst.0));
+    columns.numbers("messages.kind", messages().map(|message| message.kind));
+    let delivery_code = |(index, message): (u32, &Message)| match message.dropped {
+        None => 0_u8,
+        Some(_) if run.unsent.contains(&index) => 8,
+        Some(Cause::Loss) => 1,
+        Some(Cause::Cut(_)) => 2,
+        Some(Cause::Down) => 3,
+        Some(Cause::CrashedWhilePaused) => 4,
+        Some(Cause::Absent) => 5,
+        Some(Cause::Unread) => 6,
+        Some(Cause::UnderWay) => 7,
+    };
+    columns.numbers("messages.delivery", (0..).zip(messages()).map(delivery_code));
+    // The page numbers only the faults that began.
+    let cut_by = |message: &Message| match message.dropped {
+        Some(Cause::Cut(fault)) => Some(run.faults.range(..fault).count() as u64),
+        Some(_) | None => None,
+    };
+    columns.optional("messages.cutBy", messages().map(cut_by));
+}
+
+/// Adds the values that reached a node, and those that were in a dropped message.
+fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
+    let updates = || run.news.iter();
+    let kind_code = |update: &ValueUpdate| match update.how {
+        UpdateKind::New => 0_u8,
+        UpdateKind::Repair => 1,
+        UpdateKind::Known => 2,
+        // If a node ignored a value that a client sent to it, the page treats the value as already known to the node.
+        UpdateKind::Ignored if update.message.is_none() => 2,
+        // The page can still distinguish the two: only an ignored value came with a message.
+        UpdateKind::Ignored | UpdateKind::Gone => 3,
+    };
+    columns.numbers("updates.kind", updates().map(kind_code));
+    // Most updates are about recent values, so the distance from the newest value is a small number.
+    let newest = || {
+        updates().scan(0, |newest, update| {
+            *newest = update.value.max(*newest);
+            Some(*newest)
+        })
+    };
+    columns.ascending("updates.newest", newest().map(u64::from));
+    columns.numbers("updates.age", newest().zip(updates()).map(|(newest, update)| newest - update.value));
+    columns.optional_ascending("updates.message", updates().map(|update| update.message.map(u64::from)));
+    let local = || updates().filter(|update| update.message.is_none());
+    columns.ascending("localUpdates.at", local().map(|update| unit.time(update.at)));
+    columns.numbers("localUpdates.node", local().map(|update| update.node.0));
+    columns.ascending("missed.message", run.missed.iter().map(|(message, _)| u64::from(*message)));
+    columns.numbers("missed.value", run.missed.iter().map(|(_, value)| *value));
+}
+
+fn add_node_events(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
+    let kind_code = |event| match event {
+        Lifecycle::Starts => 0_u8,
+        Lifecycle::Crashes => 1,
+        Lifecycle::IsWiped => 2,
+        Lifecycle::Pauses => 3,
+        Lifecycle::Resumes => 4,
+        Lifecycle::MissesAnswer => 5,
+        Lifecycle::WaitsForSync => 6,
+        Lifecycle::HasSynced => 7,
+        Lifecycle::LosesWrites => 8,
+    };
+    columns.ascending("lifecycle.at", run.lives.iter().map(|(time, ..)| unit.time(*time)));
+    columns.numbers("lifecycle.node", run.lives.iter().map(|(_, node, _)| node.0));
+    columns.numbers("lifecycle.kind", run.lives.iter().map(|(.., event)| kind_code(*event)));
+    columns.ascending("events.at", run.events.iter().map(|(time, ..)| unit.time(*time)));
+    columns.numbers("events.node", run.events.iter().map(|(_, node, _)| node.0));
+    columns.numbers("events.text", run.events.iter().map(|(.., text)| *text));
+}
+
+fn add_operations(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
+    let ops = || run.operations.iter();
+    let outcome_code = |outcome| match outcome {
+        Outcome::Open => 0_u8,
+        Outcome::Ok => 1,
+        Outcome::Fail => 2,
+        Outcome::Info => 3,
+    };
+    columns.ascending("operations.at", ops().map(|op| unit.time(op.asked)));
+    columns.numbers("operations.took", ops().map(|op| unit.between(op.asked, op.ended.unwrap_or(op.asked))));
+    columns.numbers("operations.client", ops().map(|op| op.client.0));
+    columns.numbers("operations.node", ops().map(|op| op.node.0));
+    columns.numbers("operations.function", ops().map(|op| op.function));
+    columns.numbers("operations.outcome", ops().map(|op| outcome_code(op.outcome)));
+    columns.optional("operations.value", ops().map(|op| op.value.map(u64::from)));
+    columns.numbers("operations.lacks", ops().map(|op| op.lacks));
+}
+
+fn add_values(columns: &mut Columns, view: &RunView<'_>, unit: TimeUnit) {
+    let values = || view.spread.values.iter();
+    let time = |time: Option<Time>| time.map(|time| unit.time(time));
+    // A value is forgiven when the only node that had it loses its disk.
+    let forgiven_at = |value: &ValueSpread| {
+        value.holders.iter().find(|(_, count)| value.is_forgiven && *count == 0).map(|(time, _)| *time)
+    };
+    columns.lines("values.label", &lines(view.run.values.iter().map(String::as_str), usize::MAX));
+    columns.optional("values.askedAt", values().map(|value| time(value.asked)));
+    columns.optional("values.ackedAt", values().map(|value| time(value.acknowledged)));
+    columns.optional("values.toAll", values().map(|value| value.to_all.map(|span| unit.span(span))));
+    columns.optional("values.forgivenAt", values().map(|value| time(forgiven_at(value))));
+}
+
+fn add_periods(columns: &mut Columns, periods: &[Period], unit: TimeUnit) {
+    columns.ascending("periods.at", periods.iter().map(|period| unit.time(period.from)));
+    columns.numbers("periods.length", periods.iter().map(|period| unit.between(period.from, period.until)));
+    columns.numbers("periods.node", periods.iter().map(|period| period.node.0));
+    columns.numbers("periods.kind", periods.iter().map(|period| period.kind as u8));
+    columns.numbers("periods.count", periods.iter().map(|period| period.count));
+    let stale = stale_counts(periods);
+    columns.ascending("stale.at", stale.iter().map(|(time, _)| unit.time(*time)));
+    columns.numbers("stale.count", stale.iter().map(|(_, count)| *count));
+}
+
+/// Adds the numbers of messages of each node. They include the messages that the page leaves out.
+fn add_traffic(columns: &mut Columns, view: &RunView<'_>) {
+    let [mut sent, mut received, mut dropped] =
+        [(); 3].map(|()| vec![0_u64; view.members.id_count() as usize]);
+    for message in &view.run.messages {
+        sent[message.passage.src.index()] += 1;
+        let at_receiver = if message.dropped.is_some() { &mut dropped } else { &mut received };
+        at_receiver[message.passage.dst.index()] += 1;
+    }
+    columns.numbers("traffic.sent", sent.into_iter());
+    columns.numbers("traffic.received", received.into_iter());
+    columns.numbers("traffic.dropped", dropped.into_iter());
+}
+
+/// Writes each text as a line, until `max_bytes` bytes are exceeded.
+fn lines<'a>(texts: impl Iterator<Item = &'a str>, max_bytes: usize) -> String {
+    let mut lines = String::new();
+    for text in texts {
+        if lines.len() > max_bytes {
+            break;
+        }
+        lines.extend(text.chars().map(|c| if c == '\n' { ' ' } else { c }));
+        lines.push('\n');
+    }
+    lines
+}
