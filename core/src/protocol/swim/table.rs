@@ -43,6 +43,9 @@ pub(super) struct MemberEntry {
 /// The incarnation of a node that has started once.
 pub(super) const FIRST_INCARNATION: u32 = 1;
 
+/// Maximum size of a cluster whose tables have a dense index. The indexes of all nodes then take 2 MB.
+const MAX_INDEXED_NODES: u32 = 512;
+
 /// The state of all members that a node knows.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MemberTable {
@@ -52,6 +55,8 @@ pub(super) struct MemberTable {
     pub(super) node_count: u32,
     /// Sorted by node.
     entries: Vec<(NodeId, MemberEntry)>,
+    /// A copy of `entries`, indexed by node. Empty in large clusters. It saves a binary search with several cache misses for each update.
+    by_id: Vec<Option<MemberEntry>>,
     /// Number of members that are alive or suspected, without this node.
     peer_count: u32,
     /// Members with the status [`Status::Dead`], in ascending order. Cached, because the list is read much more often than it changes.
@@ -61,13 +66,17 @@ pub(super) struct MemberTable {
 impl MemberTable {
     pub(super) fn new(node_count: u32, assumes_alive: bool) -> MemberTable {
         let peer_count = if assumes_alive { node_count - 1 } else { 0 };
-        MemberTable { assumes_alive, node_count, entries: Vec::new(), peer_count, dead: Vec::new() }
+        let by_id =
+            if node_count <= MAX_INDEXED_NODES { vec![None; node_count as usize] } else { Vec::new() };
+        MemberTable { assumes_alive, node_count, entries: Vec::new(), by_id, peer_count, dead: Vec::new() }
     }
 
     /// Returns the state of a member, or `None` if the node is unknown.
     pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
         let initial = MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION };
-        self.find(node).map_or(self.assumes_alive.then_some(initial), |index| Some(self.entries[index].1))
+        let search = || self.find(node).ok().map(|index| self.entries[index].1);
+        let entry = self.by_id.get(node.index()).copied().unwrap_or_else(search);
+        entry.or(self.assumes_alive.then_some(initial))
     }
 
     /// Returns the index of a node's entry, or else its insertion point, like `binary_search`.
@@ -86,6 +95,9 @@ impl MemberTable {
         match self.find(node) {
             Ok(index) => self.entries[index].1 = entry,
             Err(index) => self.entries.insert(index, (node, entry)),
+        }
+        if let Some(slot) = self.by_id.get_mut(node.index()) {
+            *slot = Some(entry);
         }
         match (self.dead.binary_search(&node), entry.status == Status::Dead) {
             (Err(index), true) => self.dead.insert(index, node),
