@@ -345,8 +345,8 @@ impl Deviation {
     }
 
     /// Converts a crash, wipe or pause into a [`Fault`], and says on which side of the input it begins. Returns `None` for a deviation of a message.
-    pub(super) fn to_node_fault(&self) -> Option<(Side, Fault)> {
-        let (outage, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match self {
+    pub(super) fn to_node_fault(self) -> Option<(Side, Fault)> {
+        let (outage, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match &self {
             Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) => return None,
             Deviation::Crash(outage) => (outage, FaultKind::Crash),
             Deviation::Wipe(outage) => (outage, FaultKind::Wipe),

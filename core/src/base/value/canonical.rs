@@ -120,7 +120,7 @@ fn normalize_escapes(string: &str) -> String {
             }
             continue;
         }
-        // `\u` is followed by four hex digits. A surrogate pair takes ten bytes: `XXXX\uXXXX`.
+        // `\u` is followed by four hex digits. A surrogate pair takes ten bytes: `d83d\ude00`.
         let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
         let low = || parse_hex(rest.get(4..)?.strip_prefix("\\u")?);
         let high = parse_hex(rest).unwrap_or_default();

@@ -8,7 +8,7 @@ use crate::process::virtual_time::traced::time::ClockKind;
 
 impl Syscall {
     /// Decodes a timer system call. Returns `None` for any other call.
-    pub(in super::super) fn to_timer_call(&self) -> Option<TimerCall> {
+    pub(in super::super) fn to_timer_call(self) -> Option<TimerCall> {
         /// Maximum `which` of setitimer(2).
         const ITIMER_PROF: u64 = 2;
         const TIMER_ABSTIME: u64 = 1;
