@@ -72,7 +72,11 @@ pub fn sweep<T: Send, E: Send>(
         if worker_count == 0 {
             while let Some(offset) = queue.pop(stop) {
                 queue.set_delivered(offset + 1);
-                on_outcome(run(seeds.start + offset)?)?;
+                let outcome = run(seeds.start + offset);
+                if super::cancellation::has_cancelled() {
+                    break;
+                }
+                on_outcome(outcome?)?;
             }
             return Ok(());
         }
