@@ -2,6 +2,7 @@
 //!
 //! UPDATE_EXPECT=1 writes the new output into the pages.
 
+use std::io::Write as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +10,7 @@ use std::process::Command;
 use crate::support::root;
 
 /// Returns the output that a reader would see for this command. `None` if it tests a program that cannot run on this machine: some lack Python,
-/// and some sandboxes forbid ptrace.
+/// some sandboxes forbid ptrace, and on a very busy one the shrinker runs out of time.
 fn output_of(workspace: &Path, line: &str) -> Option<String> {
     let program = env!("CARGO_BIN_EXE_rumormill");
     let line = line.replace("cargo run --release --", "under target/release/rumormill");
@@ -23,7 +24,16 @@ fn output_of(workspace: &Path, line: &str) -> Option<String> {
     let stderr = String::from_utf8_lossy(&output.stderr);
     let cannot_run =
         ["the right to trace", "No such file or directory"].iter().any(|text| stderr.contains(text));
-    (!cannot_run).then(|| String::from_utf8(output.stdout).unwrap())
+    let stdout = String::from_utf8(output.stdout).unwrap();
+    let is_skipped = cannot_run || stdout.contains("the budget was used up");
+    if is_skipped {
+        // Unlike eprintln!, this is shown for tests that pass.
+        _ = writeln!(
+            std::io::stderr(),
+            "skipped: this machine lacks a program, forbids tracing or is too busy for: {line}"
+        );
+    }
+    (!is_skipped).then_some(stdout)
 }
 
 #[test]

@@ -161,7 +161,12 @@ fn check_prints_an_equivalent_scenario() {
         assert_eq!(full.code, 0, "{name}: {full:?}");
         workspace.write("full.json", &full.stdout);
         assert_eq!(workspace.run(["check", "full.json"]).stdout, full.stdout, "{name}");
-        assert_eq!(digest(&text, &[]), digest(&full.stdout, &[]), "{name}");
+        // The large scenarios take seconds, so only `just thorough` runs them.
+        let nodes =
+            serde_json::from_str::<serde_json::Value>(&full.stdout).unwrap()["nodes"].as_u64().unwrap();
+        if nodes <= crate::support::few_or_many(100, u64::MAX) {
+            assert_eq!(digest(&text, &[]), digest(&full.stdout, &[]), "{name}");
+        }
     }
 }
 

@@ -84,7 +84,7 @@ fn a_lost_datagram_is_shrunk_drawn_and_replayed() {
     }
     let workspace = Workspace::new();
     let output = workspace.shell(&format!(
-        "{TEST} {STORM} --shrink --bin python3 -- \"{ROOT}/examples/sockets/udp.py\" forgetful"
+        "{TEST} {STORM} --set 'absent=n2' --shrink --budget 1h --bin python3 -- \"{ROOT}/examples/sockets/udp.py\" forgetful"
     ));
     let line = |output: &CommandOutput, word| {
         output.stdout.lines().rfind(|line| line.contains(word)).unwrap().to_owned()

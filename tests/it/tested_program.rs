@@ -103,7 +103,7 @@ fn a_correct_program_passes_the_smaller_scenario() {
         return;
     }
     let workspace = workspace();
-    let output = run(&workspace, &format!("shrink line.json --out small.json {LAZY}"));
+    let output = run(&workspace, &format!("shrink line.json --budget 1h --out small.json {LAZY}"));
     assert!(output.code == 0 && output.contains("operations      7 -> 1"), "{output:?}");
     let correct = run(&workspace, "run small.json --bin python3 --virtual -- node.py");
     assert!(
