@@ -60,6 +60,10 @@ pictures:
 overlays:
     cargo bench --bench overlays > docs/overlays.md
 
+# GossipSub beside published figures (a minute)
+gossipsub:
+    cargo bench --bench gossipsub > docs/gossipsub-figures.md
+
 # how many things must go wrong for each protocol and each liar: the tables of docs/explore.md (half a minute)
 explore:
     cargo bench --bench explore > docs/explore.md

@@ -115,7 +115,9 @@ pub use rumormill_core::rand;
 #[doc(inline)]
 pub use rumormill_core::strategy;
 #[doc(inline)]
-pub use rumormill_core::{Members, NodeId, Value, ValueSet, library, node, scenario, solo, time, workload};
+pub use rumormill_core::{
+    ByteSize, Members, NodeId, Value, ValueSet, library, node, scenario, solo, time, workload,
+};
 #[doc(hidden)]
 pub use rumormill_core::{
     figure, hash, id, ratio, rng, service, sim, stdio, text, topology, value, watch, wire,

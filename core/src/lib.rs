@@ -20,6 +20,8 @@ pub mod watch;
 pub mod workload;
 
 #[doc(inline)]
+pub use base::byte_size::ByteSize;
+#[doc(inline)]
 pub use base::id::{Members, NodeId};
 pub use base::time;
 pub use base::value::{Value, ValueSet};

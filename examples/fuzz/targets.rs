@@ -172,6 +172,7 @@ fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
     let spread = Spread::of(recording, &members);
     let stretch = Stretch::new(Time::ZERO, recording.ended);
     let about = About {
+        topology_seed: None,
         name: &scenario.name,
         subject: &told.subject,
         told: Some(&told),
@@ -189,6 +190,8 @@ fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
 /// Runs a scenario, and prints it in all ways.
 fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
     let header = Header {
+        topology_seed: None,
+        value_sizes: None,
         trace: FORMAT,
         version: "0",
         scenario: &scenario.name,

@@ -26,4 +26,5 @@ pub(super) const ALL: &[Builtin] = builtin![
     "counter-in-seq-kv",
     "within-400ms",
     "failure-detector",
+    "mesh",
 ];

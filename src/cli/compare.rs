@@ -61,6 +61,7 @@ Examples:
   rumormill compare before after --worse-than 5 --html comparison.html
 
   rumormill compare gossip:fanout=4 plumtree relay --nodes 200 --loss 0.02
+  rumormill compare gossip flood plumtree push-pull gossipsub --size 10kB
 
 Runs are compared in pairs with the same seed, since these have the same network.
 

@@ -29,6 +29,7 @@ pub(super) struct RunPage<'a> {
     pub(super) recording: &'a Recording,
     pub(super) members: Members,
     pub(super) topology: Option<Topology>,
+    pub(super) topology_seed: Option<u64>,
     /// The name of the scenario.
     pub(super) name: &'a str,
     pub(super) subject: &'a str,
@@ -61,7 +62,9 @@ impl<'a> RunPage<'a> {
         RunPage {
             recording,
             members: scenario.members(),
-            topology: Some(scenario.topology),
+            // Listed edges replace the topology.
+            topology: Some(scenario.topology).filter(|_| scenario.edges.is_none()),
+            topology_seed: scenario.graph_seed(),
             name: &scenario.name,
             subject: &report.subject,
             report: Some(report),
@@ -82,9 +85,20 @@ impl<'a> RunPage<'a> {
         let spread = Spread { regions: self.regions.clone(), ..Spread::of(run, members) };
         let stretch =
             Stretch::new(self.from.unwrap_or_default(), self.until.unwrap_or(run.ended).min(run.ended));
-        let RunPage { name, subject, topology, value, note, report, extra_html, cursor, .. } = *self;
-        let about =
-            About { name, subject, topology, value, note, told: report, above: extra_html, at: cursor };
+        let RunPage {
+            name, subject, topology, topology_seed, value, note, report, extra_html, cursor, ..
+        } = *self;
+        let about = About {
+            name,
+            subject,
+            topology,
+            topology_seed,
+            value,
+            note,
+            told: report,
+            above: extra_html,
+            at: cursor,
+        };
         draw(&RunView { run, members, spread: &spread, stretch, why: self.failure_curve }, &about)
     }
 
@@ -143,7 +157,7 @@ impl<'a> RerunPage<'a> {
             return Ok(());
         }
         let _quiet = QuietPanics::begin();
-        let mut recorder = Recorder::new(Window::ALL);
+        let mut recorder = Recorder::for_page(Window::ALL);
         let summary = run_with_stories(self.protocol, self.scenario, Some(&mut recorder));
         let report = Report::new(self.scenario, &summary, self.overridden, self.replay).told();
         let recording = recorder.finish();

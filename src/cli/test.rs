@@ -13,6 +13,7 @@ use super::page::Html;
 use super::shrink::{DEFAULT_BUDGET, ShrinkResult};
 use super::sweep::note;
 use super::{CliResult, Failure, fault_tolerance, print, save};
+use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::protocol::Protocols;
 use crate::run::report::{Paint, Report};
@@ -61,6 +62,9 @@ pub(super) struct Args {
     /// How long clients send requests: 20 or 20s.
     #[arg(long, value_name = "TIME", default_value_t = 60.0, value_parser = load::parse_seconds, allow_hyphen_values = true, help_heading = CLIENTS)]
     time_limit: f64,
+    /// Size of each value of broadcast and g-set, such as 10kB. Programs get texts of this length.
+    #[arg(long, value_name = "SIZE", help_heading = CLIENTS)]
+    size: Option<ByteSize>,
     /// Number of clients: a number, or "4n" for four times the number of nodes. In the profile maelstrom a client waits for each
     /// response before its next request, so slow nodes can keep the rate below --rate.
     #[arg(long, value_name = "N", default_value = "1n", help_heading = CLIENTS)]
@@ -222,10 +226,6 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dy
         let virtual_only = [("--shrink", args.shrink), ("--save", args.save.is_some())];
         if let Some((name, _)) = virtual_only.iter().find(|(_, given)| *given) {
             let text = format!("{name}: a run in real time cannot be repeated; add --virtual");
-            return Err(Failure::usage(text));
-        }
-        if loaded.scenario.network.bandwidth.is_some() {
-            let text = "network.bandwidth: bandwidth is not limited in real time; add --virtual";
             return Err(Failure::usage(text));
         }
         if args.seeds.is_some() && html.is_some() {

@@ -45,7 +45,7 @@ pub(super) fn run(
     let (scenario, is_traced) = (scenario.clone(), draft.is_some());
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &header(&scenario)));
-        let mut recorder = picture.map(Recorder::new);
+        let mut recorder = picture.map(Recorder::for_page);
         let summary = run_with_stories(protocol, &scenario, observers(&mut tracer, &mut recorder).if_any());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, result) {
             let report = Report::new(&scenario, &summary, overridden, "").told();
@@ -149,6 +149,8 @@ fn header(scenario: &Scenario) -> Header<'_> {
         nodes: scenario.nodes,
         absent: &scenario.absent,
         topology: scenario.topology,
+        topology_seed: scenario.graph_seed(),
+        value_sizes: scenario.value_sizes(),
         protocol: scenario.nodes_are(),
     }
 }

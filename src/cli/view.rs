@@ -308,7 +308,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     }
     let file =
         File::open(trace).and_then(utf8_reader).map_err(|error| Failure::io(&path.to_string(), &error))?;
-    let mut recorder = Recorder::new(args.window());
+    let mut recorder = Recorder::for_page(args.window());
     let reader = replay_trace(file, &mut recorder)
         .map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
     let missing = reader.missing().unwrap_or_default();
@@ -325,6 +325,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
         recording: &recording,
         members,
         topology: header.topology,
+        topology_seed: header.topology_seed,
         name: &header.scenario,
         subject: report.as_ref().map_or(&subject, |report| &report.subject),
         report: report.as_ref(),

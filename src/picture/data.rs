@@ -128,7 +128,7 @@ pub(super) fn data(
 ) -> [(&'static str, String); 3] {
     let (run, periods) = (&*thinned.run, &thinned.periods);
     let unit = TimeUnit::of(run);
-    let links = links(view.members, about.topology);
+    let links = links(view.members, about.topology, about.topology_seed);
     let (columns, packed_columns) = tables(view, run, periods, &links, unit).pack();
     let (body_columns, packed_bodies) = bodies(run).pack();
     let moments = moments(view, subject, periods);

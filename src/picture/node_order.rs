@@ -43,12 +43,16 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
 const MAX_LINKED_NODES: u32 = 400;
 
 /// Returns each link between neighbours once. Large clusters, and those in which all nodes are neighbours, have none in drawings.
-pub(super) fn links(members: &Members, topology: Option<Topology>) -> Vec<(NodeId, NodeId)> {
+pub(super) fn links(
+    members: &Members,
+    topology: Option<Topology>,
+    seed: Option<u64>,
+) -> Vec<(NodeId, NodeId)> {
     let (count, mut links) = (members.id_count(), Vec::new());
     if let Some(topology) =
         topology.filter(|topology| *topology != Topology::Total && count <= MAX_LINKED_NODES)
     {
-        let neighbours = topology.all_neighbours(count);
+        let neighbours = topology.all_neighbours_with_seed(count, seed);
         for node in members.iter() {
             let is_new = |other: &NodeId| *other > node || !neighbours[other.index()].contains(&node);
             let others = neighbours[node.index()].iter().copied().filter(|other| members.contains(*other));

@@ -34,6 +34,8 @@ pub struct About<'a> {
     pub told: Option<&'a ReportSummary>,
     /// The topology, if it is known.
     pub topology: Option<Topology>,
+    /// The seed of the topology's random links, if the scenario sets one.
+    pub topology_seed: Option<u64>,
     /// The value that is selected when the page opens, as JSON.
     pub value: Option<&'a str>,
     /// Text that the command prints. A short one is above the drawings, and a long one below them.

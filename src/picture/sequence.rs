@@ -125,7 +125,11 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         let arrives = message.dropped.is_none();
         match message.dropped {
             None => {}
-            Some(_) if run.unsent.contains(&(index as u32)) => text += ", waited too long for bandwidth",
+            Some(_) if run.unsent.contains(&(index as u32)) => {
+                text += &run
+                    .send_failure(index as u32)
+                    .map_or(String::new(), |failure| format!(", {}", failure.describe()));
+            }
             Some(Cause::Loss) => text += ", lost",
             Some(Cause::Cut(_)) => text += ", the link is cut",
             Some(Cause::UnderWay) => text += ", still on its way at the end",

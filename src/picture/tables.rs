@@ -63,6 +63,7 @@ fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     columns.numbers("messages.kind", messages().map(|message| message.kind));
     let delivery_code = |(index, message): (u32, &Message)| match message.dropped {
         None => 0_u8,
+        Some(_) if run.too_long.contains(&index) => 9,
         Some(_) if run.unsent.contains(&index) => 8,
         Some(Cause::Loss) => 1,
         Some(Cause::Cut(_)) => 2,

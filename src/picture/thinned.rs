@@ -83,6 +83,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         firings,
         ended: run.ended,
         unsent: Default::default(),
+        too_long: Default::default(),
         news: run.news.clone(),
         missed: run.missed.clone(),
         lives: run.lives.clone(),
@@ -105,8 +106,10 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         *message = new_index[*message as usize];
     });
     thinned.missed.iter_mut().for_each(|(message, _)| *message = new_index[*message as usize]);
-    let unsent = run.unsent.iter().filter(|message| is_kept[**message as usize]);
-    thinned.unsent.extend(unsent.map(|message| new_index[*message as usize]));
+    for (all, kept) in [(&run.unsent, &mut thinned.unsent), (&run.too_long, &mut thinned.too_long)] {
+        let messages = all.iter().filter(|message| is_kept[**message as usize]);
+        kept.extend(messages.map(|message| new_index[*message as usize]));
+    }
     thinned.bodies.first = new_index.get(first).map_or(0, |index| *index as usize);
     thinned
 }

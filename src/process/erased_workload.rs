@@ -1,9 +1,11 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
 use super::client_sessions::body_sessions;
+use super::sized_values::text_for;
 use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
+use crate::base::byte_size::ByteSize;
 use crate::base::id::Members;
 use crate::base::time::{Span, Time};
 use crate::base::typed::Typed;
@@ -27,6 +29,11 @@ pub trait ErasedWorkload: Sync {
     /// # Panics
     /// If the scenario does not fit the workload's types, as in [`Protocol::run`](crate::run::Protocol::run).
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode>;
+
+    /// Returns the sizes of the values that clients send in a scenario. Empty if values have no size.
+    fn value_sizes(&self, _scenario: &Scenario) -> Vec<ByteSize> {
+        Vec::new()
+    }
 
     /// Returns whether nodes get a `topology` message after `init`.
     fn tells_topology(&self) -> bool;
@@ -73,7 +80,14 @@ pub fn judge_of<W: Workload>() -> &'static dyn ErasedWorkload {
 
 impl<W: Workload> ErasedWorkload for Typed<W> {
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode> {
-        let ClientSchedule { operations, when_busy, storm_end } = scenario.asked::<W>();
+        let ClientSchedule { mut operations, when_busy, storm_end } = scenario.asked::<W>();
+        if let Some(sizes) = scenario.value_sizes() {
+            for operation in &mut operations {
+                if let Some(value) = W::added_value_mut(&mut operation.request) {
+                    *value = text_for(value, &sizes);
+                }
+            }
+        }
         let serialize = |operation: Operation<W::Request>| Operation {
             at: operation.at,
             client: operation.client,
@@ -88,6 +102,16 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         // If the clients send no final requests, the run can end with the storm: the cluster needs no time to settle.
         let end = if W::final_request().is_some() { setup.end } else { setup.storm_end };
         Setup { end, memory: body_sessions::<W>, ..setup }
+    }
+
+    fn value_sizes(&self, scenario: &Scenario) -> Vec<ByteSize> {
+        let mut all_sizes = Vec::new();
+        if let Some(sizes) = scenario.value_sizes() {
+            for mut operation in scenario.asked::<W>().operations {
+                all_sizes.extend(W::added_value_mut(&mut operation.request).map(|value| sizes.of(value)));
+            }
+        }
+        all_sizes
     }
 
     fn tells_topology(&self) -> bool {

@@ -49,6 +49,7 @@ mod process_tree;
 mod rate_limit;
 mod routing;
 mod services;
+pub(crate) mod sized_values;
 mod startup;
 mod stderr;
 mod violations;

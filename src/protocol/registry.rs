@@ -7,8 +7,8 @@ use rumormill_core::protocol::{Compiled, SettingsSchemas, built_in, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use super::{
-    caspaxos, counter, echo, flood, g_set, gossip, heartbeat, kv_counter, log, plumtree, push_pull, relay,
-    swim, txn, unique_ids,
+    caspaxos, counter, echo, flood, g_set, gossip, gossipsub, heartbeat, kv_counter, log, plumtree,
+    push_pull, relay, swim, txn, unique_ids,
 };
 use crate::base::figure::{Figure, Unit};
 use crate::base::sort;
@@ -143,6 +143,7 @@ pub fn all() -> Protocols {
         .built_in::<heartbeat::Heartbeat>("heartbeat")
         .built_in::<plumtree::Plumtree>("plumtree")
         .built_in::<push_pull::PushPull>("push-pull")
+        .built_in::<gossipsub::GossipSub>("gossipsub")
 }
 
 /// Returns the JSON Schema of scenario files for these protocols.

@@ -6,6 +6,7 @@ use crate::base::ratio::Quotient;
 use crate::base::text::{counted, printable, wrapped};
 use crate::base::time::Span;
 pub use crate::former_names::report::*;
+use crate::node::wire::SendFailure;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::scenario::expect::{Bounds, Expect, valid_bounds};
@@ -418,8 +419,9 @@ fn space_after_operator(bound: &str) -> String {
 fn describe_message_outcomes(counters: &Counters) -> String {
     let mut outcomes = Vec::new();
     for (count, label) in [
-        (counters.lost - counters.overflows, "lost"),
-        (counters.overflows, "waited too long for bandwidth"),
+        (counters.lost_at_random(), "lost"),
+        (counters.overflows, SendFailure::QueueFull.describe()),
+        (counters.too_long, SendFailure::TooLong.describe()),
         (counters.cut, "dropped at cut links"),
         (counters.down, "dropped at unavailable hosts"),
         (counters.duplicated, "duplicated"),

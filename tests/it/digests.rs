@@ -82,6 +82,8 @@ fn run(protocol: &str, workload: &str, settings: &[(&str, &str)]) -> Run {
     let protocol = protocols.find(protocol).unwrap().protocol;
     let scenario = protocol.in_full(&Scenario::read(&document).unwrap(), &document).unwrap();
     let header = Header {
+        topology_seed: None,
+        value_sizes: None,
         trace: 0,
         version: "",
         scenario: "",

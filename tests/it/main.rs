@@ -23,6 +23,7 @@ mod foreign_texts;
 mod forked;
 mod frontier;
 mod fuzz;
+mod gossipsub;
 #[cfg(unix)]
 mod growth;
 mod interrupted;

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 mod clocks;
 mod maelstrom;
+mod unequal;
 
 // ---- the node
 

@@ -39,6 +39,11 @@ pub(crate) fn few_or_many(few: u64, many: u64) -> u64 {
     if thorough { many } else { few }
 }
 
+/// Returns the settings with which a built-in protocol tolerates all faults of its workload. Only GossipSub needs any: it has no repairs.
+pub(crate) fn fault_tolerant_settings(protocol: &str) -> &'static str {
+    if protocol == "gossipsub" { r#"{ "anti_entropy": "1s" }"# } else { "{}" }
+}
+
 /// Runs a scenario given as text with the node type `N`, whatever protocol the text names.
 pub(crate) fn run_text<N: Node<Workload: Workload>>(text: &str) -> Summary {
     run_for(of::<N>(), text)

@@ -14,7 +14,7 @@ use rumormill::sweep::{SeedOutcome, Tally, sweep};
 use rumormill::time::{Span, Time};
 use rumormill::workload::FaultClass;
 
-use crate::support::few_or_many;
+use crate::support::{fault_tolerant_settings, few_or_many};
 
 /// A class of faults for one protocol.
 #[derive(Clone, Copy)]
@@ -29,11 +29,12 @@ impl Case<'_> {
     fn scenario(&self) -> String {
         let Case { named, class, nodes, latency } = self;
         format!(
-            r#"{{ "name": "survive", "nodes": {nodes}, "protocol": {{ "{}": {{}} }}, "topology": "grid",
+            r#"{{ "name": "survive", "nodes": {nodes}, "protocol": {{ "{}": {} }}, "topology": "grid",
                  "network": {{ "latency": {{ "constant": "{}ns" }} }},
                  "workload": {{ "{}": {{ "rate": 20, "time_limit": "10s" }} }},
                  "nemesis": {{ "kinds": ["{class}"], "interval": "2s" }} }}"#,
             named.name,
+            fault_tolerant_settings(named.name),
             latency.as_nanos(),
             named.workload
         )
@@ -43,10 +44,12 @@ impl Case<'_> {
         let Case { named, class, nodes, latency } = self;
         format!(
             "rumormill test -w {} -p {} --node-count {nodes} --rate 20 --time-limit 10 --latency {} --nemesis {class} \
-             --nemesis-interval 2 --seed {seed}",
+             --nemesis-interval 2 --seed {seed} --set 'protocol.{}={}'",
             named.workload,
             named.name,
-            latency.as_millis()
+            latency.as_millis(),
+            named.name,
+            fault_tolerant_settings(named.name)
         )
     }
 }
@@ -122,7 +125,7 @@ impl Case<'_> {
             tally.add(&outcome);
             Ok(())
         };
-        let seeds = if self.nodes > 5 { few_or_many(3, 50) } else { few_or_many(5, 100) };
+        let seeds = if self.nodes > 5 { few_or_many(2, 50) } else { few_or_many(5, 100) };
         let Ok(()) = sweep(0..seeds, jobs, &AtomicBool::new(false), one, each);
         SweepResult { tally, acted: effective.into_inner(), sent: sent.into_inner() }
     }

@@ -1,6 +1,8 @@
 //! Small types that everything else is built from: ids, times, chances, random streams, values, text. They know nothing of nodes, files or clocks.
 
 pub mod bit_rate;
+pub mod byte_size;
+pub mod distribution;
 pub mod figure;
 pub mod hash;
 pub mod id;

@@ -125,6 +125,16 @@ pub fn plus_minus(error: f64) -> String {
     if error > 0.0 { format!(" +- {error:.2e}") } else { " (all trials gave equal results)".to_owned() }
 }
 
+/// Formats a number of bytes with three or four digits, such as "10.0 kB".
+pub fn format_bytes(bytes: f64) -> String {
+    match bytes {
+        ..1e3 => format!("{bytes:.0} B"),
+        1e3..1e6 => format!("{:.1} kB", bytes / 1e3),
+        1e6..1e9 => format!("{:.1} MB", bytes / 1e6),
+        _ => format!("{:.1} GB", bytes / 1e9),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -34,7 +34,7 @@ pub enum Topology {
     Total,
     /// A ring.
     Ring,
-    /// Each node has this many random neighbours. The number of neighbours or the number of nodes is even. The links depend only on these two.
+    /// Each node has this many random neighbours. The number of neighbours or the number of nodes is even.
     #[serde(rename = "random-regular")]
     RandomRegular(u32),
     /// Each node chooses random neighbours, and a limited number of nodes can choose it.
@@ -78,7 +78,7 @@ impl Topology {
                 peers.into_iter().filter(|other| *other != me).collect()
             }
             Topology::RandomRegular(_) | Topology::Random { .. } | Topology::SmallWorld { .. } => {
-                return drawn::links(self, count).swap_remove(node.index());
+                return drawn::links(self, count, None).swap_remove(node.index());
             }
         };
         let in_cluster = peers.into_iter().filter(|other| *other < u64::from(count));
@@ -89,12 +89,20 @@ impl Topology {
 impl Topology {
     /// Returns the neighbours of all nodes. The links of random topologies are drawn once for all of them.
     pub fn all_neighbours(self, count: u32) -> Vec<Vec<NodeId>> {
-        match self {
-            Topology::RandomRegular(_) | Topology::Random { .. } | Topology::SmallWorld { .. } => {
-                drawn::links(self, count)
-            }
-            _ => (0..count).map(|node| self.neighbours(NodeId(node), count)).collect(),
+        self.all_neighbours_with_seed(count, None)
+    }
+
+    /// Returns the neighbours of all nodes. Random links are drawn from the seed; without one, they depend only on the number of nodes.
+    pub fn all_neighbours_with_seed(self, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
+        if self.is_random() {
+            return drawn::links(self, count, seed);
         }
+        (0..count).map(|node| self.neighbours(NodeId(node), count)).collect()
+    }
+
+    /// Returns whether the links are drawn at random.
+    pub const fn is_random(self) -> bool {
+        matches!(self, Topology::RandomRegular(_) | Topology::Random { .. } | Topology::SmallWorld { .. })
     }
 
     /// Returns an error message if the topology is impossible with this number of nodes.
@@ -169,11 +177,16 @@ pub struct Adjacency {
 impl Adjacency {
     /// Computes the neighbours of all members. Removed nodes keep their positions in the topology, but are left out of the lists.
     pub fn new(topology: Topology, members: &Members) -> Adjacency {
+        Adjacency::with_seed(topology, members, None)
+    }
+
+    /// Like [`new`](Adjacency::new), but draws random links from the seed, if there is one.
+    pub fn with_seed(topology: Topology, members: &Members, seed: Option<u64>) -> Adjacency {
         let mut adjacency = Adjacency::default();
         if topology == Topology::Total {
             return adjacency;
         }
-        for peers in topology.all_neighbours(members.id_count()) {
+        for peers in topology.all_neighbours_with_seed(members.id_count(), seed) {
             adjacency.add(peers.into_iter().filter(|other| members.contains(*other)));
         }
         adjacency
@@ -190,6 +203,17 @@ impl Adjacency {
         peers
             .into_iter()
             .for_each(|peers| adjacency.add(peers.into_iter().filter(|other| members.contains(*other))));
+        adjacency
+    }
+
+    /// Returns the adjacency in which node `i` is named `names[i]`, in a cluster with `id_count` ids.
+    pub fn renamed(&self, names: &[NodeId], id_count: u32) -> Adjacency {
+        let mut adjacency = Adjacency::default();
+        for name in (0..id_count).map(NodeId) {
+            let index = names.iter().position(|other| *other == name);
+            let peers = index.and_then(|index| self.of(NodeId(index as u32))).unwrap_or_default();
+            adjacency.add(peers.iter().map(|peer| names[peer.index()]));
+        }
         adjacency
     }
 

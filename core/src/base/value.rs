@@ -21,11 +21,13 @@ mod canonical;
 mod index;
 mod list;
 mod set;
+mod sizes;
 
 use canonical::canonical;
 pub use list::ValueList;
 pub use set::fingerprint;
 pub use set::{FINGERPRINTS, ValueSet};
+pub use sizes::ValueSizes;
 
 /// Maximum nesting depth of arrays and objects in a value.
 pub const DEEPEST: usize = 100;

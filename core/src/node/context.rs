@@ -5,9 +5,11 @@ use super::Source;
 use super::{
     Call, Effect, ErrorCode, EventOf, HandlerEnv, Node, Outbox, QueuedEffect, Rejection, ResponseOf,
 };
+use crate::base::byte_size::ByteSize;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Stream;
 use crate::base::time::{Span, Time};
+use crate::base::value::Value;
 use crate::node::service::{Ask, Service};
 
 /// What a handler can access besides its own state: settings, clock, cluster, random numbers and effects. The values that getters return do
@@ -70,6 +72,11 @@ impl<'a, N: Node> Context<'a, N> {
     pub fn neighbours(&self) -> Neighbours<'a> {
         let HandlerEnv { me, members, adjacency, .. } = &self.env;
         Neighbours::new(*me, members, adjacency.of(*me))
+    }
+
+    /// Returns how much a value adds to a message: the length of its JSON text, plus the `size` that the workload simulates for it.
+    pub fn size_of(&self, value: &Value) -> ByteSize {
+        ByteSize::from_bytes(value.size() as u64 + self.env.value_sizes.of(value).as_bytes())
     }
 
     /// Returns the random number generator for the current input. Its seed depends on the time and the source of the input.

@@ -10,6 +10,7 @@ use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter, Stream};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
 use crate::node::service::Service;
 
 /// The source of an input. It is part of the seed for the handler's random numbers.
@@ -93,6 +94,8 @@ pub struct HandlerEnv<'a> {
     pub members: &'a Members,
     /// The topology. It is read only if the node asks for its neighbours.
     pub adjacency: &'a Adjacency,
+    /// The simulated sizes of values.
+    pub value_sizes: &'a ValueSizes,
     /// The seed of the handler's random numbers.
     pub rng: RngScope<'a>,
 }

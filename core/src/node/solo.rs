@@ -8,6 +8,7 @@ use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
 use crate::node::service::{Answer, Service};
 use crate::node::{
     self, Call, EarlierInputs, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
@@ -47,7 +48,7 @@ impl SoloHost {
         let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);
         let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
-        HandlerEnv { me: *me, at: *now, now: *now, members, adjacency, rng }
+        HandlerEnv { me: *me, at: *now, now: *now, members, adjacency, value_sizes: &ValueSizes::NONE, rng }
     }
 }
 

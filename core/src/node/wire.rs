@@ -10,6 +10,7 @@
 use std::any::Any;
 use std::borrow::Cow;
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, IntoDeserializer, Visitor};
@@ -18,7 +19,7 @@ use serde_json::value::RawValue;
 
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
-use crate::base::value::{Value, has_unreadable_parts, mentions};
+use crate::base::value::{Value, ValueSizes, has_unreadable_parts, mentions};
 pub use crate::former_names::wire::*;
 use crate::node::Data;
 
@@ -133,10 +134,20 @@ pub trait Payload: fmt::Debug {
     /// Returns the hash of the payload. Two payloads of one type with the same hash count as equal.
     fn hashed(&self) -> u64;
 
-    /// Returns whether the payload left its sender. `false` for a message that was dropped while it waited for bandwidth.
+    /// Passes the payload to a hasher, which can then find its values.
+    #[doc(hidden)]
+    fn hash_into(&self, _hasher: &mut dyn Hasher) {}
+
+    /// Returns whether the payload left its sender. `false` for a message that was dropped by a limit of bandwidth or size.
     #[doc(hidden)]
     fn was_sent(&self) -> bool {
-        true
+        self.send_failure().is_none()
+    }
+
+    /// Returns the limit because of which a message was dropped, if any.
+    #[doc(hidden)]
+    fn send_failure(&self) -> Option<SendFailure> {
+        None
     }
 
     /// Returns the length in bytes of the line with this message, if an external program printed it.
@@ -146,9 +157,28 @@ pub trait Payload: fmt::Debug {
     }
 }
 
-/// A message that did not leave its sender, because it would have waited too long for bandwidth.
+/// Why a message could not be sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SendFailure {
+    /// It would have waited too long for bandwidth.
+    QueueFull,
+    /// It is longer than the network allows.
+    TooLong,
+}
+
+impl SendFailure {
+    /// Returns what happened to the message, as the predicate of a sentence.
+    pub const fn describe(self) -> &'static str {
+        match self {
+            SendFailure::QueueFull => "waited too long for bandwidth",
+            SendFailure::TooLong => "exceeded network.longest",
+        }
+    }
+}
+
+/// A message that could not be sent.
 #[derive(Debug)]
-pub(crate) struct Unsent<'a>(pub(crate) &'a dyn Payload);
+pub(crate) struct Unsent<'a>(pub(crate) &'a dyn Payload, pub(crate) SendFailure);
 
 impl Payload for Unsent<'_> {
     fn write(&self, text: &mut Vec<u8>) {
@@ -167,8 +197,12 @@ impl Payload for Unsent<'_> {
         self.0.hashed()
     }
 
-    fn was_sent(&self) -> bool {
-        false
+    fn hash_into(&self, hasher: &mut dyn Hasher) {
+        self.0.hash_into(hasher);
+    }
+
+    fn send_failure(&self) -> Option<SendFailure> {
+        Some(self.1)
     }
 
     fn printed_length(&self) -> Option<u32> {
@@ -196,11 +230,15 @@ impl<T: Data> Payload for T {
     }
 
     fn mentions(&self, value: &Value) -> bool {
-        mentions(self, value)
+        mentions(&ErasedHash(self), value)
     }
 
     fn may_hide_values(&self) -> bool {
-        has_unreadable_parts(self)
+        has_unreadable_parts(&ErasedHash(self))
+    }
+
+    fn hash_into(&self, mut hasher: &mut dyn Hasher) {
+        self.hash(&mut hasher);
     }
 
     fn hashed(&self) -> u64 {
@@ -210,6 +248,20 @@ impl<T: Data> Payload for T {
     fn printed_length(&self) -> Option<u32> {
         (self as &dyn Any).downcast_ref::<JsonBody>()?.line_length
     }
+}
+
+/// Hashes a payload through `dyn Hasher`, so that its type's `Hash` is compiled only once for all searches of values.
+struct ErasedHash<'a>(&'a dyn Payload);
+
+impl Hash for ErasedHash<'_> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.hash_into(state);
+    }
+}
+
+/// Returns the simulated sizes of a message's values, in bytes. Messages of external programs have none, because they contain real texts.
+pub fn value_bytes(message: &dyn Payload, sizes: &ValueSizes) -> u64 {
+    if message.printed_length().is_some() { 0 } else { sizes.total(&|hasher| message.hash_into(hasher)) }
 }
 
 /// Why a body cannot be parsed as a message.

@@ -38,6 +38,26 @@ pub struct Config {
     /// fixed `timeout` counts.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "deserialize_phi")]
     pub phi: Option<Rate>,
+    /// The distribution that `phi` assumes for the intervals between heartbeats. Without this key, a normal one.
+    #[serde(skip_serializing_if = "IntervalModel::is_normal")]
+    pub phi_for: IntervalModel,
+}
+
+/// The distribution of the intervals between the heartbeats of a member.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum IntervalModel {
+    /// A normal distribution, as in the paper on the φ detector. With regular heartbeats, φ rises steeply once one is late.
+    #[default]
+    Normal,
+    /// An exponential distribution, as in Cassandra. A member is removed after phi times 2.3 mean intervals.
+    Exponential,
+}
+
+impl IntervalModel {
+    fn is_normal(&self) -> bool {
+        *self == IntervalModel::Normal
+    }
 }
 
 fn deserialize_phi<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Rate>, D::Error> {
@@ -49,7 +69,13 @@ fn deserialize_phi<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<
 
 impl Default for Config {
     fn default() -> Config {
-        Config { period: Span::from_secs(1), fanout: 3, timeout: Span::from_secs(10), phi: None }
+        Config {
+            period: Span::from_secs(1),
+            fanout: 3,
+            timeout: Span::from_secs(10),
+            phi: None,
+            phi_for: IntervalModel::Normal,
+        }
     }
 }
 

@@ -6,8 +6,8 @@ use crate::node::Node;
 use crate::node::stdio::Stdio;
 use crate::run::{Protocol, of};
 use crate::scenario::document::{Document, ScenarioError};
-use crate::workload::Workload;
 use crate::workload::txn::{append::Lists, register::Registers};
+use crate::workload::{Workload, has_unused_size};
 
 #[doc(hidden)]
 pub mod caspaxos;
@@ -22,6 +22,8 @@ pub mod flood;
 #[doc(hidden)]
 pub mod g_set;
 pub mod gossip;
+#[doc(hidden)]
+pub mod gossipsub;
 #[doc(hidden)]
 pub mod heartbeat;
 #[doc(hidden)]
@@ -89,6 +91,7 @@ pub fn built_in(name: &str) -> Compiled {
         "heartbeat" => compile::<heartbeat::Heartbeat>(),
         "plumtree" => compile::<plumtree::Plumtree>(),
         "push-pull" => compile::<push_pull::PushPull>(),
+        "gossipsub" => compile::<gossipsub::GossipSub>(),
         _ => unreachable!("{name} is no built-in protocol"),
     }
 }
@@ -108,10 +111,18 @@ fn settings_schemas<N>(generator: &mut SchemaGenerator) -> SettingsSchemas
 where
     N: Node<Workload: Workload, Config: JsonSchema>,
 {
-    SettingsSchemas {
-        protocol: N::Config::json_schema(generator),
-        workload: <N::Workload as Workload>::Config::json_schema(generator),
+    let protocol = N::Config::json_schema(generator);
+    let workload = <N::Workload as Workload>::Config::json_schema(generator);
+    let rejects_size = has_unused_size::<N::Workload>();
+    SettingsSchemas { protocol, workload: if rejects_size { without_size(workload) } else { workload } }
+}
+
+/// Removes the key `size` from the schema of a workload's load.
+fn without_size(mut load: Schema) -> Schema {
+    if let Some(keys) = load.get_mut("properties").and_then(|keys| keys.as_object_mut()) {
+        keys.remove("size");
     }
+    load
 }
 
 /// Creates a stdio host for a node with the settings in the document.

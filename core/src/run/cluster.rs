@@ -42,9 +42,15 @@ mod messages;
 mod replay;
 
 #[doc(inline)]
-pub use crate::base::{id::NodeSet, ratio::Chance, topology::Topology};
+pub use crate::base::{
+    bit_rate::BitRate, distribution::Distribution, id::NodeSet, ratio::Chance, topology::Topology,
+};
 #[doc(inline)]
-pub use crate::sim::fault::{Busy, Churn, DiskFault, FaultKind, Nemesis, NemesisKind, Skew};
+pub use crate::scenario::{TopologySeed, groups::NodeGroup};
+#[doc(inline)]
+pub use crate::sim::bandwidth::Bandwidth;
+#[doc(inline)]
+pub use crate::sim::fault::{Busy, Churn, DiskFault, FaultKind, Group, Nemesis, NemesisKind, Skew};
 #[doc(inline)]
 pub use crate::sim::network::{Latency, LinkOverride};
 pub use builder::Builder;

@@ -4,30 +4,36 @@ use super::{Drawn, Protocol};
 use crate::base::id::ClientId;
 use crate::base::time::Time;
 use crate::scenario::document::Raw;
-use crate::scenario::{ExplicitOperation, Scenario};
+use crate::scenario::{ExplicitOperation, Scenario, groups};
 use crate::sim::{Observer, TraceEvent, WhenBusy};
 
-/// Returns the scenario with its randomly generated operations and faults listed explicitly. It produces the same run, event by event.
+/// Returns the scenario with its randomly generated operations, faults and groups listed explicitly. It produces the same run, event by event.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let Drawn { mut operations, faults, when_busy, turns } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
         // Only a run shows which client sends each request, and when.
         let mut recorder = RequestRecorder {
-            is_invoked: vec![false; operations.len()],
+            scheduled: operations.into_iter().map(|operation| Some(operation.request)).collect(),
             worker_count: turns,
             operations: Vec::new(),
         };
         protocol.run(scenario, None, Some(&mut recorder));
         operations = recorder.operations;
     }
-    Scenario { operations: Some(operations), faults, nemesis: None, ..scenario.clone() }
+    Scenario {
+        operations: Some(operations),
+        faults,
+        nemesis: None,
+        groups: groups::drawn(scenario),
+        ..scenario.clone()
+    }
 }
 
 /// Records the requests of clients during a run.
 struct RequestRecorder {
-    /// For each operation of the load, whether it has begun. Operations with higher indices are final reads, which are not recorded.
-    is_invoked: Vec<bool>,
-    /// Number of workers. Replacement clients are recorded under the id of their worker.
+    /// The request of each operation of the load, until it begins. Operations with higher indices are final reads, which are not recorded.
+    scheduled: Vec<Option<Raw>>,
+    /// Number of workers. Replacement clients are recorded under the id of their worker. `None` if clients have state.
     worker_count: Option<u32>,
     operations: Vec<ExplicitOperation>,
 }
@@ -35,11 +41,14 @@ struct RequestRecorder {
 impl Observer for RequestRecorder {
     fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
-            && let Some(is_invoked) = self.is_invoked.get_mut(index)
-            && !std::mem::replace(is_invoked, true)
+            && let Some(scheduled) = self.scheduled.get_mut(index).and_then(Option::take)
         {
-            let client = self.worker_count.map_or(client, |count| client % count);
-            self.operations.push(ExplicitOperation { at, client, node, request: Raw(request.body()) });
+            // Only clients with state change a request. The scheduled one also has the short value, where a program gets a long text.
+            let (client, request) = match self.worker_count {
+                Some(count) => (client % count, scheduled),
+                None => (client, Raw(request.body())),
+            };
+            self.operations.push(ExplicitOperation { at, client, node, request });
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::{Stats, Summary};
 use crate::base::figure::{Figure, Metric};
 use crate::base::ratio::Quotient;
+use crate::base::text::format_bytes;
 use crate::base::time::Time;
 use crate::sim::Counters;
 use crate::watch::traffic::ByteTotals;
@@ -16,7 +17,7 @@ use crate::{
 type MetricFn = fn(&Counters, &Stats) -> Metric;
 
 /// The figures that every run measures.
-const FIGURES: [(Figure, MetricFn); 23] = [
+const FIGURES: [(Figure, MetricFn); 24] = [
     (
         Figure::number(
             "msgs_per_value",
@@ -46,7 +47,7 @@ const FIGURES: [(Figure, MetricFn); 23] = [
         Metric::Count(counts.duplicated)
     }),
     (Figure::count("dropped_by_loss", "messages lost at random"), |counts, _| {
-        Metric::Count(counts.lost - counts.overflows)
+        Metric::Count(counts.lost_at_random())
     }),
     (
         Figure::count(
@@ -54,6 +55,10 @@ const FIGURES: [(Figure, MetricFn); 23] = [
             "messages dropped because they would have waited too long for bandwidth",
         ),
         |counts, _| Metric::Count(counts.overflows),
+    ),
+    (
+        Figure::count("dropped_by_size", "messages dropped because they were longer than `network.longest`"),
+        |counts, _| Metric::Count(counts.too_long),
     ),
     (
         Figure::count("dropped_by_cut", "messages dropped because a partition or a cut separated the nodes"),
@@ -111,8 +116,8 @@ const BYTE_FIGURES: [(Figure, ByteMetricFn); 4] = [
     (
         Figure::number(
             "bytes_per_value",
-            "bytes that nodes sent to each other, for each operation that may change state. Measured if `bytes` is set, or if this figure has \
-             a bound",
+            "bytes that nodes sent to each other, for each operation that may change state. Measured if `bytes` or the `size` of values is \
+             set, or if this figure has a bound",
         ),
         |rates| rates.per_value,
     ),
@@ -210,25 +215,21 @@ impl Summary {
 }
 
 fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], seconds: f64) -> String {
-    let size = |bytes: f64| match bytes {
-        ..1e3 => format!("{bytes:.0} B"),
-        1e3..1e6 => format!("{:.1} kB", bytes / 1e3),
-        _ => format!("{:.1} MB", bytes / 1e6),
-    };
-    let mut row = rates.per_value.map_or(String::new(), |bytes| format!("{} per value; ", size(bytes)));
-    let (per_node, busiest) = (size(rates.per_node), size(rates.busiest_node));
+    let mut row =
+        rates.per_value.map_or(String::new(), |bytes| format!("{} per value; ", format_bytes(bytes)));
+    let (per_node, busiest) = (format_bytes(rates.per_node), format_bytes(rates.busiest_node));
     row += &format!("{per_node}/s per node, {busiest}/s in and out at the busiest");
     if let Some(rate) = rates.between_regions {
-        row += &format!("; {}/s between regions", size(rate));
+        row += &format!("; {}/s between regions", format_bytes(rate));
     }
     if let Some(((from, to), total)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
-        let rate = size(total as f64 / seconds);
+        let rate = format_bytes(total as f64 / seconds);
         row += &format!(", most of it from {} to {}: {rate}/s", regions[from], regions[to]);
     }
     for (index, (kind, count, total)) in bytes.kinds.iter().take(4).enumerate() {
         let percent = 100.0 * *total as f64 / bytes.sent as f64;
         row += if index == 0 { "; of them " } else { ", " };
-        row += &format!("{kind} {percent:.0} % ({} each)", size(*total as f64 / *count as f64));
+        row += &format!("{kind} {percent:.0} % ({} each)", format_bytes(*total as f64 / *count as f64));
     }
     row
 }

@@ -253,7 +253,7 @@ pub fn calm(scenario: &Scenario) -> Scenario {
 /// Returns the scenario with a full mesh as its topology. More nodes can be removed from it if the topology must [stay
 /// connected](Reason::keeps_connected).
 pub fn with_total_topology(scenario: &Scenario) -> Scenario {
-    Scenario { topology: Topology::Total, edges: None, ..scenario.clone() }
+    Scenario { topology: Topology::Total, topology_seed: None, edges: None, ..scenario.clone() }
 }
 
 fn without_range<T: Clone>(list: &[T], range: Range<usize>) -> Vec<T> {

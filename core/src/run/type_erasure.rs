@@ -99,9 +99,9 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         let sim = build_sim(scenario, setup, detail.has_digest());
         return summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, observer), detail);
     }
-    let regions = setup.network.regions.clone();
+    let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
     let sim = build_sim(scenario, setup, detail.has_digest());
-    let mut traffic = Traffic::new(scenario.nodes, regions, observer);
+    let mut traffic = Traffic::new(scenario.nodes, regions, observer).with_value_sizes(value_sizes);
     let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
     let summary = summarize_run::<N>(scenario, plan, run, detail);
     let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);

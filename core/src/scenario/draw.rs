@@ -9,10 +9,11 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::document::{Document, Raw};
-use super::{Choice, ExplicitOperation, Scenario};
+use super::{Choice, ExplicitOperation, Scenario, groups};
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
+use crate::base::value::ValueSizes;
 use crate::node::wire::{Payload as _, decode};
 use crate::node::{Data, Node, RequestOf};
 use crate::sim::fault::Fault;
@@ -82,18 +83,25 @@ impl Scenario {
         if self.operations.is_none() {
             operations.iter_mut().for_each(|operation| operation.at = operation.at + self.warmup);
         }
+        let weights = groups::ClientWeights::of(self).filter(|_| self.operations.is_none());
+        if let Some(weights) = &weights {
+            for (index, operation) in operations.iter_mut().enumerate() {
+                if !W::is_about_its_node(&operation.request) {
+                    (operation.client, operation.node) = weights.draw_target(index, operation.client);
+                }
+            }
+        }
         operations.retain(|operation| members.contains(operation.node));
         operations.extend(self.final_operations::<W>(&members, storm_end + self.settle));
-        // Operations in the file name their clients, so no other idle client sends their requests.
-        let when_busy = match (&self.operations, load.as_ref().workers, self.profile) {
-            (Some(_), _, Profile::Ideal) | (None, ClientAssignment::InTurn, Profile::Ideal) => {
-                WhenBusy::StandIn
-            }
-            (Some(_), _, Profile::Maelstrom) => WhenBusy::Waits,
-            (None, ClientAssignment::InTurn, Profile::Maelstrom) | (None, ClientAssignment::Rotating, _) => {
+        // If the file or the weights of groups choose the node of a request, no idle client of another node may send it.
+        let assignment = (self.operations.is_none() && weights.is_none()).then(|| load.as_ref().workers);
+        let when_busy = match (assignment, self.profile) {
+            (None | Some(ClientAssignment::InTurn), Profile::Ideal) => WhenBusy::StandIn,
+            (None, Profile::Maelstrom) => WhenBusy::Waits,
+            (Some(ClientAssignment::InTurn), Profile::Maelstrom) | (Some(ClientAssignment::Rotating), _) => {
                 WhenBusy::NextFree
             }
-            (None, ClientAssignment::Random, _) => WhenBusy::AnyFree,
+            (Some(ClientAssignment::Random), _) => WhenBusy::AnyFree,
         };
         ClientSchedule { operations, when_busy, storm_end }
     }
@@ -107,11 +115,9 @@ impl Scenario {
             reseed: None,
             config,
             topology: self.topology,
-            neighbours: self.edges.as_ref().map(|links| Arc::new(links.adjacency(&self.members()))),
-            network: NetworkConfig {
-                regions: self.regions.as_ref().map(|regions| Arc::new(regions.links(self.nodes))),
-                ..self.network.clone()
-            },
+            neighbours: self.own_neighbours().map(Arc::new),
+            network: self.drawn_network(),
+            value_sizes: self.value_sizes().unwrap_or(ValueSizes::NONE),
             disk: self.disk,
             profile: self.profile,
             faults: self.drawn_faults(storm_end.since(load_start)),
@@ -126,6 +132,15 @@ impl Scenario {
             timeout: self.timeout,
             max_events: self.max_events,
             members: self.members(),
+        }
+    }
+
+    /// Returns the network with the links between regions and the bandwidth of groups.
+    fn drawn_network(&self) -> NetworkConfig {
+        NetworkConfig {
+            regions: self.regions.as_ref().map(|regions| Arc::new(regions.links(self.nodes))),
+            node_rates: groups::node_rates(self),
+            ..self.network.clone()
         }
     }
 

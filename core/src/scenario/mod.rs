@@ -16,26 +16,34 @@ pub use crate::base::id::MAX_NODES;
 use crate::base::id::{Members, NodeId, NodeSet, by_name};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
+use crate::base::value::ValueSizes;
 pub use crate::former_names::scenario::*;
 use crate::sim::DiskConfig;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
-use crate::sim::network::{LinkOverride, NetworkConfig, Profile};
+use crate::sim::network::{NetworkConfig, Profile};
+use crate::workload::has_sized_values;
+use crate::workload::load::Load;
 
 #[doc(hidden)]
 pub mod document;
 pub mod draw;
 #[doc(hidden)]
 pub mod expect;
+mod graph;
+pub mod groups;
 pub mod links;
 pub mod regions;
 mod rest;
 #[cfg(feature = "cli")]
 pub mod tested_program;
 mod types;
+mod validation;
 
 use document::{Document, Raw, ScenarioError};
 use expect::Expect;
+pub use graph::TopologySeed;
+use groups::NodeGroup;
 use links::Links;
 use regions::Regions;
 
@@ -74,11 +82,18 @@ pub struct Scenario {
     /// Named parts of the cluster, such as data centres.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub regions: Option<Regions>,
+    /// Kinds of nodes, with their own bandwidth and their own part of the clients' requests. Without this key, all nodes are alike.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<NodeGroup>,
     /// The protocol with its settings, such as { "gossip": { "fanout": 3 } }.
     pub protocol: Choice,
     /// The topology that is announced to the nodes: which nodes are neighbours.
     #[serde(default)]
     pub topology: Topology,
+    /// The seed of a random topology: "run" for another graph with each seed, or a number for a fixed graph. Without this key, the graph
+    /// depends only on the number of nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topology_seed: Option<TopologySeed>,
     /// Pairs of neighbours in place of a topology, such as [["n0", "n1"], ["n1", "n2"]], or the name of a CSV file with a pair in each line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<links::Links>")]
@@ -121,7 +136,7 @@ pub struct Scenario {
     #[serde(default = "default_settle_time")]
     pub settle: Span,
     /// Whether to measure messages in bytes: the lines that `serve` would write, or that an external program prints. A run then takes about twice as long.
-    #[serde(default, skip_serializing_if = "is_false")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bytes: bool,
     /// Maximum number of events. A run that reaches it fails.
     #[serde(default = "default_max_events")]
@@ -139,11 +154,6 @@ impl Scenario {
     pub fn nodes_are(&self) -> &str {
         self.program.as_deref().unwrap_or(&self.protocol.name)
     }
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_false(value: &bool) -> bool {
-    !value
 }
 
 fn default_format() -> u32 {
@@ -307,13 +317,28 @@ impl Scenario {
     fn default_timeout(&self) -> Span {
         match self.profile {
             Profile::Ideal => default_client_timeout(),
-            Profile::Maelstrom => maelstrom_timeout(&self.workload.name, self.network.latency.typical()),
+            Profile::Maelstrom => {
+                let latency = self.network.latency.typical() + self.network.pair_latency.typical();
+                maelstrom_timeout(&self.workload.name, latency)
+            }
         }
     }
 
-    /// Returns whether message sizes are measured: if `bytes` is set, or if `expect` has a bound on a `bytes_*` figure.
+    /// Returns whether message sizes are measured: if `bytes` is set, if values have a size, or if `expect` has a bound on a `bytes_*` figure.
     pub fn measures_bytes(&self) -> bool {
-        self.bytes || self.expect.bounds.iter().any(|(name, _)| name.starts_with("bytes_"))
+        let has_bound = || self.expect.bounds.iter().any(|(name, _)| name.starts_with("bytes_"));
+        self.bytes || has_bound() || self.value_sizes().is_some()
+    }
+
+    /// Returns the sizes of the values, or `None` if the workload sets no valid `size`.
+    pub fn value_sizes(&self) -> Option<ValueSizes> {
+        let settings = &self.workload.config.0;
+        // Searches call this for each run, so most settings are not parsed.
+        if !has_sized_values(&self.workload.name) || !settings.contains("size") {
+            return None;
+        }
+        let load: Load = Document::parse("the workload", settings).ok()?.root().read().ok()?;
+        Some(ValueSizes::new(load.size?, self.seed))
     }
 
     /// Returns the members of the cluster.
@@ -329,90 +354,6 @@ impl Scenario {
     /// Returns the number of clients that take turns.
     pub fn clients(&self) -> u32 {
         self.concurrency.unwrap_or(self.nodes)
-    }
-
-    /// Validates the scenario. Returns the first error as (key path, message).
-    fn problem(&self) -> Option<(String, String)> {
-        let error = |path: &str, text: String| Some((path.to_owned(), text));
-        if self.format != FORMAT {
-            return error("format", format!("this program reads format {FORMAT}, not {}", self.format));
-        }
-        if self.name.is_empty() || self.name.chars().any(|c| c.is_control() || c == '/') {
-            return error("name", "write a short name of printable characters, without /".into());
-        }
-        if let Some(node) = self.absent.greatest().filter(|node| node.0 >= self.nodes) {
-            return error("absent", format!("there is no {node}; the nodes are n0 to n{}", self.nodes - 1));
-        }
-        let members = self.members();
-        if members.present() == 0 {
-            return error("absent", "all nodes are absent; leave at least one in the cluster".into());
-        }
-        if let Some((key, text)) = self.regions.as_ref().and_then(|regions| regions.problem(&members)) {
-            return error(&format!("regions.{key}"), text);
-        }
-        if let Some(text) = self.topology.problem(self.nodes) {
-            return error("topology", text);
-        }
-        if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.problem(&members)) {
-            return error(&format!("edges.{key}"), text);
-        }
-        if self.regions.is_none()
-            && self.network.bandwidth.as_ref().is_some_and(|limits| limits.between_regions.is_some())
-        {
-            let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
-            return error("network.bandwidth.between_regions", text);
-        }
-        if !(1..=MAX_CLIENTS).contains(&self.clients()) && self.concurrency.is_some() {
-            return error("concurrency", format!("write a number from 1 to {MAX_CLIENTS}"));
-        }
-        if self.timeout == Span::ZERO {
-            return error("timeout", "no response can arrive within 0s; write a longer duration".into());
-        }
-        let latencies = [
-            ("network.latency", self.network.latency),
-            ("network.client_latency", self.network.client_latency),
-            ("disk.sync", self.disk.sync),
-        ];
-        for (path, latency) in latencies {
-            if let Some(text) = latency.problem() {
-                return error(path, text);
-            }
-        }
-        for (index, change) in self.network.links.iter().enumerate() {
-            if let Some((key, text)) = validate_link(change, &members) {
-                return Some((format!("network.links.{index}{key}"), text));
-            }
-        }
-        for (index, fault) in self.faults.iter().enumerate() {
-            if let Some((key, text)) = fault.problem(&members) {
-                return Some((format!("faults.{index}.{key}"), text));
-            }
-        }
-        if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::problem) {
-            return Some((format!("nemesis.{key}"), text));
-        }
-        for (index, deviation) in self.deviations.iter().enumerate() {
-            if let Some((key, text)) = deviation.problem(&members) {
-                return Some((format!("deviations.{index}.{key}"), text));
-            }
-        }
-        for (index, operation) in self.operations.iter().flatten().enumerate() {
-            if !members.contains(operation.node) {
-                let text = format!(
-                    "there is no {}; the nodes are n0 to n{}, without the absent ones",
-                    operation.node,
-                    self.nodes - 1
-                );
-                return Some((format!("operations.{index}.node"), text));
-            }
-            if operation.client >= MAX_CLIENTS {
-                return Some((
-                    format!("operations.{index}.client"),
-                    format!("clients are numbered from 0 to {}", MAX_CLIENTS - 1),
-                ));
-            }
-        }
-        None
     }
 
     /// Returns the scenario as JSON, without the keys that have their default values.
@@ -432,10 +373,4 @@ impl Scenario {
         let json = serde_json::to_string(self).expect("a scenario can be written as JSON");
         Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON")
     }
-}
-
-/// Validates a link override by wrapping it in a link fault. Returns an error as (relative key path, message).
-fn validate_link(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
-    let fault = Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(change.clone()) };
-    fault.problem(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))
 }

@@ -225,13 +225,13 @@ impl Regions {
     }
 }
 
-/// Replaces region names by their nodes in `faults`, `network.links` and `absent`.
+/// Replaces region names by their nodes in `faults`, `network.links`, `groups` and `absent`.
 pub(super) fn expand(document: &Document) -> Cow<'_, Document> {
     let Some(Ok(regions)) = document.get::<BTreeMap<String, NodeSet>>("regions.nodes") else {
         return Cow::Borrowed(document);
     };
     let mut changes = Vec::new();
-    for path in ["faults", "network.links", "absent"] {
+    for path in ["faults", "network.links", "groups", "absent"] {
         let value = document.root().find(path).and_then(|item| serde_json::from_str(&item.json()).ok());
         if let Some(value) = value {
             collect_replacements(&value, path, &regions, &mut changes);

@@ -9,7 +9,8 @@ use crate::base::figure::Figure;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
 use crate::node::wire::{DecodeError, Payload as _, decode};
-use crate::workload::Workload;
+use crate::workload::load::Load;
+use crate::workload::{Workload, has_sized_values, has_unused_size};
 
 /// Properties of a workload's settings that do not depend on their type.
 struct LoadEstimate {
@@ -82,11 +83,14 @@ impl Scenario {
     fn read_workload<W: Workload>(&self, document: &Document) -> Result<W::Config, ScenarioError> {
         self.check_workload(W::NAME, document)?;
         let path = format!("workload.{}", W::NAME);
-        let config: W::Config = document.get(&path).expect("the workload is in the document")?;
+        let config = document.get(&path).expect("the workload is in the document");
+        let config: W::Config =
+            if has_unused_size::<W>() { config.map_err(without_size_key)? } else { config? };
         let load = LoadEstimate {
             time_limit: W::time_limit(&config),
             operations: W::expected(&config),
-            problem: W::problem_in(&config, &self.members()),
+            problem: check_size_key(W::NAME, config.as_ref())
+                .or_else(|| W::problem_in(&config, &self.members())),
         };
         self.check_load(&path, load).map_or(Ok(config), |error| Err(document.find_place(error)))
     }
@@ -175,4 +179,17 @@ fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), Sce
         Some(key) => Err(ScenarioError::word("key", key, &known).below(&format!("{path}.{key}"))),
         None => Ok(()),
     }
+}
+
+/// Removes `size` from the keys that an error lists as allowed.
+fn without_size_key(mut error: ScenarioError) -> ScenarioError {
+    error.allowed.retain(|key| key != "size");
+    error
+}
+
+/// Returns an error if a workload without values has the setting `size`.
+fn check_size_key(workload: &str, load: &Load) -> Option<(&'static str, String)> {
+    let text =
+        || format!("only the values of broadcast and g-set have a size; remove this key from {workload}");
+    (load.size.is_some() && !has_sized_values(workload)).then(|| ("size", text()))
 }

@@ -1,21 +1,27 @@
-//! Limited bandwidth: nodes and links between regions send one message after another, at a given rate.
+//! Limited bandwidth: the queues through which a message passes, in this order: the uplink of its sender, the link between two regions, and the
+//! downlink of its receiver. Each queue transmits one message after another at its rate, and drops messages that would wait too long.
 //!
-//! A message's size is the length of its JSON line. Messages whose queueing delay would exceed the limit are dropped. Unused without a limit.
+//! A message's size is the length of its JSON line, plus the simulated sizes of its values. This module knows no type of node, and is unused
+//! without a limit.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Envelope;
-use super::network::Delivery;
-use super::pending::Slab;
+use super::network::{Delivery, Network, NetworkConfig, Order};
+use super::pending::{PackedEvent, ScheduledEvent, Slab};
+use super::queue::Queue;
 use super::regions::RegionLinks;
 use crate::base::bit_rate::BitRate;
+use crate::base::byte_size::ByteSize;
+use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::node::wire::{Payload, line_length};
+use crate::base::value::ValueSizes;
+use crate::node::wire::{Payload, SendFailure, line_length, value_bytes};
 
 /// Limits of how much can be sent in a second.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -30,111 +36,298 @@ pub struct Bandwidth {
     /// How long a message can wait until it is sent. Messages that would wait longer are dropped.
     #[serde(default = "default_max_queue_delay")]
     pub queue: Span,
+    /// Whether messages that a node sends at the same instant share its bandwidth and end together, like parallel connections. Messages of up
+    /// to 1,500 bytes then do not wait, unless `order` is "fifo". Without this key, messages leave one after another.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub share: bool,
 }
 
 const fn default_max_queue_delay() -> Span {
     Span::from_secs(1)
 }
 
+impl Default for Bandwidth {
+    fn default() -> Bandwidth {
+        Bandwidth { node: None, between_regions: None, queue: default_max_queue_delay(), share: false }
+    }
+}
+
+/// The bandwidth of one node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NodeRates {
+    /// What the node can send. `None`: [`Bandwidth::node`].
+    pub up: Option<BitRate>,
+    /// What the node can receive. `None`: no limit.
+    pub down: Option<BitRate>,
+}
+
+/// Maximum size in bytes of a message that does not wait on a shared link: one Ethernet packet.
+const MAX_PACKET_BYTES: u64 = 1_500;
+
 /// The queues of messages that wait for bandwidth.
 #[derive(Clone, Debug)]
 pub(super) struct SendQueues {
     limits: Bandwidth,
+    longest: Option<ByteSize>,
+    order: Order,
     regions: Option<Arc<RegionLinks>>,
-    /// For each node, the time at which it finishes transmitting its queued messages.
-    nodes: BTreeMap<NodeId, Time>,
-    /// For each link between regions, the time at which it becomes idle.
-    links: BTreeMap<RegionRoute, Time>,
-    /// Cross-region messages that their senders are still transmitting. They enter the queue of the link between the regions afterwards.
-    pub(super) uplinks: Slab<Uplink>,
+    /// Indexed by node. Empty if all nodes are alike.
+    rates: Arc<[NodeRates]>,
+    value_sizes: ValueSizes,
+    /// For each queue that was used, the time at which it finishes transmitting its messages.
+    idle_at: IndexMap<Link, Time, BuildWordHasher>,
+    /// The batches that share an uplink, by sender and send time.
+    batches: IndexMap<(NodeId, Time), Batch, BuildWordHasher>,
+    /// With FIFO order: when the latest message from a sender to a receiver reaches the downlink.
+    last_arrivals: IndexMap<(NodeId, NodeId), Time, BuildWordHasher>,
+    /// Messages on their way to a queue.
+    transits: Slab<Transit>,
     line_buffer: Vec<u8>,
 }
 
-/// A directed link between two regions, as their indices.
-type RegionRoute = (usize, usize);
-
-/// A message that its node is still sending, on its way to a link between regions.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Uplink {
-    pub(super) link: RegionRoute,
-    /// Transmission time of the message on that link.
-    pub(super) send_time: Span,
-    /// The message's slot in `in_flight`, and its delivery without queueing at the link. `None` for a lost message, which still uses bandwidth.
-    pub(super) message: Option<(u32, Delivery)>,
+/// A link with a queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Link {
+    Up(NodeId),
+    /// From one region to another, by their indices.
+    Regions(usize, usize),
+    Down(NodeId),
 }
 
-/// The result of queueing a message for bandwidth.
+/// The messages that a node sends at one instant over a shared uplink.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum SendOutcome {
-    /// Transmission finishes after this delay.
-    SentAfter(Span),
-    /// The message still has to cross a link between regions: (arrival time at the link, link, transmission time on the link).
-    ReachesLink(Time, RegionRoute, Span),
-    /// The message would wait too long.
-    Overflow,
+struct Batch {
+    start: Time,
+    end: Time,
+    /// Number of messages for which `leave_batch` has not been called yet. The batch is removed at 0.
+    remaining: u32,
+}
+
+/// The progress of a message through the queues.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Transit {
+    pub(super) envelope: Envelope,
+    /// The message's slot in `in_flight`, and its delivery with the delays that are known so far. `None` for a lost message, which still uses
+    /// the bandwidth of its sender and between regions.
+    pub(super) message: Option<(u32, Delivery)>,
+    /// When the last bit leaves the sender, as far as known.
+    leaves_at: Time,
+    /// Time between the first and the last bit on the previous link.
+    duration: Span,
+    is_in_batch: bool,
+    /// The link between regions that the message still has to enter, and its transmission time there.
+    region_link: Option<(Link, Span)>,
+    /// The transmission time on the receiver's downlink, if the message still has to enter it.
+    downlink_time: Option<Span>,
+    skips_queues: bool,
+}
+
+impl Transit {
+    /// Returns whether it is known when the message reaches its receiver's downlink. Only then can FIFO order be enforced.
+    pub(super) fn has_left_senders_side(&self) -> bool {
+        !self.is_in_batch && self.region_link.is_none()
+    }
+
+    pub(super) fn with_message(self, message: Option<(u32, Delivery)>) -> Transit {
+        Transit { message, ..self }
+    }
 }
 
 impl SendQueues {
-    pub(super) fn new(limits: Bandwidth, regions: Option<Arc<RegionLinks>>) -> SendQueues {
-        SendQueues {
-            limits,
-            regions,
-            nodes: BTreeMap::new(),
-            links: BTreeMap::new(),
-            uplinks: Slab::new(),
-            line_buffer: Vec::new(),
-        }
+    /// Returns the queues, or `None` if neither bandwidth nor the size of messages is limited.
+    pub(super) fn new(network: &NetworkConfig, value_sizes: ValueSizes) -> Option<Box<SendQueues>> {
+        network.has_send_limits().then(|| {
+            Box::new(SendQueues {
+                limits: network.bandwidth.clone().unwrap_or_default(),
+                longest: network.longest,
+                order: network.order,
+                regions: network.regions.clone(),
+                rates: network.node_rates.clone().unwrap_or_default(),
+                value_sizes,
+                idle_at: IndexMap::default(),
+                batches: IndexMap::default(),
+                last_arrivals: IndexMap::default(),
+                transits: Slab::new(),
+                line_buffer: Vec::new(),
+            })
+        })
     }
 
-    /// Returns the slot and the due time of a message that its node is still sending, or `None` if it will be lost.
-    pub(super) fn on_uplink(&self, uplink: u32) -> Option<(u32, Time)> {
-        let (slot, delivery) = self.uplinks.get(uplink).message?;
+    /// Returns the slot and the due time of a message on its way to a queue, or `None` if it will be lost.
+    pub(super) fn in_transit(&self, ticket: u32) -> Option<(u32, Time)> {
+        let (slot, delivery) = self.transits.get(ticket).message?;
         Some((slot, delivery.first_due()?))
     }
 
-    /// Queues a message at its sender. If the sender adds no delay, a cross-region message is also queued at the link between the regions.
+    /// Queues a message at its sender. Returns its transit, and the delay that is known now.
     pub(super) fn send(
         &mut self,
-        Envelope { src, dst, sent: now }: Envelope,
+        envelope: Envelope,
         message: &dyn Payload,
-    ) -> SendOutcome {
-        let bytes = line_length(&mut self.line_buffer, src, dst, message);
-        let mut leaves_at = now;
-        if let Some(rate) = self.limits.node {
-            let free_at = self.nodes.entry(src).or_default();
-            let start = now.max(*free_at);
-            if start.since(now) > self.limits.queue {
-                return SendOutcome::Overflow;
-            }
-            leaves_at = start + rate.time_for(bytes);
-            *free_at = leaves_at;
+    ) -> Result<(Transit, Span), SendFailure> {
+        let Envelope { src, dst, sent: now } = envelope;
+        let bytes =
+            line_length(&mut self.line_buffer, src, dst, message) + value_bytes(message, &self.value_sizes);
+        if self.longest.is_some_and(|longest| bytes > longest.as_bytes()) {
+            return Err(SendFailure::TooLong);
         }
+        let rates = |node: NodeId| self.rates.get(node.index()).copied().unwrap_or_default();
         let region = |node| self.regions.as_ref().and_then(|regions| regions.region(node));
-        let link = region(src).zip(region(dst)).filter(|(from, to)| from != to);
-        match self.limits.between_regions.zip(link) {
-            None => SendOutcome::SentAfter(leaves_at.since(now)),
-            Some((rate, link)) if leaves_at > now => {
-                SendOutcome::ReachesLink(leaves_at, link, rate.time_for(bytes))
-            }
-            Some((rate, link)) => {
-                let send_time = rate.time_for(bytes);
-                self.enter_link(link, now, send_time)
-                    .map_or(SendOutcome::Overflow, |wait| SendOutcome::SentAfter(wait + send_time))
-            }
-        }
+        let route = region(src).zip(region(dst)).filter(|(from, to)| from != to);
+        let region_link = route.zip(self.limits.between_regions);
+        let mut transit = Transit {
+            envelope,
+            message: None,
+            leaves_at: now,
+            duration: Span::ZERO,
+            is_in_batch: false,
+            region_link: region_link
+                .map(|((from, to), rate)| (Link::Regions(from, to), rate.time_for(bytes))),
+            downlink_time: rates(dst).down.map(|rate| rate.time_for(bytes)),
+            skips_queues: self.limits.share && bytes <= MAX_PACKET_BYTES && self.order == Order::Any,
+        };
+        let delay = match rates(src).up.or(self.limits.node) {
+            Some(rate) => self.enter_uplink(&mut transit, rate.time_for(bytes)),
+            None => self.enter_region_link(&mut transit, now),
+        };
+        delay.map(|delay| (transit, delay)).ok_or(SendFailure::QueueFull)
     }
 
-    /// Reserves `send_time` on a FIFO link between regions. Returns the queueing delay, or `None` if that would exceed the limit.
-    pub(super) fn enter_link(&mut self, link: RegionRoute, now: Time, send_time: Span) -> Option<Span> {
-        let free_at = self.links.entry(link).or_default();
-        let start = now.max(*free_at);
-        let wait = start.since(now);
-        if wait > self.limits.queue {
-            return None;
-        }
-        *free_at = start + send_time;
-        Some(wait)
+    /// Schedules the arrival of a message at its next queue. If there is none, returns the message's slot and its delivery.
+    pub(super) fn forward(
+        &mut self,
+        transit: Transit,
+        now: Time,
+        events: &mut Queue<PackedEvent>,
+    ) -> Option<(u32, Delivery)> {
+        let due = transit.message.and_then(|(_, delivery)| delivery.first_due());
+        let arrival = if transit.is_in_batch {
+            // The batch is complete once this instant is over.
+            now + Span::from_nanos(1)
+        } else if transit.region_link.is_some() {
+            transit.leaves_at
+        } else if let Some(due) = due.filter(|_| transit.downlink_time.is_some()) {
+            self.first_bit_arrival(&transit, due, now)
+        } else {
+            return transit.message;
+        };
+        events.push(arrival, ScheduledEvent::ReachLink(self.transits.insert(transit)).into());
+        None
     }
+
+    /// Passes a message through the queue that it has reached. Returns its transit and its delayed delivery, which is `None` if the message
+    /// is lost or would wait too long.
+    pub(super) fn enter_next_queue(
+        &mut self,
+        ticket: u32,
+        now: Time,
+        network: &mut Network,
+    ) -> (Transit, Option<Delivery>) {
+        let mut transit = self.transits.remove(ticket);
+        let is_at_downlink = transit.has_left_senders_side();
+        let delay = if is_at_downlink {
+            self.enter_downlink(&mut transit, now)
+        } else if transit.is_in_batch {
+            Some(self.leave_batch(&mut transit))
+        } else {
+            self.enter_region_link(&mut transit, now)
+        };
+        let mut delivery =
+            transit.message.zip(delay).map(|((_, delivery), delay)| delivery.delayed_by(delay));
+        if !is_at_downlink && transit.has_left_senders_side() {
+            let Envelope { src, dst, .. } = transit.envelope;
+            delivery = delivery.map(|delivery| network.enforce_fifo(src, dst, delivery));
+        }
+        (transit, delivery)
+    }
+
+    /// Queues a message at its sender's uplink. Returns the time until its last bit leaves, or `None` if it would wait too long.
+    fn enter_uplink(&mut self, transit: &mut Transit, duration: Span) -> Option<Span> {
+        let Envelope { src, sent: now, .. } = transit.envelope;
+        let (link, batch_key) = (Link::Up(src), (src, now));
+        transit.duration = duration;
+        transit.is_in_batch = self.limits.share && !transit.skips_queues;
+        transit.leaves_at = if transit.skips_queues {
+            // The message still uses bandwidth, so later messages wait for it.
+            self.occupy(link, now, duration);
+            now + duration
+        } else if transit.is_in_batch && self.batches.contains_key(&batch_key) {
+            self.occupy(link, now, duration)
+        } else {
+            self.try_occupy(link, now, duration)?
+        };
+        if transit.is_in_batch {
+            let (start, end) = (earlier_by(transit.leaves_at, duration), transit.leaves_at);
+            let batch = self.batches.entry(batch_key).or_insert(Batch { start, end, remaining: 0 });
+            (batch.end, batch.remaining) = (end, batch.remaining + 1);
+        }
+        Some(transit.leaves_at.since(now))
+    }
+
+    /// Returns how much later a message leaves its sender because it ends together with the rest of its batch.
+    fn leave_batch(&mut self, transit: &mut Transit) -> Span {
+        let key = (transit.envelope.src, transit.envelope.sent);
+        let batch = &mut self.batches[&key];
+        batch.remaining -= 1;
+        let Batch { start, end, remaining } = *batch;
+        if remaining == 0 {
+            self.batches.swap_remove(&key);
+        }
+        let delay = end.since(transit.leaves_at);
+        (transit.is_in_batch, transit.leaves_at, transit.duration) = (false, end, end.since(start));
+        delay
+    }
+
+    /// Queues a message at its link between regions, if it has one. Returns the time until it has crossed the link, or `None` if it would wait
+    /// too long.
+    fn enter_region_link(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
+        let Some((link, duration)) = transit.region_link.take() else { return Some(Span::ZERO) };
+        transit.duration = duration;
+        Some(self.try_occupy(link, now, duration)?.since(now))
+    }
+
+    /// Returns when the first bit of a message reaches the downlink, given that the last bit is `due` there.
+    fn first_bit_arrival(&mut self, transit: &Transit, due: Time, now: Time) -> Time {
+        let arrival = earlier_by(due, transit.duration).max(now);
+        if self.order == Order::Any {
+            return arrival;
+        }
+        let last = self.last_arrivals.entry((transit.envelope.src, transit.envelope.dst)).or_default();
+        *last = arrival.max(*last);
+        *last
+    }
+
+    /// Queues a message at its receiver's downlink. Returns how much later than due it is complete, or `None` if it would wait too long.
+    ///
+    /// The downlink receives a message while its sender still transmits it, so the slower of the two decides.
+    fn enter_downlink(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
+        let due = transit.message.and_then(|(_, delivery)| delivery.first_due()).unwrap_or(now);
+        let (link, duration) = (Link::Down(transit.envelope.dst), transit.downlink_time.take()?);
+        let end = if transit.skips_queues {
+            self.occupy(link, now, duration);
+            now + duration
+        } else {
+            self.try_occupy(link, now, duration)?
+        };
+        Some(end.since(due))
+    }
+
+    /// Like [`occupy`](SendQueues::occupy), but returns `None` if the wait would exceed the limit.
+    fn try_occupy(&mut self, link: Link, now: Time, duration: Span) -> Option<Time> {
+        let wait = self.idle_at.get(&link).map_or(Span::ZERO, |idle_at| idle_at.since(now));
+        (wait <= self.limits.queue).then(|| self.occupy(link, now, duration))
+    }
+
+    /// Appends a transmission to the queue of a link. Returns when the transmission ends.
+    fn occupy(&mut self, link: Link, now: Time, duration: Span) -> Time {
+        let idle_at = self.idle_at.entry(link).or_default();
+        *idle_at = now.max(*idle_at) + duration;
+        *idle_at
+    }
+}
+
+fn earlier_by(time: Time, span: Span) -> Time {
+    Time::from_nanos(time.as_nanos().saturating_sub(span.as_nanos()))
 }
 
 #[cfg(test)]
@@ -209,7 +402,8 @@ mod tests {
         let link = RegionLink { latency: Latency::ZERO, loss: None };
         let regions = RegionLinks::new(4, &[&local_nodes, &NodeSet::of([NodeId(3)])], |_, _| link);
         let mut setup = Setup::<TextSender>::new(1, 4, ());
-        setup.network.bandwidth = Some(Bandwidth { node: Some(rate), between_regions: Some(rate), queue });
+        setup.network.bandwidth =
+            Some(Bandwidth { node: Some(rate), between_regions: Some(rate), queue, share: false });
         setup.network.regions = Some(Arc::new(regions));
         (setup.storm_end, setup.end) = (Time::ZERO + Span::from_secs(60), Time::ZERO + Span::from_secs(60));
         let text = |length: usize, to: u32| {
@@ -249,9 +443,14 @@ mod tests {
     #[test]
     fn a_link_sends_messages_in_the_order_in_which_they_reach_it() {
         let millis = Span::from_millis;
-        let limits = Bandwidth { node: None, between_regions: None, queue: millis(20) };
-        let mut queues = SendQueues::new(limits, None);
-        let mut enter = |now, length| queues.enter_link((0, 1), Time::ZERO + millis(now), millis(length));
+        let bandwidth = Some(Bandwidth { queue: millis(20), ..Bandwidth::default() });
+        let network = NetworkConfig { bandwidth, ..NetworkConfig::default() };
+        let mut queues = SendQueues::new(&network, ValueSizes::NONE).unwrap();
+        // Returns the wait.
+        let mut enter = |now, length| {
+            let end = queues.try_occupy(Link::Regions(0, 1), Time::ZERO + millis(now), millis(length))?;
+            Some(end.since(Time::ZERO + millis(now + length)))
+        };
         assert_eq!(enter(5, 10), Some(Span::ZERO));
         assert_eq!(enter(7, 30), Some(millis(8)));
         assert_eq!(enter(20, 10), None, "it would wait for 25 ms");

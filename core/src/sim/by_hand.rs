@@ -125,12 +125,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the messages in flight between nodes with their due times, earliest first. With limited bandwidth, a message may arrive later than
-    /// this, if it has to wait for a link between regions.
+    /// this, if it has to pass further queues.
     pub fn in_flight(&self) -> Vec<(Time, Envelope, &N::Message)> {
         let as_message = |(due, event): (Time, PackedEvent)| {
             let (slot, due) = match event.unpack() {
                 Ok((slot, _)) => (slot, due),
-                Err(ScheduledEvent::ReachLink(uplink)) => self.send_queues.as_ref()?.on_uplink(uplink)?,
+                Err(ScheduledEvent::ReachLink(ticket)) => self.send_queues.as_ref()?.in_transit(ticket)?,
                 Err(_) => return None,
             };
             let (envelope, message) = self.in_flight.get(slot);

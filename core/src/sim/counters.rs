@@ -19,6 +19,10 @@ pub struct Counters {
     pub lost: u64,
     /// Messages dropped because they would have waited too long for bandwidth. `lost` includes them.
     pub overflows: u64,
+    /// Messages dropped because they were too long. `lost` includes them.
+    // Digests cover the serialized counters, so a further field would change all of them. They cover these drops as events.
+    #[serde(skip)]
+    pub too_long: u64,
     /// Messages dropped at cut links.
     pub cut: u64,
     /// Messages dropped because the receiver was down or absent, or went down while they waited for it.
@@ -49,4 +53,11 @@ pub struct Counters {
     pub stand_ins: u64,
     /// How much of the load clients have sent in a closed loop, or `None` in an open loop.
     pub pace: Option<Pace>,
+}
+
+impl Counters {
+    /// Returns the number of messages that were lost at random, and not to a limit of bandwidth or size.
+    pub const fn lost_at_random(&self) -> u64 {
+        self.lost - self.overflows - self.too_long
+    }
 }

@@ -96,8 +96,8 @@ pub struct Envelope {
 /// Reason why a message was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Cause {
-    /// Random loss, drawn when the message was sent. Or the message did not [leave its sender](Payload::was_sent), because it would have waited
-    /// too long for bandwidth.
+    /// Random loss, drawn when the message was sent. Or the message was not [sent](Payload::was_sent), because it was too long or would have
+    /// waited too long for bandwidth.
     Loss,
     /// The link was cut when the message was due. The number is the index of the fault in the schedule.
     Cut(usize),

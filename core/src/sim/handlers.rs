@@ -48,6 +48,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             now: self.clocks.local_time(id, self.now),
             members: &self.members,
             adjacency: &self.adjacency,
+            value_sizes: &self.value_sizes,
             rng,
         };
         let NodeState::Up(node) = &mut host.state else {
@@ -92,6 +93,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             now: self.clocks.local_time(id, self.now),
             members: &self.members,
             adjacency: &self.adjacency,
+            value_sizes: &self.value_sizes,
             rng,
         };
         self.active_handler = Some((id, "its start"));

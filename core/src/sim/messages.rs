@@ -6,7 +6,7 @@
 use std::borrow::Borrow;
 
 use super::backlog::CAPACITY;
-use super::bandwidth::{SendOutcome, Uplink};
+use super::bandwidth::Transit;
 use super::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::deviations::InputSource;
 use super::handlers::InputRef;
@@ -16,8 +16,8 @@ use super::pending::{PackedEvent, ScheduledEvent};
 use super::{Cause, Envelope, Sim, TraceEvent, call_observer};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
-use crate::base::time::{Span, Time};
-use crate::node::wire::Unsent;
+use crate::base::time::Time;
+use crate::node::wire::{SendFailure, Unsent};
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
@@ -75,61 +75,60 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
         let Envelope { src, dst, .. } = envelope;
-        let sending = match &mut self.send_queues {
-            None => SendOutcome::SentAfter(Span::ZERO),
-            Some(queues) => queues.send(envelope, &message),
-        };
-        let mut delivery = match sending {
-            SendOutcome::Overflow => Delivery::Lost,
-            SendOutcome::SentAfter(wait) => planned.delayed_by(wait),
-            SendOutcome::ReachesLink(leaves_at, _, send_time) => {
-                planned.delayed_by(leaves_at.since(self.now) + send_time)
+        let queued = self.send_queues.as_mut().map(|queues| queues.send(envelope, &message));
+        let mut delivery = match queued {
+            None => planned,
+            Some(Err(SendFailure::TooLong)) => {
+                return self.drop_unsent(envelope, &message, SendFailure::TooLong);
             }
+            Some(Err(SendFailure::QueueFull)) => Delivery::Lost,
+            Some(Ok((transit, delay))) if transit.has_left_senders_side() => {
+                self.network.enforce_fifo(src, dst, planned.delayed_by(delay))
+            }
+            Some(Ok((_, delay))) => planned.delayed_by(delay),
         };
-        if self.send_queues.is_some() && !matches!(sending, SendOutcome::ReachesLink(..)) {
-            delivery = self.network.enforce_fifo(src, dst, delivery);
-        }
         if self.fault_injector.is_some() {
             // A deviation may deliver a message that would have been dropped.
             delivery = self.inject_message_fault(src, dst, delivery);
         }
-        let message = match (delivery, sending) {
-            (Delivery::Lost, SendOutcome::Overflow) => {
-                return self.drop_unsent(envelope, &message);
-            }
-            (Delivery::Lost, SendOutcome::SentAfter(_) | SendOutcome::ReachesLink(..)) => {
+        let message = match (delivery, queued) {
+            (Delivery::Lost, Some(Err(failure))) => return self.drop_unsent(envelope, &message, failure),
+            (Delivery::Lost, None | Some(Ok(_))) => {
                 self.drop_message(envelope, Cause::Loss, &message);
                 None
             }
-            (Delivery::Once(_) | Delivery::Twice(..), _) => Some(self.in_flight.insert((envelope, message))),
+            (Delivery::Once(_) | Delivery::Twice(..), _) => {
+                Some((self.in_flight.insert((envelope, message)), delivery))
+            }
         };
-        let message = message.map(|slot| (slot, delivery));
-        if let (SendOutcome::ReachesLink(leaves_at, link, send_time), Some(queues)) =
-            (sending, &mut self.send_queues)
-        {
-            let uplink = queues.uplinks.insert(Uplink { link, send_time, message });
-            self.queue.push(leaves_at, ScheduledEvent::ReachLink(uplink).into());
-        } else if let Some((slot, delivery)) = message {
-            self.schedule_slot(slot, delivery);
+        match (queued, message) {
+            (Some(Ok((transit, _))), _) => self.forward(transit.with_message(message)),
+            (_, Some((slot, delivery))) => self.schedule_slot(slot, delivery),
+            (_, None) => {}
         }
     }
 
-    /// Queues a message at a link between regions once its sender has transmitted it. `uplink` is its slot in `SendQueues::uplinks`.
-    pub(super) fn reach_link(&mut self, uplink: u32) {
+    /// Passes a message through the next queue on its way. `ticket` identifies the message in `send_queues`.
+    pub(super) fn reach_link(&mut self, ticket: u32) {
         let Some(queues) = &mut self.send_queues else { return };
-        let Uplink { link, send_time, message } = queues.uplinks.remove(uplink);
-        let wait = queues.enter_link(link, self.now, send_time);
-        let Some((slot, delivery)) = message else { return };
-        let Some(wait) = wait else {
+        let (transit, delivery) = queues.enter_next_queue(ticket, self.now, &mut self.network);
+        let Some((slot, old_delivery)) = transit.message else { return self.forward(transit) };
+        let Some(delivery) = delivery else {
             let (envelope, message) = self.in_flight.remove(slot);
-            return self.drop_unsent(envelope, &message);
+            return self.drop_unsent(envelope, &message, SendFailure::QueueFull);
         };
-        let envelope = self.in_flight.get(slot).0;
-        let delayed = self.network.enforce_fifo(envelope.src, envelope.dst, delivery.delayed_by(wait));
         if let Some(injector) = &mut self.fault_injector {
-            injector.postpone(envelope, delivery, delayed);
+            injector.postpone(transit.envelope, old_delivery, delivery);
         }
-        self.schedule_slot(slot, delayed);
+        self.forward(transit.with_message(Some((slot, delivery))));
+    }
+
+    /// Schedules the arrival of a message at its next queue, or else its delivery.
+    fn forward(&mut self, transit: Transit) {
+        let Some(queues) = &mut self.send_queues else { return };
+        if let Some((slot, delivery)) = queues.forward(transit, self.now, &mut self.queue) {
+            self.schedule_slot(slot, delivery);
+        }
     }
 
     /// Schedules one or two deliveries of a stored message.
@@ -309,14 +308,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.record(TraceEvent::Drop(envelope, cause, message), &(cause, message));
     }
 
-    /// Drops a message that would wait too long for bandwidth, before it leaves its sender.
+    /// Drops a message that is too long, or that would wait too long for bandwidth.
     #[cold]
     #[inline(never)]
-    pub(super) fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message) {
-        /// Distinguishes these drops in digests, where the variants of `Cause` have the numbers 0 to 6.
-        const BANDWIDTH: u32 = 7;
+    fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message, failure: SendFailure) {
+        // The codes distinguish these drops in digests, where the variants of `Cause` have the numbers 0 to 6.
+        let (counter, code) = match failure {
+            SendFailure::QueueFull => (&mut self.counters.overflows, 7_u32),
+            SendFailure::TooLong => (&mut self.counters.too_long, 8),
+        };
+        *counter += 1;
         self.counters.lost += 1;
-        self.counters.overflows += 1;
-        self.record(TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message)), &(BANDWIDTH, message));
+        self.record(TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message, failure)), &(code, message));
     }
 }

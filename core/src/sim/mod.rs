@@ -16,6 +16,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
 pub use crate::former_names::sim::*;
 use crate::node::{EventOf, Node, Outbox, RequestOf, ResponseOf};
 use crate::workload::EventCollector;
@@ -110,6 +111,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     config: N::Config,
     members: Members,
     adjacency: Adjacency,
+    value_sizes: ValueSizes,
     node_keys: DomainKeys,
     inputs: OccurrenceCounter,
     clocks: Clocks,
@@ -123,7 +125,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     // Messages between nodes, in the order in which `messages.rs` uses the fields.
     serialization_check: SerializationCheck,
     network: Network,
-    /// Whether there is a fault injector, or bandwidth is limited.
+    /// Whether there is a fault injector, or a limit of bandwidth or size.
     adjusts_deliveries: bool,
     send_queues: Option<Box<SendQueues>>,
     in_flight: Slab<(Envelope, N::Message)>,
@@ -205,11 +207,9 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             faults: FaultSchedule::new(setup.faults, setup.storm_end),
             members: setup.members,
             config: setup.config,
-            adjusts_deliveries: setup.network.bandwidth.is_some() || !setup.deviations.is_empty(),
-            send_queues: setup
-                .network
-                .bandwidth
-                .map(|limits| Box::new(SendQueues::new(limits, setup.network.regions))),
+            adjusts_deliveries: setup.network.has_send_limits() || !setup.deviations.is_empty(),
+            send_queues: SendQueues::new(&setup.network, setup.value_sizes),
+            value_sizes: setup.value_sizes,
             fault_injector: FaultInjector::for_deviations(setup.deviations),
             timeout: setup.timeout,
             timer_generation: 0,
@@ -355,7 +355,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     fn process_event(&mut self, event: ScheduledEvent) {
         match event {
             ScheduledEvent::FinishDelivery(node) => self.finish_delivery(node),
-            ScheduledEvent::ReachLink(uplink) => self.reach_link(uplink),
+            ScheduledEvent::ReachLink(ticket) => self.reach_link(ticket),
             ScheduledEvent::WaveEnd => self.end_wave(),
             ScheduledEvent::FinishSync(node) => {
                 if const { N::DURABILITY.needs_sync() } {

@@ -11,15 +11,16 @@ use std::sync::Arc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::base::byte_size::ByteSize;
 use crate::base::id::{NodeId, NodeSet, or_rest};
 use crate::base::ratio::{Chance, ChanceThreshold};
-use crate::base::rng::{DomainKeys, MayRepeat, OccurrenceCounter, Reseed, Stream};
+use crate::base::rng::{DomainKeys, Key, MayRepeat, OccurrenceCounter, Reseed, Stream};
 use crate::base::time::{Span, Time};
 pub use crate::former_names::network::*;
 use crate::node::Node;
 use crate::node::service::Service;
 use crate::sim::Setup;
-use crate::sim::bandwidth::Bandwidth;
+use crate::sim::bandwidth::{Bandwidth, NodeRates};
 use crate::sim::regions::RegionLinks;
 
 mod changed_links;
@@ -98,6 +99,10 @@ pub struct LinkOverride {
 pub struct NetworkConfig {
     /// Latency of messages between nodes.
     pub latency: Latency,
+    /// A latency that each pair of nodes keeps for the whole run, in both directions. It is drawn from the seed, and added to the latency of each
+    /// message.
+    #[serde(skip_serializing_if = "Latency::is_zero")]
+    pub pair_latency: Latency,
     /// Latency of requests and responses between clients and nodes.
     pub client_latency: Latency,
     /// Probability that a message is lost.
@@ -111,6 +116,14 @@ pub struct NetworkConfig {
     /// Limits of how much nodes and regions can send. Without this key, there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bandwidth: Option<Bandwidth>,
+    /// Maximum size of a message between nodes, such as "10MB". Longer messages are dropped. Without this key, there is no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub longest: Option<ByteSize>,
+    /// The bandwidth of each node, indexed by node, if nodes differ. The scenario has it in `groups`.
+    #[serde(skip)]
+    #[schemars(skip)]
+    #[doc(hidden)]
+    pub node_rates: Option<Arc<[NodeRates]>>,
     /// The links between regions. The scenario has them in `regions`.
     #[serde(skip)]
     #[schemars(skip)]
@@ -122,14 +135,24 @@ impl Default for NetworkConfig {
     fn default() -> NetworkConfig {
         NetworkConfig {
             latency: Latency::ZERO,
+            pair_latency: Latency::ZERO,
             client_latency: Latency::ZERO,
             loss: Chance::NEVER,
             duplicate: Chance::NEVER,
             order: Order::Any,
             links: Vec::new(),
             bandwidth: None,
+            longest: None,
+            node_rates: None,
             regions: None,
         }
+    }
+}
+
+impl NetworkConfig {
+    /// Returns whether bandwidth or the size of messages is limited.
+    pub(super) fn has_send_limits(&self) -> bool {
+        self.bandwidth.is_some() || self.longest.is_some() || self.node_rates.is_some()
     }
 }
 
@@ -169,6 +192,9 @@ pub struct Network {
     keys: DomainKeys,
     client_keys: DomainKeys,
     base: LinkModel,
+    pair_latency: Latency,
+    /// Pairs keep their latencies when the seed changes during a run.
+    pair_key: Key,
     client_latency: Latency,
     static_overrides: Vec<Override>,
     regions: Option<Arc<RegionLinks>>,
@@ -234,17 +260,19 @@ impl Network {
             keys: DomainKeys::new(*seed, *reseed, "net"),
             client_keys: DomainKeys::new(*seed, *reseed, "client"),
             base: LinkModel::new(config.latency, config.loss.threshold(), config.duplicate.threshold()),
+            pair_latency: config.pair_latency,
+            pair_key: Key::new(*seed, "pair"),
             client_latency: config.client_latency,
             static_overrides: config.links.iter().map(|change| Override::new(change, members)).collect(),
             regions: config.regions.clone(),
-            is_uniform: config.links.is_empty() && config.regions.is_none(),
+            is_uniform: config.links.is_empty() && config.regions.is_none() && config.pair_latency.is_zero(),
             overrides: BTreeMap::new(),
             cuts: BTreeMap::new(),
             is_direct: *profile == Profile::Ideal,
             sends: OccurrenceCounter::default(),
             requests: OccurrenceCounter::default(),
             fifo: (config.order == Order::Fifo).then(BTreeMap::new),
-            has_bandwidth: config.bandwidth.is_some(),
+            has_bandwidth: config.has_send_limits(),
             profile: *profile,
         }
     }
@@ -263,8 +291,10 @@ impl Network {
         self.cuts.remove(&fault);
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
         self.overrides.remove(&fault);
-        self.is_uniform =
-            self.static_overrides.is_empty() && self.overrides.is_empty() && self.regions.is_none();
+        self.is_uniform = self.static_overrides.is_empty()
+            && self.overrides.is_empty()
+            && self.regions.is_none()
+            && self.pair_latency.is_zero();
     }
 
     /// Returns the fault that cuts the link now. If there are several, returns the first in the schedule.
@@ -304,6 +334,13 @@ impl Network {
         LinkModel::new(latency, loss, duplicate)
     }
 
+    /// Returns the latency that two nodes keep for the whole run. It is drawn again for each message, so it needs no table.
+    #[cold]
+    fn latency_of_pair(&self, a: NodeId, b: NodeId) -> Span {
+        let key = self.pair_key.with(u64::from(a.min(b).0) << 32 | u64::from(a.max(b).0));
+        self.profile.quantize(self.pair_latency.draw(&mut key.stream()))
+    }
+
     /// Changes the seed from a given time on.
     pub fn reseed(&mut self, reseed: Reseed) {
         self.keys.reseed(reseed, "net");
@@ -334,15 +371,15 @@ impl Network {
     #[inline(always)]
     pub fn route_next(&mut self, src: NodeId, dst: NodeId, now: Time, may_repeat: MayRepeat) -> Delivery {
         let effective;
-        let link = if self.is_uniform {
-            &self.base
+        let (link, start) = if self.is_uniform {
+            (&self.base, now)
         } else {
             effective = self.effective_link(src, dst);
-            &effective
+            (&effective, now + self.latency_of_pair(src, dst))
         };
         let delivery = match link.fixed_latency {
             // Skip the occurrence counter: it only keys random draws, and links change only before the first message of an instant.
-            Some(latency) => Delivery::Once(now + self.profile.quantize(latency)),
+            Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
                 self.sends.note((pair, 0));
@@ -351,7 +388,7 @@ impl Network {
                     MayRepeat::Possibly => self.sends.count_earlier(),
                 };
                 let key = self.keys.at(now).with(pair).with(now.as_nanos()).with(occurrence);
-                link.draw(self.profile, now, key.stream())
+                link.draw(self.profile, start, key.stream())
             }
         };
         if self.fifo.is_none() { delivery } else { self.enforce_fifo_on_send(src, dst, delivery) }

@@ -62,7 +62,7 @@ impl From<ScheduledEvent> for PackedEvent {
             ScheduledEvent::ServiceRequest(slot) => (5, slot),
             ScheduledEvent::ServiceResponse(slot) => (6, slot),
             ScheduledEvent::FinishDelivery(node) => (7, node.0),
-            ScheduledEvent::ReachLink(uplink) => (8, uplink),
+            ScheduledEvent::ReachLink(ticket) => (8, ticket),
             ScheduledEvent::WaveEnd => (9, 0),
             ScheduledEvent::FinishSync(node) => (10, node.0),
         };
@@ -89,7 +89,7 @@ pub(super) enum ScheduledEvent {
     ServiceResponse(u32),
     /// The message that this node's deliverer holds is due.
     FinishDelivery(NodeId),
-    /// A message has left its sender's uplink, and reaches the link between two regions.
+    /// A message reaches the next queue of limited bandwidth on its way.
     ReachLink(u32),
     /// The end of a wave: all events of this instant that were queued before it have been processed. See [`livelock`](super::livelock).
     WaveEnd,

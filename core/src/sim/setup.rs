@@ -8,6 +8,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::topology::{Adjacency, Topology};
+use crate::base::value::ValueSizes;
 use crate::node::{Node, RequestOf, ResponseOf};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
@@ -32,6 +33,8 @@ pub struct Setup<N: Node> {
     pub neighbours: Option<Arc<Adjacency>>,
     /// Latency, loss and duplication of messages.
     pub network: NetworkConfig,
+    /// Simulated sizes of values.
+    pub value_sizes: ValueSizes,
     /// How long syncs take.
     pub disk: DiskConfig,
     /// Model of message delivery.
@@ -87,6 +90,7 @@ impl<N: Node> Setup<N> {
             topology: Topology::Total,
             neighbours: None,
             network: NetworkConfig::default(),
+            value_sizes: ValueSizes::NONE,
             disk: DiskConfig::default(),
             profile: Profile::Ideal,
             faults: Vec::new(),
@@ -121,6 +125,7 @@ impl<N: Node> Setup<N> {
         operations.iter_mut().for_each(|operation| operation.node = rename(operation.node));
         Setup {
             members: Members::all(count).without(&absent),
+            neighbours: self.neighbours.map(|neighbours| Arc::new(neighbours.renamed(nodes, count))),
             faults: self.faults.into_iter().map(|fault| fault.map_nodes(rename)).collect(),
             operations,
             ..self

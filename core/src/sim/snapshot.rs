@@ -28,6 +28,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             digest: copy(&self.digest),
             faults: copy(&self.faults),
             node_keys,
+            value_sizes: self.value_sizes,
             config: copy(&self.config),
             members: copy(&self.members),
             adjacency: copy(&self.adjacency),

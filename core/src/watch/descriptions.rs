@@ -141,7 +141,7 @@ pub fn fault(index: usize, fault: &Fault) -> String {
 
 /// Describes why a message was dropped, including the case that it never left its sender.
 pub(super) fn describe_drop_of(message: &dyn Payload, cause: Cause) -> String {
-    if message.was_sent() { describe_drop(cause) } else { "waited too long for bandwidth".to_owned() }
+    message.send_failure().map_or_else(|| describe_drop(cause), |failure| failure.describe().to_owned())
 }
 
 pub(super) fn describe_drop(cause: Cause) -> String {

@@ -10,6 +10,7 @@ use crate::base::sort;
 use crate::base::text::counted;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::node::wire::SendFailure;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::seconds;
@@ -278,9 +279,9 @@ impl Observer for ValueHistory<'_> {
                 self.record_arrival(envelope.dst, time, Evidence::Sent);
             }
             TraceEvent::Drop(envelope, cause, message) if message.mentions(self.value) => {
-                let was_sent = message.was_sent();
+                let failure = message.send_failure();
                 self.nodes[envelope.dst.index()].last_drop =
-                    Some(DroppedMessage { envelope: *envelope, cause: *cause, time, was_sent });
+                    Some(DroppedMessage { envelope: *envelope, cause: *cause, time, failure });
             }
             TraceEvent::Deliver(_, message) | TraceEvent::Drop(_, _, message)
                 if message.may_hide_values() =>
@@ -300,14 +301,16 @@ struct DroppedMessage {
     envelope: Envelope,
     cause: Cause,
     time: Time,
-    /// False if the message was dropped at the sender, because the wait for bandwidth was too long.
-    was_sent: bool,
+    /// The limit because of which the message was dropped, if any.
+    failure: Option<SendFailure>,
 }
 
 impl DroppedMessage {
     fn explain(&self, faults: &[Fault]) -> String {
+        if let Some(failure) = self.failure {
+            return format!("it {}", failure.describe());
+        }
         match self.cause {
-            _ if !self.was_sent => "it waited too long for bandwidth".to_owned(),
             Cause::Loss => "the network lost it".to_owned(),
             Cause::Cut(fault) => {
                 format!("the link was cut by faults[{fault}], a {}", faults[fault].fault.name())

@@ -9,6 +9,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::base::value::Value;
 pub use crate::former_names::recording::*;
+use crate::node::wire::SendFailure;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope};
@@ -43,15 +44,17 @@ pub use values::label_of as label;
 pub struct Recording {
     /// Messages between nodes, ordered by the time at which they were delivered or dropped.
     pub messages: Vec<Message>,
-    /// Indices of the messages that were dropped at the sender, because the wait for bandwidth was too long.
+    /// Indices of the messages that were dropped by a limit of bandwidth or size.
     pub unsent: BTreeSet<u32>,
+    /// The part of `unsent` that was too long.
+    pub too_long: BTreeSet<u32>,
     /// Each arrival or loss of a value at a node, including duplicate arrivals.
     pub news: Vec<ValueUpdate>,
     /// Dropped messages with a value that the receiver lacked at that time: the index of the message and the index of the value.
     pub missed: Vec<(u32, u32)>,
     /// Starts, crashes and pauses of nodes.
     pub lives: Vec<(Time, NodeId, Lifecycle)>,
-    /// The first 100,000 timers that fired. The number is an index into `timers`.
+    /// The timers that fired; for a page only the first 100,000. The number is an index into `timers`.
     pub firings: Vec<(Time, NodeId, u16)>,
     /// Membership events: changes in a node's view of which peers are alive.
     pub beliefs: Vec<(Time, NodeId, membership::Event)>,
@@ -83,6 +86,15 @@ pub struct Recording {
     pub shown: Vec<(Time, NodeId, u32)>,
     /// The last successful read of each node. Empty if nodes emit events about their values.
     pub last_reads: BTreeMap<NodeId, LastRead>,
+}
+
+impl Recording {
+    /// Returns the limit because of which the message with this index was dropped, if any.
+    pub fn send_failure(&self, index: u32) -> Option<SendFailure> {
+        let failure =
+            if self.too_long.contains(&index) { SendFailure::TooLong } else { SendFailure::QueueFull };
+        self.unsent.contains(&index).then_some(failure)
+    }
 }
 
 /// The result of a node's last successful read.

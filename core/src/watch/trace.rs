@@ -11,8 +11,9 @@ use super::event_fields::{Endpoint, EventFields};
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
+use crate::base::value::ValueSizes;
 pub use crate::former_names::trace::*;
-use crate::node::wire::Payload;
+use crate::node::wire::{Payload, SendFailure, value_bytes};
 use crate::sim::{Cause, ENGINE, Envelope, Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -43,6 +44,12 @@ pub struct Header<'a> {
     pub absent: &'a NodeSet,
     /// The topology: which nodes are neighbours.
     pub topology: Topology,
+    /// The seed of the topology's random links, if the scenario sets one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topology_seed: Option<u64>,
+    /// The simulated sizes of values. The line of each message has their sum.
+    #[serde(skip)]
+    pub value_sizes: Option<ValueSizes>,
     /// The name of the protocol.
     pub protocol: &'a str,
 }
@@ -66,6 +73,7 @@ pub struct Tracer<W: Write> {
     prefix_cache: (Time, String),
     /// Caches of serialized payloads, indexed by [`CacheKind`].
     payload_caches: [PayloadCache; 2],
+    value_sizes: Option<ValueSizes>,
     error: Option<io::Error>,
 }
 
@@ -77,6 +85,7 @@ impl<W: Write> Tracer<W> {
             line: Vec::new(),
             prefix_cache: Default::default(),
             payload_caches: Default::default(),
+            value_sizes: header.value_sizes,
             error: None,
         };
         let line = HeaderLine { header, engine: ENGINE };
@@ -173,6 +182,14 @@ impl<W: Write> Tracer<W> {
     fn push_cached_body(&mut self, kind: CacheKind, payload: &dyn Payload) {
         self.push_str(", \"body\": ");
         self.payload_caches[kind as usize].write(payload, &mut self.line);
+    }
+
+    /// Appends the body of a message, after the simulated size of its values, if they have one.
+    fn push_message(&mut self, message: &dyn Payload) {
+        if let Some(bytes @ 1..) = self.value_sizes.as_ref().map(|sizes| value_bytes(message, sizes)) {
+            self.push_u64_field("value_bytes", bytes);
+        }
+        self.push_cached_body(CacheKind::Message, message);
     }
 
     fn begin_node_line(&mut self, now: Time, kind: &str, node: NodeId) {
@@ -280,7 +297,7 @@ impl<W: Write> Observer for Tracer<W> {
         match event {
             TraceEvent::Deliver(envelope, message) => {
                 self.begin_message_line(now, "deliver", envelope);
-                self.push_cached_body(CacheKind::Message, *message);
+                self.push_message(*message);
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 self.begin_message_line(now, "drop", envelope);
@@ -288,7 +305,7 @@ impl<W: Write> Observer for Tracer<W> {
                 if let Cause::Cut(fault) = cause {
                     self.push_u64_field("fault", *fault as u64);
                 }
-                self.push_cached_body(CacheKind::Message, *message);
+                self.push_message(*message);
             }
             TraceEvent::Sync { node, blocks } | TraceEvent::Synced { node, blocks } => {
                 self.begin_node_line(now, EventFields::of(event).kind, *node);
@@ -325,8 +342,14 @@ pub fn cause_name(cause: Cause) -> &'static str {
 
 /// The trace's `why` field for a message that waited too long for bandwidth.
 pub(super) const BANDWIDTH: &str = "bandwidth";
+/// The trace's `why` field for a message that was too long.
+pub(super) const SIZE: &str = "size";
 
-/// Returns the trace's `why` field for a dropped message: [`BANDWIDTH`] if it never left its sender, otherwise the cause.
+/// Returns the trace's `why` field for a dropped message.
 pub(super) fn drop_cause_name(message: &dyn Payload, cause: Cause) -> &'static str {
-    if message.was_sent() { cause_name(cause) } else { BANDWIDTH }
+    match message.send_failure() {
+        None => cause_name(cause),
+        Some(SendFailure::QueueFull) => BANDWIDTH,
+        Some(SendFailure::TooLong) => SIZE,
+    }
 }

@@ -43,6 +43,8 @@ pub struct Header {
     pub absent: NodeSet,
     /// The topology: which nodes are neighbours. Traces of format 1 may lack it.
     pub topology: Option<Topology>,
+    /// The seed of the topology's random links, if the scenario set one.
+    pub topology_seed: Option<u64>,
     /// The name of the protocol.
     pub protocol: String,
 }
@@ -205,6 +207,8 @@ mod tests {
     fn replaying_a_trace_writes_the_same_bytes() {
         let scenario = read(of::<Gossip>(), "storm", STORM).unwrap();
         let header = trace::Header {
+            topology_seed: None,
+            value_sizes: None,
             trace: FORMAT,
             version: "1",
             scenario: "storm",

@@ -1,4 +1,4 @@
-//! Measures messages in bytes: the length of each line that `serve` would write.
+//! Measures messages in bytes: the length of each line that `serve` would write, plus the simulated sizes of its values.
 //!
 //! This is an observer, so a run that does not measure bytes pays nothing.
 
@@ -11,7 +11,8 @@ use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::Time;
-use crate::node::wire::{Payload, line_length};
+use crate::base::value::ValueSizes;
+use crate::node::wire::{Payload, line_length, value_bytes};
 use crate::sim::regions::RegionLinks;
 use crate::sim::{Envelope, Observer, TraceEvent};
 use crate::watch::recording::tag;
@@ -20,6 +21,7 @@ use crate::watch::recording::tag;
 pub struct Traffic<'a> {
     next: Option<&'a mut dyn Observer>,
     regions: Option<Arc<RegionLinks>>,
+    value_sizes: ValueSizes,
     /// Bytes that each node sent and received, indexed by node.
     nodes: Vec<(u64, u64)>,
     /// (message count, total bytes) for each message type.
@@ -32,7 +34,7 @@ pub struct Traffic<'a> {
 /// The bytes of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ByteTotals {
-    /// Bytes that all nodes sent, lost messages included. Messages that waited too long for bandwidth were not sent.
+    /// Bytes that all nodes sent, lost messages included. Messages that were too long, or waited too long for bandwidth, were not sent.
     pub sent: u64,
     /// Bytes that the busiest node sent and received.
     pub busiest: u64,
@@ -52,11 +54,18 @@ impl<'a> Traffic<'a> {
     ) -> Traffic<'a> {
         let nodes = vec![(0, 0); nodes as usize];
         let kinds = IndexMap::default();
-        Traffic { next, regions, nodes, kinds, between_regions: BTreeMap::new(), body: Vec::new() }
+        let (value_sizes, between_regions) = (ValueSizes::NONE, BTreeMap::new());
+        Traffic { next, regions, value_sizes, nodes, kinds, between_regions, body: Vec::new() }
+    }
+
+    /// Adds the simulated sizes of values to the messages that carry them.
+    #[must_use]
+    pub fn with_value_sizes(self, value_sizes: ValueSizes) -> Traffic<'a> {
+        Traffic { value_sizes, ..self }
     }
 
     fn count(&mut self, Envelope { src, dst, .. }: Envelope, message: &dyn Payload, is_delivered: bool) {
-        let bytes = line_length(&mut self.body, src, dst, message);
+        let bytes = line_length(&mut self.body, src, dst, message) + value_bytes(message, &self.value_sizes);
         self.nodes[src.index()].0 += bytes;
         self.nodes[dst.index()].1 += if is_delivered { bytes } else { 0 };
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");

@@ -111,6 +111,10 @@ impl Workload for Broadcast {
         }
     }
 
+    fn added_value_mut(request: &mut Request) -> Option<&mut Value> {
+        if let Request::Broadcast { message } = request { Some(message) } else { None }
+    }
+
     fn witness(members: &Members) -> PropagationLog {
         PropagationLog::new(members)
     }

@@ -84,6 +84,10 @@ impl Workload for GSet {
         false
     }
 
+    fn added_value_mut(request: &mut Request) -> Option<&mut Value> {
+        if let Request::Add { element } = request { Some(element) } else { None }
+    }
+
     fn witness(members: &Members) -> PropagationLog {
         PropagationLog::new(members)
     }

@@ -5,6 +5,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Operation, Phase, ReadOrWrite};
+use crate::base::byte_size::ByteSize;
+use crate::base::distribution::Distribution;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
@@ -13,7 +15,7 @@ pub use crate::former_names::load::*;
 /// Id of the random stream that picks the next client.
 const CLIENT_STREAM: u64 = 1;
 
-/// How many requests clients send, and for how long. All workloads share these settings.
+/// How many requests clients send, and for how long. All workloads share these settings, except `size`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Load {
@@ -24,6 +26,10 @@ pub struct Load {
     pub time_limit: Span,
     /// Which client sends the next request.
     pub workers: ClientAssignment,
+    /// Size of each value, such as "10kB", or a distribution, written like a latency. A value adds its size to every message that carries it.
+    /// Without this key, values are short numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub size: Option<Distribution<ByteSize>>,
 }
 
 /// The order in which clients send requests. Worker i sends its requests to node i mod the number of nodes.
@@ -60,7 +66,7 @@ impl ClientAssignment {
 
 impl Default for Load {
     fn default() -> Load {
-        Load { rate: 5.0, time_limit: Span::from_secs(20), workers: ClientAssignment::InTurn }
+        Load { rate: 5.0, time_limit: Span::from_secs(20), workers: ClientAssignment::InTurn, size: None }
     }
 }
 
@@ -81,7 +87,7 @@ impl Load {
         let is_valid = (0.0..=1e6).contains(&self.rate);
         let text =
             || format!("{} is not a valid rate; write operations per second, from 0 to 1000000", self.rate);
-        (!is_valid).then(|| ("rate", text()))
+        (!is_valid).then(|| ("rate", text())).or_else(|| Some(("size", self.size?.problem()?)))
     }
 
     /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Worker i sends its requests
@@ -154,12 +160,12 @@ macro_rules! config_with_load {
 
         impl From<Flat> for Config {
             fn from(Flat { rate, time_limit, workers, $($field),* }: Flat) -> Config {
-                Config { load: Load { rate, time_limit, workers }, $($field),* }
+                Config { load: Load { rate, time_limit, workers, size: None }, $($field),* }
             }
         }
 
         impl From<Config> for Flat {
-            fn from(Config { load: Load { rate, time_limit, workers }, $($field),* }: Config) -> Flat {
+            fn from(Config { load: Load { rate, time_limit, workers, .. }, $($field),* }: Config) -> Flat {
                 Flat { rate, time_limit, workers, $($field),* }
             }
         }
@@ -188,7 +194,7 @@ mod tests {
     use super::*;
 
     fn clients(workers: ClientAssignment, clients: u32) -> Vec<u32> {
-        let load = Load { rate: 100.0, time_limit: Span::from_secs(10), workers };
+        let load = Load { rate: 100.0, time_limit: Span::from_secs(10), workers, size: None };
         let operations =
             load.draw(&Members::all(3), clients, Key::new(1, "ops"), |_| ((), ReadOrWrite::Reads));
         assert!(operations.iter().all(|operation| operation.node.0 == operation.client.0 % 3));

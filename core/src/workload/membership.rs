@@ -139,6 +139,10 @@ impl Workload for Membership {
         Some(Request::Members)
     }
 
+    fn is_about_its_node(request: &Request) -> bool {
+        *request == Request::Leave
+    }
+
     fn witness(_: &Members) -> Log {
         Log::default()
     }

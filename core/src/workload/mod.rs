@@ -3,6 +3,7 @@
 //! A judge sees the *history*, which is every operation with its outcome (ok, fail or info, as in Jepsen), and what a *witness*
 //! collected from the events that nodes emit. Each workload is a file in `workload/`.
 
+use std::any::TypeId;
 use std::borrow::Cow;
 use std::fmt;
 use std::hash::Hash;
@@ -60,6 +61,17 @@ pub use run_context::DowntimeIndex;
 #[doc(hidden)]
 pub use run_context::RunContext;
 pub mod validity;
+
+/// Returns whether the values of the workload with this name can have a [`size`](Load::size).
+#[doc(hidden)]
+pub fn has_sized_values(name: &str) -> bool {
+    [broadcast::Broadcast::NAME, g_set::GSet::NAME].contains(&name)
+}
+
+/// Returns whether the settings of a workload are a [`Load`] whose key `size` does not apply to it.
+pub(crate) fn has_unused_size<W: Workload>() -> bool {
+    TypeId::of::<W::Config>() == TypeId::of::<Load>() && !has_sized_values(W::NAME)
+}
 
 /// The requests that clients send to a cluster, and the judge of the answers.
 pub trait Workload: Interface {
@@ -151,6 +163,18 @@ pub trait Workload: Interface {
     /// separately (src/maelstrom/workload/*.clj). By default, a client disconnects unless the request only reads.
     fn ignores_late_response(timed_out: ReadOrWrite) -> bool {
         timed_out == ReadOrWrite::Reads
+    }
+
+    /// Returns whether a request concerns the node that receives it, such as a request to leave. The weights of groups do not redirect it.
+    #[doc(hidden)]
+    fn is_about_its_node(_request: &Self::Request) -> bool {
+        false
+    }
+
+    /// Returns the value that a request adds, in workloads whose values can have a [`size`](Load::size).
+    #[doc(hidden)]
+    fn added_value_mut(_request: &mut Self::Request) -> Option<&mut Value> {
+        None
     }
 
     /// Creates the state of the clients, if their requests depend on earlier responses.

@@ -3,36 +3,49 @@
 use std::ops::Range;
 use std::path::PathBuf;
 
+use serde_json::{Value, json};
+
 use super::Args;
+use crate::base::bit_rate::BitRate;
+use crate::base::byte_size::ByteSize;
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::cli::load::{self, Overrides};
 use crate::cli::summary::Exports;
-use crate::cli::{CliResult, Failure, sweep};
+use crate::cli::{CliResult, Failure, print, sweep};
 use crate::protocol::{Named, Protocols};
 use crate::run::sweep::short_form::ShortForm;
 use crate::run::sweep::vary::{Vary, label};
+use crate::scenario::Scenario;
 use crate::scenario::document::{Document, Raw, ScenarioError};
+use crate::workload::has_sized_values;
 
 /// The cluster in which protocols are compared.
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Compare protocols")]
 pub(super) struct ClusterArgs {
     /// Compare the protocols in this scenario: a file, or the name of a built-in one.
-    #[arg(long, value_name = "SCENARIO", conflicts_with_all = ["nodes", "latency", "loss", "rate", "time_limit"])]
+    #[arg(long, value_name = "SCENARIO", conflicts_with_all = ["nodes", "latency", "loss", "rate", "time_limit", "bandwidth"])]
     scenario: Option<String>,
-    /// Number of nodes.
-    #[arg(long, value_name = "N", default_value_t = 25, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
-    nodes: u32,
-    /// Mean latency between nodes, which is exponentially distributed.
-    #[arg(long, value_name = "LENGTH", default_value = "20ms")]
-    latency: Span,
+    /// Size of each value, such as 10kB. Without --scenario, the nodes then form a peer-to-peer network on the internet: each dials 8 random
+    /// others, and has 10 s to settle in before the first value.
+    #[arg(long, value_name = "SIZE")]
+    size: Option<ByteSize>,
+    /// Number of nodes (default: 25; with --size 100).
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    nodes: Option<u32>,
+    /// Mean latency between nodes, which is exponentially distributed (default: 20ms; with --size each pair has its own, from 10ms to 150ms).
+    #[arg(long, value_name = "LENGTH")]
+    latency: Option<Span>,
+    /// What each node can send, such as 10Mbit/s (default: no limit; with --size 50Mbit/s).
+    #[arg(long, value_name = "RATE")]
+    bandwidth: Option<BitRate>,
     /// Probability that a message is lost.
     #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = crate::cli::probability_format::parse_chance)]
     loss: Chance,
-    /// Requests per second from all clients together. For broadcast, half of them are new values.
-    #[arg(long, value_name = "HZ", default_value_t = 10.0, value_parser = load::parse_number)]
-    rate: f64,
+    /// Requests per second from all clients together. For broadcast, half of them are new values (default: 10; with --size 2).
+    #[arg(long, value_name = "HZ", value_parser = load::parse_number)]
+    rate: Option<f64>,
     /// How long clients send requests.
     #[arg(long, value_name = "LENGTH", default_value = "20s")]
     time_limit: Span,
@@ -111,6 +124,16 @@ pub(super) fn compare(
         return Err(Failure::usage(format!("{} is given twice", label(duplicate))));
     }
     let mut overrides = Overrides { seed: None, set: set.clone(), bytes: true };
+    if let Some(size) = args.cluster.size {
+        if !has_sized_values(first.workload) {
+            let text = format!(
+                "--size: only the values of broadcast and g-set have a size, and {} serves {}",
+                first.name, first.workload
+            );
+            return Err(Failure::usage(text));
+        }
+        overrides.set.insert(0, format!("workload.{}.size={size}", first.workload));
+    }
     let base = match scenario {
         Some(name) => {
             overrides.set.insert(0, format!("protocol={}", vary.values[0].0));
@@ -142,19 +165,45 @@ pub(super) fn compare(
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
     (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
     let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports);
-    sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), out)
+    let has_own_defaults = args.cluster.size.is_some() && scenario.is_none();
+    let settings =
+        if has_own_defaults && !args.json { describe_settings(&base.scenario) } else { String::new() };
+    let code = sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), out)?;
+    print(out, &settings).map(|()| code)
 }
+
+/// Lists the settings on which the result of a comparison with sizes depends, by their keys in a scenario.
+fn describe_settings(scenario: &Scenario) -> String {
+    let document = Document::parse("the comparison", &scenario.concise()).expect("a scenario is valid JSON");
+    let mut text = String::new();
+    for key in ["topology", "network.latency", "network.pair_latency", "network.bandwidth", "warmup"] {
+        if let Some(item) = document.root().find(key) {
+            let label = if text.is_empty() { "settings" } else { "" };
+            text += &format!("{label:<15} {key}={}\n", item.json().replace([' ', '"'], ""));
+        }
+    }
+    text
+}
+
+/// Number of peers that each node dials in a comparison with sizes. With those that dial it, a node has about twice as many neighbours.
+const DIALLED_PEERS: u32 = 8;
 
 impl ClusterArgs {
     /// Returns the scenario that the options describe.
     fn document(&self, named: &Named, protocol: &Raw) -> Result<Document, Failure> {
         let workload = named.workload;
-        let json = serde_json::json!({
-            "name": "comparison", "nodes": self.nodes,
-            "protocol": serde_json::from_str::<serde_json::Value>(&protocol.0).expect("settings are JSON"),
-            "network": { "latency": { "exponential": { "mean": self.latency } }, "loss": self.loss },
-            "workload": { workload: { "rate": self.rate, "time_limit": self.time_limit } },
-        });
+        let mut json =
+            if self.size.is_some() { self.peer_to_peer(workload) } else { self.data_centre(workload) };
+        json["name"] = "comparison".into();
+        json["protocol"] = serde_json::from_str(&protocol.0).expect("settings are JSON");
+        json["network"]["loss"] = json!(self.loss);
+        json["workload"][workload]["time_limit"] = json!(self.time_limit);
+        if let Some(mean) = self.latency {
+            json["network"]["latency"] = json!({ "exponential": { "mean": mean } });
+        }
+        if let Some(rate) = self.bandwidth {
+            json["network"]["bandwidth"]["node"] = json!(rate);
+        }
         let mut document = Document::parse("the comparison", &json.to_string())
             .map_err(|error: ScenarioError| Failure::usage(error.to_string()))?;
         document.comes_from(&[
@@ -164,5 +213,32 @@ impl ClusterArgs {
             ("workload", "--rate or --time-limit"),
         ]);
         Ok(document)
+    }
+
+    /// Returns the defaults for values without a size: a small grid with short latencies.
+    fn data_centre(&self, workload: &str) -> Value {
+        json!({
+            "nodes": self.nodes.unwrap_or(25),
+            "network": { "latency": { "exponential": { "mean": "20ms" } } },
+            "workload": { workload: { "rate": self.rate.unwrap_or(10.0) } },
+        })
+    }
+
+    /// Returns the defaults for values with a size. Latencies are those of github.com/vyzo/gerbil-simsub, and the bandwidth is that of most
+    /// nodes in the GossipSub tests of libp2p/test-plans. Connections drop nothing, so the queues are long.
+    fn peer_to_peer(&self, workload: &str) -> Value {
+        let nodes = self.nodes.unwrap_or(100);
+        let topology = match nodes > 2 * DIALLED_PEERS {
+            true => json!({ "random": { "outbound": DIALLED_PEERS, "inbound": 125 } }),
+            false => json!("total"),
+        };
+        let mut network = json!({ "bandwidth": { "node": "50Mbit/s", "queue": "1min" } });
+        if self.latency.is_none() {
+            network["pair_latency"] = json!({ "uniform": { "min": "10ms", "max": "150ms" } });
+        }
+        json!({
+            "nodes": nodes, "topology": topology, "topology_seed": "run", "network": network, "warmup": "10s",
+            "workload": { workload: { "rate": self.rate.unwrap_or(2.0) } },
+        })
     }
 }

@@ -100,7 +100,7 @@ impl Job {
         let result = catch_unwind(AssertUnwindSafe(|| {
             check()?;
             let mut observer =
-                CancellableRecorder { recorder: Recorder::new(Window::ALL), events: 0, check: &check };
+                CancellableRecorder { recorder: Recorder::for_page(Window::ALL), events: 0, check: &check };
             let summary = run_with_stories(settings.protocol, scenario, Some(&mut observer));
             // The simulator catches the unwind of a cancellation as if a node had panicked, so check again.
             check()?;

@@ -14,7 +14,7 @@ use crate::cli::progress::ProgressBar;
 use crate::cli::{CliResult, Failure, determinism, print, save};
 use crate::protocol::Protocols;
 use crate::run::report::{Overridden, Report};
-use crate::run::sweep::answer::describe_no_failure;
+use crate::run::sweep::answer::{SHARED_GRAPH, describe_no_failure};
 use crate::run::sweep::columns::{Column, Quantiles, distributions, in_json};
 use crate::run::sweep::{FAULT_EVENTS, Rate, SeedOutcome, Tally, sweep};
 use crate::scenario::Scenario;
@@ -155,6 +155,9 @@ fn format_summary(
         _ = writeln!(text, "{}", wrapped(&format!("{label:<15} {value}"), 16));
     };
     row("failure rate", counts.failure_rate().to_string());
+    if scenario.shares_random_graph() {
+        row("", SHARED_GRAPH.to_owned());
+    }
     // Repairs cannot be counted for an external program, because its messages are opaque.
     let is_measurable = |figure: &str| scenario.program.is_none() || figure != "repaired";
     let events = FAULT_EVENTS.iter().zip(counts.acted).filter(|((_, figure), _)| is_measurable(figure));
@@ -200,6 +203,7 @@ fn json(scenario: &Scenario, counts: &Tally, columns: &[Column], requested: u64)
         "failures": counts.failures,
         "unknown": counts.unknown,
         "failure_rate": { "estimate": estimate, "low": low, "high": high },
+        "shared_graph": scenario.shares_random_graph(),
         "first_failure": counts.first.as_ref().map(|(seed, reason)| serde_json::json!({ "seed": seed, "reason": reason })),
         "first_unknown": counts.first_unknown.as_ref().map(|(seed, reason)| serde_json::json!({ "seed": seed, "reason": reason })),
         "figures": figures.collect::<serde_json::Map<String, serde_json::Value>>(),

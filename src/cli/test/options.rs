@@ -91,7 +91,7 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         quote(&args.workload),
         args.rate,
         seconds(args.time_limit),
-        transaction_settings(args),
+        optional_settings(args),
         args.timeout.map_or_else(|| default_timeout(args), seconds),
         seconds(args.settle),
     );
@@ -114,6 +114,7 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         (&workload_key("rate"), "--rate"),
         (&workload_key("time_limit"), "--time-limit"),
         (&workload_key("workers"), "--workers"),
+        (&workload_key("size"), "--size"),
         (&workload_key("consistency_models"), "--consistency-models"),
         (&workload_key("key_count"), "--key-count"),
         (&workload_key("max_txn_length"), "--max-txn-length"),
@@ -145,11 +146,12 @@ fn default_timeout(args: &Args) -> String {
 }
 
 /// Returns the transaction options that were given, as JSON members that each begin with a comma.
-fn transaction_settings(args: &Args) -> String {
+fn optional_settings(args: &Args) -> String {
     let models = (!args.consistency_models.is_empty()).then(|| format!("{:?}", args.consistency_models));
     let number = |number: Option<u32>| number.map(|number| number.to_string());
     [
         ("consistency_models", models),
+        ("size", args.size.map(|size| format!("\"{size}\""))),
         ("key_count", number(args.key_count)),
         ("max_txn_length", number(args.max_txn_length)),
         ("max_writes_per_key", number(args.max_writes_per_key)),

@@ -13,6 +13,7 @@ use crate::cli::page::RunPage;
 use crate::cli::program::spawn_failure;
 use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
+use crate::process::sized_values::{CopyCounter, size_problem};
 use crate::process::{
     Ended, Program, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts, with_stories,
 };
@@ -28,6 +29,9 @@ use crate::watch::recording::{Observations, Recorder, Recording};
 use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::{Problem, Verdict};
+
+/// Maximum size of all values of a run together, so that the response to a read fits into a line of 4 MiB.
+const MAX_READ_BYTES: usize = 4_000_000;
 
 /// The settings that the runs of all seeds share.
 struct RealTimeTest<'a> {
@@ -61,6 +65,17 @@ pub(super) fn test(
     }
     if scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. })) {
         return Err(Failure::usage("messages can be held only in virtual time; add --virtual"));
+    }
+    if scenario.groups.iter().any(|group| group.up.is_some() || group.down.is_some()) {
+        return Err(Failure::usage("groups: bandwidth is not limited in real time; add --virtual"));
+    }
+    if scenario.network.bandwidth.is_some() {
+        return Err(Failure::usage(
+            "network.bandwidth: bandwidth is not limited in real time; add --virtual",
+        ));
+    }
+    if scenario.network.longest.is_some() {
+        return Err(Failure::usage("network.longest: messages are not limited in real time; add --virtual"));
     }
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
     // A program has no settings in the scenario, so any key below `protocol` is an error.
@@ -105,14 +120,21 @@ impl RealTimeTest<'_> {
         tracer: &mut Option<FileTracer>,
     ) -> Result<Option<RecordedRun>, Failure> {
         let judge = self.loaded.named.judge;
-        let setup = judge.setup(&Scenario { seed, ..self.loaded.scenario.clone() }).among(&self.nodes);
+        let scenario = Scenario { seed, ..self.loaded.scenario.clone() };
+        let value_sizes = judge.value_sizes(&scenario);
+        if let Some(text) = size_problem(&value_sizes, MAX_READ_BYTES) {
+            return Err(Failure::usage(format!("workload.{}.size: {text}", scenario.workload.name)));
+        }
+        let setup = judge.setup(&scenario).among(&self.nodes);
         let (storm_end, settled, members) = (setup.storm_end, setup.end, setup.members.clone());
-        let mut recorder = Some(Recorder::new(Window::ALL));
+        let mut recorder = Some(Recorder::for_page(Window::ALL));
         let measures_bytes = self.loaded.scenario.measures_bytes();
         let mut traffic = measures_bytes
             .then(|| Traffic::new(setup.members.id_count(), setup.network.regions.clone(), None));
         let mut observers = tracing::observers(tracer, &mut recorder);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
+        let mut copies = scenario.value_sizes().map(|_| CopyCounter::default());
+        observers.0.extend(copies.iter_mut().map(|copies| copies as &mut dyn Observer));
         let result = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())
             .map_err(|error| spawn_failure(&program.path, &error))?;
         let (Ended { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) = result;
@@ -129,6 +151,7 @@ impl RealTimeTest<'_> {
             judged.verdict = Verdict::Unknown;
             judged.problems.insert(0, Problem { kind: "too busy".into(), text, value: None });
         }
+        copies.iter().for_each(|copies| copies.add_figures(&mut judged));
         let stories = stderr_excerpts(judged.verdict, last_words, errors);
         let summary = Summary { storm_end, settled, warnings, stories, ..judged };
         let summary =

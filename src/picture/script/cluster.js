@@ -4,7 +4,7 @@
 const MAX_CIRCLES = 400;
 const MAX_IN_FLIGHT = 700;
 
-const wasLost = (delivery) => delivery === LOST || delivery === UNSENT;
+const wasLost = (delivery) => delivery === LOST || delivery >= UNSENT;
 const dropColour = (delivery) => (wasLost(delivery) ? colours.lost : delivery === CUT ? colours.cut : colours.down);
 const between = ([x, y], [toX, toY], share) => [x + (toX - x) * share, y + (toY - y) * share];
 const isImportant = ({ shows, messages }, message) =>

@@ -10,6 +10,7 @@ use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
+use crate::process::sized_values::{self, CopyCounter, size_problem};
 use crate::process::{Observed, open_file_limit};
 use crate::run::cancellation::Cancellation;
 use crate::run::{
@@ -25,6 +26,9 @@ use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
+/// Maximum size of all values of a run together. The history keeps the text of every read, so memory grows with the square of this.
+const MAX_READ_BYTES: usize = 16_000_000;
+
 /// A protocol whose nodes are processes of an external program.
 pub(super) struct ExternalProtocol {
     pub(super) pool: &'static ProgramPool,
@@ -37,6 +41,10 @@ impl Protocol for ExternalProtocol {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
         scenario.reject_disks(document)?;
+        if let Some(text) = size_problem(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
+            let path = format!("workload.{}.size", scenario.workload.name);
+            return Err(document.find_place(ScenarioError::at(path, text)));
+        }
         let to_error =
             |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).standing("--virtual");
         self.pool.mode(&scenario.members()).map_err(to_error)?;
@@ -79,13 +87,18 @@ fn check_bounds(
     judge: &dyn ErasedWorkload,
     document: &Document,
 ) -> Result<(), ScenarioError> {
-    let needs_events = |name: &&str| judge.announced().iter().any(|prefix| name.starts_with(prefix));
+    let is_counted = |name: &str| sized_values::FIGURES.contains(&name) && scenario.value_sizes().is_some();
+    let needs_events =
+        |name: &&str| judge.announced().iter().any(|prefix| name.starts_with(prefix)) && !is_counted(name);
     let Some(name) = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name).find(needs_events) else {
         return Ok(());
     };
+    let advice = match sized_values::FIGURES.contains(&name) {
+        true => "remove this bound, or give values a `size`, so that messages show them",
+        false => "remove this bound, or use another figure",
+    };
     let text = format!(
-        "`{name}` cannot be measured for an external program, because only built-in nodes report the events behind it; \
-         remove this bound, or use another figure"
+        "`{name}` cannot be measured for an external program, because only built-in nodes report the events behind it; {advice}"
     );
     Err(document.find_place(ScenarioError::at("", text).below(name).below("expect")))
 }
@@ -149,10 +162,12 @@ impl ExternalProtocol {
         let sim = Sim::new(setup, ()).most_at_one_instant(LIVELOCK_CHECK_EVENTS);
         let sim = if let Some(window) = injection_window { sim.noting(window.clone()) } else { sim };
         // External programs report no events, so the values that a node holds are derived from its messages and reads.
-        let mut recorder = Recorder::new(Window::NONE);
+        let mut recorder = Recorder::for_page(Window::NONE);
         let mut traffic = scenario.measures_bytes().then(|| Traffic::new(scenario.nodes, regions, None));
         let mut observers = MultiObserver(vec![&mut recorder]);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
+        let mut copies = scenario.value_sizes().map(|_| CopyCounter::default());
+        observers.0.extend(copies.iter_mut().map(|copies| copies as &mut dyn Observer));
         if let Some(observer) = observer {
             observers.0.push(observer);
         }
@@ -195,6 +210,7 @@ impl ExternalProtocol {
         summary.problems = abort_problems.unwrap_or(summary.problems);
         caveats.retain(|(_, caveat)| !caveat.is_minor() || summary.verdict != Verdict::Pass);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
+        copies.iter().for_each(|copies| copies.add_figures(&mut summary));
         let stories = stderr_excerpts(summary.verdict, stderr_tails, errors);
         let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);

@@ -6,7 +6,17 @@ use super::Rate;
 use super::findings::{BYTES_COST, COST, Findings, LATENCY};
 use super::survey::Row;
 use super::vary::Point;
+use crate::base::sort;
+use crate::base::text::format_bytes;
 use crate::run::report::sentence::format_duration;
+use crate::scenario::{Scenario, TopologySeed};
+
+/// The caveat of a confidence interval over runs that all have the same random graph.
+pub(crate) const SHARED_GRAPH: &str = "all seeds share one random graph, so intervals hold only for this graph; \
+     --set topology_seed=run draws one for each seed";
+
+/// The figure by which settings are compared for speed.
+const TYPICAL_LATENCY: &str = "time_to_all_p50";
 
 /// Maximum number of settings that the answer names.
 const MAX_NAMED_SETTINGS: usize = 4;
@@ -40,6 +50,20 @@ pub(crate) fn describe_no_failure(runs: u64) -> String {
 }
 
 impl Findings<'_> {
+    /// Returns whether the seeds of some grid point all run on the same random graph.
+    pub(crate) fn shares_random_graph(&self) -> bool {
+        self.points.iter().any(|point| {
+            let varied =
+                |key: &str| point.0.iter().find(|(other, _)| other == key).map(|(_, value)| &*value.0);
+            let Scenario { topology, topology_seed, edges, .. } = self.scenario;
+            let has_edges = varied("edges").map_or(edges.is_some(), |json| json != "null");
+            let topology =
+                varied("topology").and_then(|json| serde_json::from_str(json).ok()).unwrap_or(*topology);
+            let seed = varied("topology_seed").map_or(*topology_seed, |json| serde_json::from_str(json).ok());
+            !has_edges && topology.is_random() && seed != Some(TopologySeed::Run)
+        })
+    }
+
     /// Returns whether the sweep varies the protocol or the topology, as opposed to only environment settings such as message loss.
     pub(crate) fn has_choices(&self) -> bool {
         self.points.iter().any(|point| point.given() != *point)
@@ -87,12 +111,6 @@ impl Findings<'_> {
             rows.map(|(point, _)| point.short()).collect::<Vec<_>>()
         };
         let (good, bad) = (names_where(true), names_where(false));
-        let list = |names: &[String]| match names {
-            names if names.len() > MAX_NAMED_SETTINGS => {
-                format!("{} of {} settings", names.len(), points.len())
-            }
-            names => list_alternatives(names),
-        };
         let fails = self.within.map_or("fails".to_owned(), |limit| format!("fails or exceeds {limit}"));
         match (good.is_empty(), bad.is_empty()) {
             (true, _) => {
@@ -100,7 +118,11 @@ impl Findings<'_> {
             }
             (false, true) => format!("No run {fails} with any of the {} settings.", points.len()),
             (false, false) => {
-                format!("No run {fails} with {}, but some do with {}.", list(&good), list(&bad))
+                format!(
+                    "No run {fails} with {}, but some do with {}.",
+                    self.list_settings(&good),
+                    self.list_settings(&bad)
+                )
             }
         }
     }
@@ -186,9 +208,69 @@ impl Findings<'_> {
         }
     }
 
+    /// Says which of the grid points at `indices` saves bytes and which saves time. Returns `None` unless values have a size, because only then do
+    /// bytes matter more than messages, and if the sweep has a latency limit, which asks for one answer.
+    fn describe_trade_off(&self, indices: &[usize]) -> Option<String> {
+        self.scenario.value_sizes().filter(|_| self.within.is_none())?;
+        let (mut passing, mut failing) = (Vec::new(), Vec::new());
+        for &index in indices {
+            let (name, row) = (self.points[index].short(), &self.survey.points[index]);
+            let median = |figure| self.quantiles(row, figure).map(|quantiles| quantiles.p50);
+            match self.is_good(row) {
+                true => passing.push((name, median(BYTES_COST)?, median(TYPICAL_LATENCY)?)),
+                false => failing.push(name),
+            }
+        }
+        sort::by(&mut passing, |a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
+        // In ascending order of bytes, a setting is worth its bytes only if it is faster than all before it.
+        let (mut worthwhile, mut beaten, mut best_time) = (Vec::new(), Vec::new(), f64::INFINITY);
+        for (name, bytes, time) in passing {
+            if time < best_time {
+                worthwhile
+                    .push((name, format!("{} per value, {}", format_bytes(bytes), format_duration(time))));
+                best_time = time;
+            } else {
+                beaten.push(name);
+            }
+        }
+        let mut answer = match worthwhile.as_slice() {
+            [] => return None,
+            [(name, figures)] => format!(
+                "{name} sends the fewest bytes and is the fastest ({figures} until all nodes have it)."
+            ),
+            [(cheapest, figures), between @ .., (fastest, fastest_figures)] => {
+                let mut text = format!(
+                    "{cheapest} sends the fewest bytes ({figures} until all nodes have it), and {fastest} is the fastest ({fastest_figures})."
+                );
+                for (name, figures) in between.iter().take(MAX_NAMED_SETTINGS) {
+                    text += &format!(" {name} lies between them ({figures}).");
+                }
+                text
+            }
+        };
+        if !beaten.is_empty() {
+            answer += &format!(" With {}, more bytes save no time.", self.list_settings(&beaten));
+        }
+        if !failing.is_empty() {
+            answer += &format!(" Some runs fail with {}.", self.list_settings(&failing));
+        }
+        Some(answer + " These are medians.")
+    }
+
+    /// Lists the names of settings, or counts them if they are many.
+    fn list_settings(&self, names: &[String]) -> String {
+        match names.len() {
+            count if count > MAX_NAMED_SETTINGS => format!("{count} of {} settings", self.points.len()),
+            _ => list_alternatives(names),
+        }
+    }
+
     /// Names the cheapest of the grid points at `indices`. `condition` is a clause such as "with which no run fails".
     fn answer_for_one_environment(&self, condition: &str, indices: &[usize]) -> String {
         let Findings { points, survey, within, .. } = self;
+        if let Some(answer) = self.describe_trade_off(indices) {
+            return answer;
+        }
         let Some((best, cost)) = self.best_by(COST, indices) else {
             return self.answer_without_cost(condition);
         };

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 
 use serde_json::{Map, Value, json};
 
+use super::answer::SHARED_GRAPH;
 use super::columns::{Column, Quantiles, distributions, in_json};
 use super::manifest::{Manifest, format_seeds};
 use super::survey::{Row, SweepSummary};
@@ -131,6 +132,9 @@ impl Findings<'_> {
             );
         }
         write_row("failure rate", &survey.rate().to_string());
+        if self.shares_random_graph() {
+            write_row("", SHARED_GRAPH);
+        }
         self.write_failure_kinds(&mut write_row);
         if let Some(first) = &survey.first {
             let settings = self.settings_suffix(first.point);
@@ -403,6 +407,7 @@ impl Findings<'_> {
             "runs": survey.runs(),
             "failures": survey.failures(),
             "failure_rate": rate_json(survey.rate()),
+            "shared_graph": self.shares_random_graph(),
             "kinds": survey.kinds().into_iter().map(kind_json).collect::<Vec<_>>(),
             "first_failure": first,
             "points": points.iter().zip(&survey.points).map(point_json).collect::<Vec<_>>(),

@@ -179,6 +179,7 @@ fn texts(key: &str, pattern: Option<&str>) -> &'static [&'static str] {
         (Some(r"^[0-9]+(\.[0-9]+)? ?(Gbit/s|Mbit/s|kbit/s|bit/s|GB/s|MB/s|kB/s|B/s)$"), _) => {
             &["1Mbit/s", "1kB/s"]
         }
+        (Some(r"^[0-9]+(\.[0-9]+)? ?(GB|MB|kB|MiB|KiB|B|KB)$"), _) => &["1kB", "1MiB"],
         (Some(pattern), _) if pattern.starts_with(BOUND) => &[],
         (Some(pattern), _) => panic!("no sample of the pattern {pattern}: add one here"),
     }

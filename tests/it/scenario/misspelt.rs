@@ -18,7 +18,10 @@ pub(super) const EVERYTHING: &str = include_str!("everything.json");
 const GOSSIP: &str = r#""gossip": { "fanout": 3, "anti_entropy": "1s" }"#;
 
 /// Keys and words of which a scenario can have only one at a time.
-const ALTERNATIVES: [(&str, &str); 22] = [
+const ALTERNATIVES: [(&str, &str); 25] = [
+    (r#"{ "constant": "1kB" }"#, r#"{ "uniform": { "min": "1kB", "max": "2kB" } }"#),
+    (r#"{ "constant": "1kB" }"#, r#"{ "exponential": { "mean": "1kB" } }"#),
+    (r#"{ "constant": "1kB" }"#, r#"{ "lognormal": { "median": "1kB", "sigma": 0.5 } }"#),
     (
         GOSSIP,
         r#""flood": { "retry": "1s", "batch": "150ms", "hub_batch": "380ms", "overlay": "given", "without": "tell_again" }"#,
@@ -50,12 +53,16 @@ const ALTERNATIVES: [(&str, &str); 22] = [
 ];
 
 /// Changes to `everything.json` for other protocols. A null removes the key.
-const OTHERS: [&str; 15] = [
+const OTHERS: [&str; 17] = [
+    r#"{ "protocol": { "gossipsub": { "d": 6, "d_low": 5, "d_high": 12, "d_lazy": 6, "gossip_factor": 0.25, "heartbeat": "1s", "windows": 5,
+         "gossip_windows": 3, "prune_backoff": "1min", "idontwant": "1kB", "flood_publish": true, "validation": "12ms", "alive": "3s",
+         "anti_entropy": "5s" } } }"#,
+    r#"{ "protocol": { "heartbeat": { "phi_for": "normal" } }, "workload": { "membership": { "time_limit": "10s" } }, "operations": null, "expect": {} }"#,
     r#"{ "protocol": { "echo": {} }, "workload": { "echo": { "rate": 10.0, "time_limit": "10s", "workers": "in_turn" } },
          "operations": null, "expect": { "acknowledged": ">=0", "attempts": ">=0", "wrong": ">=0", "storm": { "wrong": ">=0" } } }"#,
     r#"{ "protocol": { "unique-ids": {} }, "workload": { "unique-ids": { "rate": 10.0, "time_limit": "10s", "workers": "in_turn" } },
          "operations": null, "expect": { "acknowledged": ">=0", "attempts": ">=0", "duplicated": ">=0" } }"#,
-    r#"{ "protocol": { "g-set": { "fanout": 2, "anti_entropy": "1s" } }, "workload": { "g-set": { "rate": 10.0, "time_limit": "10s", "workers": "in_turn" } },
+    r#"{ "protocol": { "g-set": { "fanout": 2, "anti_entropy": "1s" } }, "workload": { "g-set": { "rate": 10.0, "time_limit": "10s", "workers": "in_turn", "size": "1kB" } },
          "operations": null }"#,
     r#"{ "protocol": { "g-counter": { "fanout": 2, "anti_entropy": "1s" } }, "workload": { "g-counter": { "rate": 10.0, "time_limit": "10s", "workers": "in_turn" } },
          "operations": null, "expect": { "acknowledged": ">=0", "attempts": ">=0", "final_values": 1, "forgiven": 0,
@@ -123,7 +130,7 @@ const OTHERS: [&str; 15] = [
     r#"{ "protocol": { "plumtree": { "graft_after": "500ms", "anti_entropy": "5s",
              "hyparview": { "active": 5, "passive": 30, "walk": 6, "passive_walk": 3, "period": "1s" } } } }"#,
     r#"{ "protocol": { "push-pull": { "period": "100ms", "levels": 3, "anti_entropy": "5s" } } }"#,
-    r#"{ "protocol": { "heartbeat": { "period": "1s", "fanout": 3, "timeout": "10s", "phi": 8.0 } }, "workload": { "membership": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn", "leaves": 1 } },
+    r#"{ "protocol": { "heartbeat": { "period": "1s", "fanout": 3, "timeout": "10s", "phi": 8.0, "phi_for": "exponential" } }, "workload": { "membership": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn", "leaves": 1 } },
          "operations": null, "expect": { "falls": ">=0" } }"#,
 ];
 

@@ -152,7 +152,7 @@ fn typed<N: Node<Workload: Workload>>(name: &'static str) -> Typed {
     Typed { name, types, storm: storm::<N> }
 }
 
-fn all() -> [Typed; 18] {
+fn all() -> [Typed; 19] {
     let all = [
         typed::<gossip::Gossip>("gossip"),
         typed::<flood::Flood>("flood"),
@@ -172,6 +172,7 @@ fn all() -> [Typed; 18] {
         typed::<heartbeat::Heartbeat>("heartbeat"),
         typed::<plumtree::Plumtree>("plumtree"),
         typed::<push_pull::PushPull>("push-pull"),
+        typed::<protocol::gossipsub::GossipSub>("gossipsub"),
     ];
     assert!(
         all.iter().map(|it| it.name).eq(protocol::all().iter().map(|named| named.name)),
@@ -340,6 +341,8 @@ fn each_message_of_a_storm_can_be_serialized() {
             storm(name),
             match name {
                 "heartbeat" => 1,
+                // In so small a cluster, all neighbours are in the mesh.
+                "gossipsub" => 2,
                 _ if name.starts_with("txn-") => 2,
                 _ => 3,
             },

@@ -1,4 +1,4 @@
-//! Topologies with random links. The seed is the number of nodes, so all runs of one size have the same links.
+//! Topologies with random links. Without a seed, all runs with the same number of nodes have the same links.
 
 use std::collections::BTreeSet;
 
@@ -9,9 +9,10 @@ use crate::base::rng::{Key, Stream};
 /// The neighbours of each node, in ascending order.
 type Links = Vec<BTreeSet<u32>>;
 
-pub(super) fn links(topology: Topology, count: u32) -> Vec<Vec<NodeId>> {
+pub(super) fn links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
     let mut links: Links = vec![BTreeSet::new(); count as usize];
-    let mut stream = Key::new(u64::from(count), "topology").stream();
+    let key = Key::new(u64::from(count), "topology");
+    let mut stream = seed.map_or(key, |seed| key.with(seed)).stream();
     match topology {
         Topology::RandomRegular(degree) => add_regular_graph(&mut links, degree, &mut stream),
         Topology::Random { outbound, inbound } => {
@@ -124,7 +125,7 @@ mod tests {
             if !is_even {
                 continue;
             }
-            let links = links(topology, count);
+            let links = links(topology, count, None);
             let has_degree = |peers: &Vec<NodeId>| peers.len() == degree as usize;
             assert!(links.iter().all(has_degree), "{count} nodes, {degree} neighbours");
             assert!(is_connected(&links) || degree == 1, "{count} nodes, {degree} neighbours");
@@ -141,7 +142,7 @@ mod tests {
     /// nearest nodes on a ring, there would be 6,000 here.
     #[test]
     fn neighbours_of_a_node_are_rarely_neighbours_of_each_other() {
-        let links = links(Topology::RandomRegular(8), 1_000);
+        let links = links(Topology::RandomRegular(8), 1_000, None);
         let peers = |node: NodeId| links[node.index()].iter().copied();
         let paths =
             (0..1_000).map(NodeId).flat_map(|node| peers(node).flat_map(peers).map(move |end| (node, end)));
@@ -151,10 +152,10 @@ mod tests {
 
     #[test]
     fn other_random_links_have_the_wanted_number() {
-        let random = links(Topology::Random { outbound: 8, inbound: 20 }, 1_000);
+        let random = links(Topology::Random { outbound: 8, inbound: 20 }, 1_000, None);
         assert!(random.iter().all(|peers| (8..=28).contains(&peers.len())));
         let rewire = Chance::new(0.1).unwrap();
-        let links = links(Topology::SmallWorld { k: 6, rewire }, 1_000);
+        let links = links(Topology::SmallWorld { k: 6, rewire }, 1_000, None);
         let degree_sum: usize = links.iter().map(Vec::len).sum();
         assert!((5_900..=6_000).contains(&degree_sum), "{degree_sum} ends of links");
     }

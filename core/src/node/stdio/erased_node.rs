@@ -7,6 +7,7 @@ use crate::base::id::{ClientId, Members, NodeId, max_node_id};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
 use crate::node::service::{Answer, Service};
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
 use crate::node::{
@@ -113,8 +114,15 @@ impl<N: Node> HostedNode<N> {
     fn run_handler(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
         let earlier = EarlierInputs::Known(self.inputs.next(now, (u64::from(self.me.0), source.word())));
         let rng = RngScope { run: &self.keys, incarnation: 0, source, earlier };
-        let env =
-            HandlerEnv { me: self.me, at: now, now, members: &self.members, adjacency: &self.adjacency, rng };
+        let env = HandlerEnv {
+            me: self.me,
+            at: now,
+            now,
+            members: &self.members,
+            adjacency: &self.adjacency,
+            value_sizes: &ValueSizes::NONE,
+            rng,
+        };
         let node = self.node.as_mut().expect("the host starts the node before it passes an input");
         let mut outbox = Outbox::new();
         node::dispatch(node, &self.config, input, env, &mut outbox);
@@ -159,7 +167,15 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         let mut outbox = Outbox::new();
         let earlier = EarlierInputs::Known(0);
         let rng = RngScope { run: &self.keys, incarnation: 0, source: Source::Start, earlier };
-        let env = HandlerEnv { me, at: now, now, members: &members, adjacency: &self.adjacency, rng };
+        let env = HandlerEnv {
+            me,
+            at: now,
+            now,
+            members: &members,
+            adjacency: &self.adjacency,
+            value_sizes: &ValueSizes::NONE,
+            rng,
+        };
         self.node = Some(node::start(&self.config, N::Durable::default(), env, &mut outbox));
         (self.me, self.members, self.start_effects) = (me, members, outbox.effects());
     }

@@ -1,6 +1,6 @@
 //! How regularly the heartbeats of a member arrive, and when one is too late.
 
-use super::Config;
+use super::{Config, IntervalModel};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 
@@ -40,7 +40,13 @@ impl ArrivalWindow {
     /// Returns whether the next heartbeat is so late that the member counts as failed.
     pub(super) fn is_too_late(&self, now: Time, config: &Config) -> bool {
         match config.phi {
-            Some(phi) if self.intervals.len() >= MIN_INTERVALS => self.phi(now, config.period) > phi.as_f64(),
+            Some(threshold) if self.intervals.len() >= MIN_INTERVALS => {
+                let phi = match config.phi_for {
+                    IntervalModel::Normal => self.phi(now, config.period),
+                    IntervalModel::Exponential => self.exponential_phi(now),
+                };
+                phi > threshold.as_f64()
+            }
             _ => now.since(self.last_arrival) > config.timeout,
         }
     }
@@ -48,7 +54,7 @@ impl ArrivalWindow {
     /// Returns φ = -log10(p), where p is the probability that a heartbeat arrives later than `now`. Assumes normally distributed intervals.
     pub(super) fn phi(&self, now: Time, period: Span) -> f64 {
         let count = self.intervals.len() as f64;
-        let mean = self.intervals.iter().map(|ms| f64::from(*ms)).sum::<f64>() / count;
+        let mean = self.mean_millis();
         let squared_error = |ms: &f32| (f64::from(*ms) - mean) * (f64::from(*ms) - mean);
         let variance = self.intervals.iter().map(squared_error).sum::<f64>() / count;
         // Without a minimum, perfectly regular intervals would make the slightest delay look like a failure.
@@ -57,6 +63,16 @@ impl ArrivalWindow {
         let z_score = (millis(now.since(self.last_arrival)) - mean) / deviation;
         let probability = libm::erfc(z_score / std::f64::consts::SQRT_2) / 2.0;
         -libm::log10(probability.max(f64::MIN_POSITIVE))
+    }
+
+    /// Like [`phi`](ArrivalWindow::phi), but for exponentially distributed intervals, where p = exp(-silence / mean). Cassandra's
+    /// gms/FailureDetector.java computes this.
+    fn exponential_phi(&self, now: Time) -> f64 {
+        millis(now.since(self.last_arrival)) / self.mean_millis() / std::f64::consts::LN_10
+    }
+
+    fn mean_millis(&self) -> f64 {
+        self.intervals.iter().map(|ms| f64::from(*ms)).sum::<f64>() / self.intervals.len() as f64
     }
 }
 

@@ -6,13 +6,17 @@ use std::marker::PhantomData;
 
 use super::journal::Journal;
 use super::{Cluster, Simulation, or_panic};
+use crate::base::byte_size::ByteSize;
+use crate::base::distribution::Distribution;
 use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 use crate::node::Node;
 use crate::run::{explicit, of, read};
-use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
+use crate::scenario::groups::NodeGroup;
+use crate::scenario::{Scenario, TopologySeed};
+use crate::sim::bandwidth::Bandwidth;
 use crate::sim::fault::Nemesis;
 use crate::sim::network::{Latency, LinkOverride};
 use crate::sim::{Setup, Sim, WhenBusy};
@@ -58,6 +62,41 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// Sets the latency of messages between nodes: a duration, or a distribution.
     pub fn latency(mut self, latency: impl Into<Latency>) -> Self {
         self.scenario.network.latency = latency.into();
+        self
+    }
+
+    /// Sets a latency that each pair of nodes keeps for the whole run. It is added to the latency of each message.
+    pub fn pair_latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.pair_latency = latency.into();
+        self
+    }
+
+    /// Limits how much nodes and regions can send.
+    pub fn bandwidth(mut self, limits: Bandwidth) -> Self {
+        self.scenario.network.bandwidth = Some(limits);
+        self
+    }
+
+    /// Sets the maximum size of a message between nodes. Longer messages are dropped.
+    pub fn longest(mut self, size: ByteSize) -> Self {
+        self.scenario.network.longest = Some(size);
+        self
+    }
+
+    /// Adds a kind of nodes with their own bandwidth and their own part of the [load](Builder::load).
+    pub fn group(mut self, group: NodeGroup) -> Self {
+        self.scenario.groups.push(group);
+        self
+    }
+
+    /// Sets the size that each value adds to a message: a size, or a distribution. Only broadcast and g-set have such values.
+    pub fn size(self, size: impl Into<Distribution<ByteSize>>) -> Self {
+        self.with_workload_setting("size", serde_json::json!(size.into()))
+    }
+
+    /// Sets the seed from which a random topology is drawn.
+    pub fn topology_seed(mut self, seed: TopologySeed) -> Self {
+        self.scenario.topology_seed = Some(seed);
         self
     }
 
@@ -113,12 +152,16 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Adds the load of the workload: requests per second over all clients, for a duration.
     pub fn load(mut self, rate: f64, duration: Span) -> Self {
+        self.scenario.operations = None;
+        let time_limit = format!("{}ns", duration.as_nanos());
+        self.with_workload_setting("rate", rate.into()).with_workload_setting("time_limit", time_limit.into())
+    }
+
+    fn with_workload_setting(mut self, key: &str, value: serde_json::Value) -> Self {
         let config = &mut self.scenario.workload.config;
         let mut settings: serde_json::Value = serde_json::from_str(&config.0).unwrap_or_default();
-        settings["rate"] = rate.into();
-        settings["time_limit"] = format!("{}ns", duration.as_nanos()).into();
+        settings[key] = value;
         *config = Raw(settings.to_string());
-        self.scenario.operations = None;
         self
     }
 

@@ -28,10 +28,8 @@ fn deterministic_network(network: &NetworkConfig) -> NetworkConfig {
         client_latency: constant_latency(network.client_latency),
         loss: Chance::NEVER,
         duplicate: Chance::NEVER,
-        order: network.order,
         links: network.links.iter().filter_map(deterministic_link).collect(),
-        bandwidth: network.bandwidth.clone(),
-        regions: None,
+        ..network.clone()
     }
 }
 

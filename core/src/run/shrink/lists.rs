@@ -7,6 +7,7 @@ use std::ops::Range;
 use super::without_range;
 use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
+use crate::scenario::groups::NodeGroup;
 use crate::sim::fault::{Fault, FaultKind, Group, Partition};
 use crate::sim::network::{LinkOverride, NetworkConfig};
 
@@ -80,7 +81,7 @@ fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     Scenario { absent: NodeSet::of(absent), operations, ..without_references(scenario, removed) }
 }
 
-/// Removes these nodes from all faults, deviations and link overrides. Entries that then name no node are dropped.
+/// Removes these nodes from all faults, deviations, groups and link overrides. Entries that then name no node are dropped.
 pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     let regions = scenario.regions.as_ref().and_then(|regions| regions.without(removed));
     let edges = scenario.edges.as_ref().map(|edges| edges.without(removed));
@@ -93,6 +94,7 @@ pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scen
     }
     Scenario {
         regions,
+        groups: scenario.groups.iter().filter_map(|group| group_without_nodes(group, removed)).collect(),
         edges,
         network,
         faults: scenario.faults.iter().filter_map(|fault| fault_without_nodes(fault, removed)).collect(),
@@ -110,6 +112,15 @@ pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scen
 fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
     let remaining = NodeSet::of(nodes.iter().filter(|node| !removed.contains(*node)));
     (!remaining.is_empty()).then_some(remaining)
+}
+
+/// Removes nodes from a group, and its weight, which explicit operations do not need. Returns `None` if no node is left.
+fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup> {
+    let nodes = match &group.nodes {
+        Some(Group::Nodes(nodes)) => Some(Group::Nodes(subtract(nodes, removed)?)),
+        Some(Group::Rest) | None => group.nodes.clone(),
+    };
+    Some(NodeGroup { nodes, clients: None, ..group.clone() })
 }
 
 /// Removes nodes from a link override. Returns `None` if it would apply to no link.

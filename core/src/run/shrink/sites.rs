@@ -11,6 +11,7 @@ use crate::base::time::{Span, Time};
 use crate::scenario::document::{Document, Raw};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::DiskConfig;
+use crate::sim::bandwidth::Bandwidth;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
 
@@ -129,10 +130,16 @@ fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
     add(NetworkConfig { duplicate: Chance::NEVER, ..network.clone() });
     add(NetworkConfig { links: Vec::new(), ..network.clone() });
     add(NetworkConfig { bandwidth: None, ..network.clone() });
+    let unshared = network.bandwidth.clone().map(|limits| Bandwidth { share: false, ..limits });
+    add(NetworkConfig { bandwidth: unshared, ..network.clone() });
+    add(NetworkConfig { longest: None, ..network.clone() });
     add(NetworkConfig { order: Order::Any, ..network.clone() });
     add(NetworkConfig { client_latency: Latency::ZERO, ..network.clone() });
     for latency in shrink_latency(network.latency) {
         add(NetworkConfig { latency, ..network.clone() });
+    }
+    for pair_latency in shrink_latency(network.pair_latency) {
+        add(NetworkConfig { pair_latency, ..network.clone() });
     }
     candidates
 }
@@ -171,6 +178,19 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     }
     if scenario.edges.is_some() {
         candidates.push(Scenario { edges: None, ..scenario.clone() });
+    }
+    if scenario.topology_seed.is_some() {
+        candidates.push(Scenario { topology_seed: None, ..scenario.clone() });
+    }
+    for index in 0..scenario.groups.len() {
+        let mut groups = without_range(&scenario.groups, index..index + 1);
+        // Explicit operations need no weights, and those of the remaining groups alone may be invalid.
+        groups.iter_mut().for_each(|group| group.clients = None);
+        candidates.push(Scenario { groups, ..scenario.clone() });
+    }
+    if scenario.value_sizes().is_some() {
+        candidates
+            .push(Scenario { workload: with_setting(&scenario.workload, "size=null"), ..scenario.clone() });
     }
     if scenario.regions.is_some() {
         candidates.push(without_regions(scenario));
@@ -284,8 +304,10 @@ fn shrink_time_limit(scenario: &Scenario) -> Vec<Scenario> {
     let mut limits: Vec<Span> = ends.filter(|end| *end < limit).collect();
     limits.sort_unstable();
     limits.dedup();
-    let candidate =
-        |limit| Scenario { workload: with_time_limit(&scenario.workload, limit), ..scenario.clone() };
+    let candidate = |limit| Scenario {
+        workload: with_setting(&scenario.workload, &format!("time_limit={limit}")),
+        ..scenario.clone()
+    };
     limits.into_iter().map(candidate).collect()
 }
 
@@ -295,8 +317,10 @@ pub(super) fn time_limit(workload: &Choice) -> Option<Span> {
     config.get("time_limit")?.ok()
 }
 
-fn with_time_limit(workload: &Choice, limit: Span) -> Choice {
-    let mut config = Document::parse("the workload", &workload.config.0).expect("its knobs were read before");
-    config.set(&format!("time_limit={limit}")).expect("knobs are an object");
+/// Returns the workload with a changed setting, such as "time_limit=2s".
+fn with_setting(workload: &Choice, assignment: &str) -> Choice {
+    let mut config =
+        Document::parse("the workload", &workload.config.0).expect("its settings were read before");
+    config.set(assignment).expect("settings are an object");
     Choice { name: workload.name.clone(), config: Raw(config.root().json()) }
 }

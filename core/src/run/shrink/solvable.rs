@@ -42,10 +42,7 @@ impl<'a> Reference<'a> {
 /// Returns whether the topology is a connected graph, not counting links with permanent 100% loss.
 pub(super) fn is_connected(scenario: &Scenario) -> bool {
     let members = scenario.members();
-    let neighbours = match &scenario.edges {
-        Some(links) => links.adjacency(&members),
-        None => Adjacency::new(scenario.topology, &members),
-    };
+    let neighbours = scenario.own_neighbours().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
     let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
     let mut reached = vec![false; members.id_count() as usize];

@@ -84,8 +84,8 @@ impl ValueHistory<'_> {
         for (index, _) in run.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &run.messages[*index as usize];
             if let Some(cause) = message.dropped {
-                let was_sent = !run.unsent.contains(index);
-                let dropped = DroppedMessage { envelope: message.passage, cause, time: message.at, was_sent };
+                let failure = run.send_failure(*index);
+                let dropped = DroppedMessage { envelope: message.passage, cause, time: message.at, failure };
                 self.nodes[message.passage.dst.index()].last_drop = Some(dropped);
             }
         }

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
-use crate::node::wire::Payload;
+use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::{brief, kind_of, seconds};
@@ -62,6 +62,7 @@ pub struct Recorder {
     kind_cache: Vec<(&'static str, u16)>,
     /// Reusable buffer for formatting timer names.
     timer_name: String,
+    max_timers: usize,
 }
 
 impl Recorder {
@@ -81,7 +82,13 @@ impl Recorder {
             window,
             kind_cache: Vec::new(),
             timer_name: String::new(),
+            max_timers: usize::MAX,
         }
+    }
+
+    /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show.
+    pub fn for_page(window: Window) -> Recorder {
+        Recorder { max_timers: MAX_TIMERS, ..Recorder::new(window) }
     }
 
     /// Returns the recording.
@@ -158,8 +165,9 @@ impl Recorder {
         let index = index as u32;
         if dropped.is_none() {
             self.current_input = (envelope.dst, CurrentInput::Message(index));
-        } else if !message.was_sent() {
+        } else if let Some(failure) = message.send_failure() {
             self.recording.unsent.insert(index);
+            self.recording.too_long.extend((failure == SendFailure::TooLong).then_some(index));
         }
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
@@ -387,7 +395,7 @@ impl Observer for Recorder {
                 self.record_message(now, *envelope, Some(*cause), *message);
             }
             TraceEvent::Timer(node, timer) => {
-                if self.recording.firings.len() < MAX_TIMERS {
+                if self.recording.firings.len() < self.max_timers {
                     self.timer_name.clear();
                     _ = write!(self.timer_name, "{timer:?}");
                     let name = self.recording.timers.place(&self.timer_name);

@@ -12,12 +12,12 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::node::service::Service;
-use crate::node::wire::{Payload, Unsent};
+use crate::node::wire::{Payload, SendFailure, Unsent};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::Fields;
-use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, cause_name};
+use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, SIZE, cause_name};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
@@ -154,8 +154,10 @@ impl TraceLine<'_> {
                 TraceEvent::Late(operation, client, node)
             }
             "deliver" => TraceEvent::Deliver(envelope()?, body()?),
-            "drop" if self.why.as_deref() == Some(BANDWIDTH) => {
-                unsent = Unsent(body()?);
+            "drop" if matches!(self.why.as_deref(), Some(BANDWIDTH | SIZE)) => {
+                let is_too_long = self.why.as_deref() == Some(SIZE);
+                unsent =
+                    Unsent(body()?, if is_too_long { SendFailure::TooLong } else { SendFailure::QueueFull });
                 TraceEvent::Drop(envelope()?, Cause::Loss, &unsent)
             }
             "drop" => TraceEvent::Drop(envelope()?, parse_cause(self.why.as_deref()?, self.fault)?, body()?),

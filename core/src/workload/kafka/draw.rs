@@ -70,13 +70,13 @@ impl Default for Knobs {
 impl From<Written> for Knobs {
     fn from(flat: Written) -> Knobs {
         let Written { rate, time_limit, workers, key_count, max_writes_per_key, assign } = flat;
-        Knobs { load: Load { rate, time_limit, workers }, key_count, max_writes_per_key, assign }
+        Knobs { load: Load { rate, time_limit, workers, size: None }, key_count, max_writes_per_key, assign }
     }
 }
 
 impl From<Knobs> for Written {
     fn from(config: Knobs) -> Written {
-        let Knobs { load: Load { rate, time_limit, workers }, key_count, max_writes_per_key, assign } =
+        let Knobs { load: Load { rate, time_limit, workers, .. }, key_count, max_writes_per_key, assign } =
             config;
         Written { rate, time_limit, workers, key_count, max_writes_per_key, assign }
     }

@@ -1,0 +1,308 @@
+//! GossipSub, the broadcast protocol of libp2p (github.com/libp2p/specs, pubsub/gossipsub, versions 1.0 to 1.2), with one topic to which all
+//! nodes subscribe.
+//!
+//! A node forwards each new value to its mesh, a few of its neighbours. At each heartbeat it announces recent values to other neighbours,
+//! which request those that they lack. All nodes are honest, so there are no peer scores. `docs/gossipsub.md` has the rules.
+
+use indexmap::IndexSet;
+use serde::{Deserialize, Serialize};
+
+use super::exchange::Step;
+use crate::base::hash::BuildWordHasher;
+use crate::base::id::NodeId;
+use crate::base::time::Span;
+use crate::base::value::{Value, ValueSet, fingerprint};
+use crate::node::{Call, Context, ErrorCode, Node};
+use crate::workload::broadcast::{Broadcast, Event, Request, Response};
+
+mod cache;
+mod config;
+mod mesh;
+
+use cache::{Cache, State};
+pub use config::Config;
+use mesh::Mesh;
+
+type Ctx<'a> = Context<'a, GossipSub>;
+
+/// A message between nodes. The id of a value is its fingerprint.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Message {
+    /// A value that the sender publishes or forwards.
+    Publish {
+        /// The value.
+        message: Value,
+        /// Number of hops from the origin, including this message.
+        hops: u32,
+    },
+    /// A value that the receiver has requested with `IWant`.
+    Answer {
+        /// The value.
+        message: Value,
+        /// Number of hops from the origin, including this message.
+        hops: u32,
+    },
+    /// The sender has added the receiver to its mesh.
+    Graft,
+    /// The sender has removed the receiver from its mesh, or refuses to add it.
+    Prune,
+    /// Announces recent values.
+    IHave {
+        /// The ids of the values.
+        ids: Vec<u64>,
+    },
+    /// Requests announced values.
+    IWant {
+        /// The ids of the values.
+        ids: Vec<u64>,
+    },
+    /// The sender has a value, and needs no copy of it.
+    IDontWant {
+        /// The id of the value.
+        id: u64,
+    },
+    /// The sender still has the receiver in its mesh.
+    Alive,
+    /// A message of the anti-entropy exchange.
+    Compare {
+        /// The step of the exchange.
+        step: Step,
+    },
+}
+
+/// The timers of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Timer {
+    /// Time to maintain the mesh and to announce recent values.
+    Heartbeat,
+    /// The check of the value with this id is complete.
+    Validated(u64),
+    /// Time to compare values with a random peer.
+    AntiEntropy,
+}
+
+/// A node.
+#[derive(Clone, Debug)]
+pub struct GossipSub {
+    seen: ValueSet,
+    /// The ids of the values in `seen`.
+    seen_ids: IndexSet<u64, BuildWordHasher>,
+    mesh: Mesh,
+    cache: Cache,
+    /// Whether the node has filled its mesh since its start.
+    has_joined: bool,
+}
+
+impl Node for GossipSub {
+    const ABOUT: &'static str =
+        "libp2p's GossipSub: values travel over a mesh of a few neighbours, and are announced to the others";
+    type Config = Config;
+    type Workload = Broadcast;
+    type Message = Message;
+    type Timer = Timer;
+    type Durable = ValueSet;
+
+    fn start(config: &Config, seen: ValueSet, ctx: &mut Ctx<'_>) -> Self {
+        let intervals =
+            [(Timer::Heartbeat, Some(config.heartbeat)), (Timer::AntiEntropy, config.anti_entropy)];
+        for (timer, interval) in intervals {
+            if let Some(interval) = interval {
+                let phase = ctx.rng().span(Span::from_nanos(1), interval);
+                ctx.set_timer(timer, phase);
+            }
+        }
+        let seen_ids = seen.iter().map(fingerprint).collect();
+        GossipSub { seen, seen_ids, mesh: Mesh::default(), cache: Cache::default(), has_joined: false }
+    }
+
+    fn on_topology(&mut self, ctx: &mut Ctx<'_>) {
+        self.mesh.on_topology(ctx);
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Ctx<'_>) {
+        match request {
+            Request::Broadcast { message } => {
+                self.publish(message, ctx);
+                ctx.reply(call, Response::BroadcastOk);
+            }
+            Request::Read => ctx.reply(call, Response::ReadOk { messages: self.seen.list() }),
+            Request::GossipStats => ctx.reject(call, ErrorCode::NotSupported, "gossipsub counts no messages"),
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Ctx<'_>) {
+        match message {
+            Message::Publish { message, hops } => {
+                self.receive(from, Arrival { value: message, hops, route: Route::Mesh }, ctx)
+            }
+            Message::Answer { message, hops } => {
+                self.receive(from, Arrival { value: message, hops, route: Route::Request }, ctx)
+            }
+            Message::Graft => self.mesh.on_graft(from, ctx),
+            Message::Prune => self.mesh.on_prune(from, ctx),
+            Message::IHave { ids } => self.request_missing(from, ids, ctx),
+            Message::IWant { ids } => {
+                for (message, hops) in ids.into_iter().filter_map(|id| self.cache.answer(id, from)) {
+                    ctx.send(from, Message::Answer { message, hops: hops.saturating_add(1) });
+                }
+            }
+            Message::IDontWant { id } => self.cache.entry(id).add_holder(from),
+            Message::Alive => self.mesh.confirm(from, ctx.now()),
+            Message::Compare { step } => self.compare(from, step, ctx),
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Ctx<'_>) {
+        match timer {
+            Timer::Heartbeat => {
+                self.has_joined = true;
+                self.mesh.maintain(ctx);
+                self.announce_recent_values(ctx);
+                self.cache.shift(ctx.config().windows);
+                ctx.set_timer(Timer::Heartbeat, ctx.config().heartbeat);
+            }
+            Timer::Validated(id) => {
+                if let State::Validating(arrival) = self.cache.entry(id).state.clone() {
+                    self.deliver(arrival, ctx);
+                }
+            }
+            Timer::AntiEntropy => {
+                ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
+                ctx.set_timer(Timer::AntiEntropy, ctx.config().anti_entropy.unwrap_or(Span::EVER));
+            }
+        }
+    }
+
+    fn snapshot(&self) -> Option<Self> {
+        Some(self.clone())
+    }
+
+    fn durable(&self) -> &ValueSet {
+        &self.seen
+    }
+}
+
+/// A value, and how it has reached a node.
+#[derive(Clone, Debug)]
+struct Arrival {
+    value: Value,
+    /// Number of hops from the origin to this node.
+    hops: u32,
+    route: Route,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Route {
+    /// A client has sent the value.
+    Client,
+    /// A peer has published or forwarded the value.
+    Mesh,
+    /// This node has requested the value.
+    Request,
+}
+
+impl GossipSub {
+    /// Returns the mesh neighbours of this node.
+    pub fn mesh(&self) -> impl Iterator<Item = NodeId> {
+        self.mesh.peers()
+    }
+
+    fn has_received(&self, id: u64) -> bool {
+        self.seen_ids.contains(&id) || self.cache.is_validating(id)
+    }
+
+    /// Delivers and sends the value of a client, unless the node has it already.
+    fn publish(&mut self, value: Value, ctx: &mut Ctx<'_>) {
+        if !self.seen.contains(&value) {
+            self.deliver(Arrival { value, hops: 0, route: Route::Client }, ctx);
+        }
+    }
+
+    /// Handles a copy of a value. If the value is new, tells the mesh to send no further copies, and begins to check the value.
+    fn receive(&mut self, from: NodeId, arrival: Arrival, ctx: &mut Ctx<'_>) {
+        let (id, config) = (fingerprint(&arrival.value), ctx.config());
+        self.cache.entry(id).add_holder(from);
+        if self.has_received(id) {
+            return ctx.emit(Event::Redundant { value: arrival.value });
+        }
+        if config.idontwant.is_some_and(|min_size| ctx.size_of(&arrival.value) >= min_size) {
+            for peer in self.mesh.peers().filter(|peer| *peer != from) {
+                ctx.send(peer, Message::IDontWant { id });
+            }
+        }
+        if config.validation == Span::ZERO {
+            return self.deliver(arrival, ctx);
+        }
+        self.cache.entry(id).set_state(State::Validating(arrival));
+        ctx.set_timer(Timer::Validated(id), config.validation);
+    }
+
+    /// Stores a checked value, and forwards it to the peers that are not known to have it.
+    fn deliver(&mut self, Arrival { value, hops, route }: Arrival, ctx: &mut Ctx<'_>) {
+        // A value that comes before the first heartbeat would otherwise find an empty mesh.
+        if !std::mem::replace(&mut self.has_joined, true) {
+            self.mesh.maintain(ctx);
+        }
+        let id = fingerprint(&value);
+        let entry = self.cache.entry(id);
+        entry.set_state(State::Delivered { value: value.clone(), hops });
+        let mut receivers: Vec<NodeId> = if route == Route::Client && ctx.config().flood_publish {
+            ctx.neighbours().iter().collect()
+        } else {
+            self.mesh.peers().collect()
+        };
+        receivers.retain(|peer| !entry.is_held_by(*peer));
+        // With limited bandwidth, a fixed order would make the same nodes wait longest for every value.
+        ctx.rng().shuffle(&mut receivers);
+        for peer in receivers {
+            ctx.send(peer, Message::Publish { message: value.clone(), hops: hops.saturating_add(1) });
+        }
+        self.seen_ids.insert(id);
+        // Anti-entropy may have brought the value while it was being checked.
+        let is_new = self.seen.insert(value.clone());
+        ctx.emit(match route {
+            _ if !is_new => Event::Redundant { value },
+            Route::Client | Route::Mesh => Event::Delivered { value, hops },
+            Route::Request => Event::Repaired { value },
+        });
+    }
+
+    /// Requests the announced values that the node neither has nor has just requested from another peer.
+    fn request_missing(&mut self, from: NodeId, mut ids: Vec<u64>, ctx: &mut Ctx<'_>) {
+        ids.retain(|id| !self.has_received(*id) && self.cache.try_request(*id));
+        if !ids.is_empty() {
+            ctx.send(from, Message::IWant { ids });
+        }
+    }
+
+    /// Sends the ids of recent values to random neighbours outside the mesh.
+    fn announce_recent_values(&self, ctx: &mut Ctx<'_>) {
+        let config = ctx.config();
+        let ids = self.cache.recent_ids(config.gossip_windows);
+        if ids.is_empty() {
+            return;
+        }
+        let mut peers: Vec<NodeId> =
+            ctx.neighbours().iter().filter(|peer| !self.mesh.contains(*peer)).collect();
+        let by_factor = (config.gossip_factor.as_f64() * peers.len() as f64) as usize;
+        ctx.rng().shuffle(&mut peers);
+        for peer in peers.into_iter().take(by_factor.max(config.d_lazy as usize)) {
+            ctx.send(peer, Message::IHave { ids: ids.clone() });
+        }
+    }
+
+    /// Handles a step of the anti-entropy exchange. Values that it brings are not forwarded.
+    fn compare(&mut self, from: NodeId, step: Step, ctx: &mut Ctx<'_>) {
+        let reply = step.reply(&mut self.seen, |value, is_new| {
+            self.seen_ids.insert(fingerprint(&value));
+            ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
+        });
+        if let Some(step) = reply {
+            ctx.send(from, Message::Compare { step });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,110 @@
+//! The message cache: what a node remembers about the values of its last heartbeats. This module sends nothing.
+
+use indexmap::IndexMap;
+
+use super::Arrival;
+use crate::base::hash::BuildWordHasher;
+use crate::base::id::NodeId;
+use crate::base::value::Value;
+
+/// Maximum number of times that a node sends one value to one peer on request.
+const MAX_ANSWERS: usize = 3;
+
+/// Recent values by id, and recent ids whose values have not arrived.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cache {
+    entries: IndexMap<u64, Entry, BuildWordHasher>,
+}
+
+/// What a node knows about one id.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Entry {
+    pub(super) state: State,
+    /// Number of heartbeats since the last change of `state`.
+    age: u32,
+    /// Peers that have the value, because they have sent it or an IDONTWANT for it.
+    holders: Vec<NodeId>,
+    /// Peers that got the value on request, once for each answer.
+    answered: Vec<NodeId>,
+}
+
+/// The progress of a value at a node.
+#[derive(Clone, Debug, Default)]
+pub(super) enum State {
+    /// Only the id is known.
+    #[default]
+    Missing,
+    /// The node has asked a peer for the value.
+    Requested,
+    /// The value has arrived, and is being checked.
+    Validating(Arrival),
+    /// The node has delivered and forwarded the value, which took `hops` hops from its origin.
+    Delivered { value: Value, hops: u32 },
+}
+
+impl Cache {
+    /// Returns the entry of an id. Creates it if there is none.
+    pub(super) fn entry(&mut self, id: u64) -> &mut Entry {
+        self.entries.entry(id).or_default()
+    }
+
+    /// Returns whether a value is being checked.
+    pub(super) fn is_validating(&self, id: u64) -> bool {
+        self.entries.get(&id).is_some_and(|entry| matches!(entry.state, State::Validating(_)))
+    }
+
+    /// Marks a missing value as requested. Returns `false` if an earlier request may still be answered.
+    pub(super) fn try_request(&mut self, id: u64) -> bool {
+        let entry = self.entry(id);
+        let is_missing = matches!(entry.state, State::Missing);
+        if is_missing {
+            entry.set_state(State::Requested);
+        }
+        is_missing
+    }
+
+    /// Returns the ids of the values that were delivered within the last `windows` heartbeats.
+    pub(super) fn recent_ids(&self, windows: u32) -> Vec<u64> {
+        let is_recent = |entry: &Entry| matches!(entry.state, State::Delivered { .. }) && entry.age < windows;
+        self.entries.iter().filter(|(_, entry)| is_recent(entry)).map(|(id, _)| *id).collect()
+    }
+
+    /// Counts a request of a peer. Returns the value and its hops, unless the value has expired, or the peer has it or has asked too often.
+    pub(super) fn answer(&mut self, id: u64, peer: NodeId) -> Option<(Value, u32)> {
+        let entry = self.entries.get_mut(&id)?;
+        let State::Delivered { value, hops } = &entry.state else { return None };
+        let earlier_answers = entry.answered.iter().filter(|other| **other == peer).count();
+        if entry.is_held_by(peer) || earlier_answers >= MAX_ANSWERS {
+            return None;
+        }
+        entry.answered.push(peer);
+        Some((value.clone(), *hops))
+    }
+
+    /// Counts a heartbeat. Forgets entries that are `windows` heartbeats old, and gives up requests that have had a whole interval.
+    pub(super) fn shift(&mut self, windows: u32) {
+        self.entries.retain(|_, entry| {
+            entry.age += 1;
+            if matches!(entry.state, State::Requested) && entry.age > 1 {
+                entry.state = State::Missing;
+            }
+            entry.age < windows || matches!(entry.state, State::Validating(_))
+        });
+    }
+}
+
+impl Entry {
+    pub(super) fn set_state(&mut self, state: State) {
+        (self.state, self.age) = (state, 0);
+    }
+
+    pub(super) fn add_holder(&mut self, peer: NodeId) {
+        if !self.is_held_by(peer) {
+            self.holders.push(peer);
+        }
+    }
+
+    pub(super) fn is_held_by(&self, peer: NodeId) -> bool {
+        self.holders.contains(&peer)
+    }
+}

@@ -1,0 +1,89 @@
+//! Which nodes of a scenario are neighbours: those of its `edges`, or those of its topology, drawn from `topology_seed`.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+use super::Scenario;
+use crate::base::topology::Adjacency;
+
+/// The seed from which the links of a random topology are drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TopologySeed {
+    /// The seed of the run, so that each seed has its own graph.
+    Run,
+    /// The same seed in every run.
+    Fixed(u64),
+}
+
+impl Scenario {
+    /// Returns the seed of the random links, or `None` if there are none or if they depend only on the number of nodes.
+    #[doc(hidden)]
+    pub fn graph_seed(&self) -> Option<u64> {
+        match self.topology_seed.filter(|_| self.has_random_graph())? {
+            TopologySeed::Run => Some(self.seed),
+            TopologySeed::Fixed(seed) => Some(seed),
+        }
+    }
+
+    /// Returns whether the runs of all seeds use the same random graph.
+    #[doc(hidden)]
+    pub fn shares_random_graph(&self) -> bool {
+        self.has_random_graph() && self.topology_seed != Some(TopologySeed::Run)
+    }
+
+    /// Returns the neighbours of all nodes, or `None` if they follow from the topology alone.
+    pub(crate) fn own_neighbours(&self) -> Option<Adjacency> {
+        match &self.edges {
+            Some(edges) => Some(edges.adjacency(&self.members())),
+            None => Some(Adjacency::with_seed(self.topology, &self.members(), Some(self.graph_seed()?))),
+        }
+    }
+
+    fn has_random_graph(&self) -> bool {
+        self.edges.is_none() && self.topology.is_random()
+    }
+}
+
+impl Serialize for TopologySeed {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            TopologySeed::Run => serializer.serialize_str("run"),
+            TopologySeed::Fixed(seed) => serializer.serialize_u64(*seed),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for TopologySeed {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<TopologySeed, D::Error> {
+        struct SeedVisitor;
+        impl de::Visitor<'_> for SeedVisitor {
+            type Value = TopologySeed;
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("\"run\", or a whole number such as 7")
+            }
+            fn visit_u64<E: de::Error>(self, seed: u64) -> Result<TopologySeed, E> {
+                Ok(TopologySeed::Fixed(seed))
+            }
+            fn visit_str<E: de::Error>(self, word: &str) -> Result<TopologySeed, E> {
+                if word == "run" { Ok(TopologySeed::Run) } else { Err(E::unknown_variant(word, &["run"])) }
+            }
+        }
+        deserializer.deserialize_any(SeedVisitor)
+    }
+}
+
+impl JsonSchema for TopologySeed {
+    fn schema_name() -> Cow<'static, str> {
+        "TopologySeed".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "oneOf": [
+            { "type": "string", "const": "run", "description": "The seed of the run." },
+            { "type": "integer", "minimum": 0 },
+        ] })
+    }
+}

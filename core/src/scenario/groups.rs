@@ -1,0 +1,222 @@
+//! Groups: kinds of nodes, such as servers and home computers, with their bandwidth and their part of the clients' requests.
+//!
+//! Groups are independent of regions, which are places. The simulator knows no groups: it gets the bandwidth of each node.
+
+use std::sync::Arc;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::Scenario;
+use crate::base::bit_rate::BitRate;
+use crate::base::id::{ClientId, Members, NodeId, NodeSet};
+use crate::base::ratio::Chance;
+use crate::base::rng::Key;
+use crate::sim::bandwidth::NodeRates;
+use crate::sim::fault::Group;
+
+/// A kind of nodes. Write either `nodes` or `share`. A node is in at most one group; nodes in no group have the defaults.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NodeGroup {
+    /// The nodes of the group: names, regions, or "rest" for all nodes that are in no other group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub nodes: Option<Group>,
+    /// The share of all nodes that are in the group, from 0 to 1. They are drawn from the seed, among the nodes that no group names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub share: Option<Chance>,
+    /// What each of these nodes can send, such as "50Mbit/s". Without this key, `network.bandwidth.node` applies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub up: Option<BitRate>,
+    /// What each of these nodes can receive. Without this key, there is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub down: Option<BitRate>,
+    /// The weight with which requests go to each of these nodes: 0 for none. Without this key, 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clients: Option<u32>,
+}
+
+/// Returns the path of the first invalid key, relative to `groups`, and a description.
+pub(super) fn problem(groups: &[NodeGroup], seed: u64, members: &Members) -> Option<(String, String)> {
+    if groups.is_empty() {
+        return None;
+    }
+    let mut named_by: Vec<Option<usize>> = vec![None; members.id_count() as usize];
+    let (mut total_share, mut has_rest) = (0.0, false);
+    for (index, group) in groups.iter().enumerate() {
+        let error = |key: &str, text: &str| Some((format!(".{index}{key}"), text.to_owned()));
+        match (&group.nodes, group.share) {
+            (None, None) => return error("", "say which nodes are in the group: write `nodes` or `share`"),
+            (Some(_), Some(_)) => return error(".share", "write either `nodes` or `share`"),
+            (None, Some(share)) => total_share += share.as_f64(),
+            (Some(Group::Rest), None) if has_rest => {
+                return error(".nodes", "an earlier group has the \"rest\" already; name these nodes");
+            }
+            (Some(Group::Rest), None) => has_rest = true,
+            (Some(Group::Nodes(nodes)), None) => {
+                if let Some(node) = nodes.greatest().filter(|node| node.0 >= members.id_count()) {
+                    let last = members.id_count() - 1;
+                    return error(".nodes", &format!("there is no {node}; the nodes are n0 to n{last}"));
+                }
+                for node in nodes.iter() {
+                    if let Some(other) = named_by[node.index()].replace(index).filter(|other| *other != index)
+                    {
+                        return error(
+                            ".nodes",
+                            &format!("{node} is in groups[{other}], too; remove it from one"),
+                        );
+                    }
+                }
+            }
+        }
+        // The tolerance allows for rounding, as in 0.1 + 0.2 + 0.7.
+        if total_share > 1.0 + 1e-9 {
+            return error(".share", "the shares add up to more than 1; make them smaller");
+        }
+    }
+    let assignment = assign(groups, seed, members.id_count());
+    let has_no_clients = members.iter().all(|node| client_weight(groups, assignment[node.index()]) == 0);
+    has_no_clients
+        .then(|| (String::new(), "`clients` is 0 for all nodes; give some of them a weight".to_owned()))
+}
+
+/// Returns the index of each node's group, indexed by node. Absent nodes take part in the draw, so removing a node changes no other.
+fn assign(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>> {
+    let mut assignment = vec![None; node_count as usize];
+    for (index, group) in groups.iter().enumerate() {
+        if let Some(Group::Nodes(nodes)) = &group.nodes {
+            nodes.iter().for_each(|node| assignment[node.index()] = Some(index));
+        }
+    }
+    let mut unnamed: Vec<usize> = (0..assignment.len()).collect();
+    Key::new(seed, "groups").stream().shuffle(&mut unnamed);
+    unnamed.retain(|node| assignment[*node].is_none());
+    let (mut total_share, mut start) = (0.0, 0);
+    for (index, group) in groups.iter().enumerate() {
+        let Some(share) = group.share else { continue };
+        // The running total is rounded, so shares that add up to 1 cover all nodes.
+        total_share += share.as_f64();
+        let end = ((total_share * f64::from(node_count)).round() as usize).min(unnamed.len());
+        unnamed[start..end].iter().for_each(|node| assignment[*node] = Some(index));
+        start = end;
+    }
+    let rest = groups.iter().position(|group| group.nodes == Some(Group::Rest));
+    unnamed[start..].iter().for_each(|node| assignment[*node] = rest);
+    assignment
+}
+
+fn client_weight(groups: &[NodeGroup], group: Option<usize>) -> u64 {
+    group.and_then(|index| groups[index].clients).map_or(1, u64::from)
+}
+
+/// Returns the groups with the names of their nodes in place of shares. Groups without nodes are left out.
+pub(crate) fn drawn(scenario: &Scenario) -> Vec<NodeGroup> {
+    if scenario.groups.iter().all(|group| group.share.is_none()) {
+        return scenario.groups.clone();
+    }
+    let assignment = assign(&scenario.groups, scenario.seed, scenario.nodes);
+    let with_names = |(index, group): (usize, &NodeGroup)| {
+        let nodes = (0..scenario.nodes).map(NodeId).filter(|node| assignment[node.index()] == Some(index));
+        let nodes = Some(NodeSet::of(nodes)).filter(|nodes| !nodes.is_empty())?;
+        Some(NodeGroup { nodes: Some(Group::Nodes(nodes)), share: None, ..group.clone() })
+    };
+    scenario.groups.iter().enumerate().filter_map(with_names).collect()
+}
+
+/// Returns the bandwidth of each node, indexed by node, or `None` if no group has a limit.
+pub(super) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
+    let groups = &scenario.groups;
+    let rates = |group: Option<usize>| {
+        group.map_or_else(NodeRates::default, |index| NodeRates {
+            up: groups[index].up,
+            down: groups[index].down,
+        })
+    };
+    let has_limit = groups.iter().any(|group| group.up.is_some() || group.down.is_some());
+    has_limit.then(|| assign(groups, scenario.seed, scenario.nodes).into_iter().map(rates).collect())
+}
+
+/// The weights with which requests go to the nodes.
+pub(super) struct ClientWeights {
+    /// For each node, the sum of its weight and the weights of all nodes before it.
+    running_totals: Vec<u64>,
+    client_count: u32,
+    key: Key,
+}
+
+impl ClientWeights {
+    /// Returns the weights, or `None` if no group has another weight than 1.
+    pub(super) fn of(scenario: &Scenario) -> Option<ClientWeights> {
+        let groups = &scenario.groups;
+        if groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
+            return None;
+        }
+        let (mut running_totals, mut total) = (Vec::new(), 0);
+        for group in assign(groups, scenario.seed, scenario.nodes) {
+            total += client_weight(groups, group);
+            running_totals.push(total);
+        }
+        let key = Key::new(scenario.seed, "weights");
+        (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.clients(), key })
+    }
+
+    /// Draws the node of the operation with this index, and one of the clients of that node. If there are fewer clients than nodes, and the
+    /// node has none, the `scheduled` client sends the request.
+    pub(super) fn draw_target(&self, index: usize, scheduled: ClientId) -> (ClientId, NodeId) {
+        let mut stream = self.key.with(index as u64).stream();
+        let point = stream.below(self.running_totals.last().copied().unwrap_or(1));
+        let node = self.running_totals.partition_point(|total| *total <= point) as u32;
+        // Client i belongs to node i mod the number of nodes.
+        let node_count = self.running_totals.len() as u32;
+        let client = match self.client_count.saturating_sub(node).div_ceil(node_count) {
+            0 => scheduled,
+            count => ClientId(node + node_count * stream.below(count.into()) as u32),
+        };
+        (client, NodeId(node))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(json: &str) -> Vec<NodeGroup> {
+        serde_json::from_str(json).unwrap()
+    }
+
+    #[test]
+    fn named_nodes_come_first_then_shares_then_the_rest() {
+        let groups =
+            parse(r#"[{ "nodes": "rest" }, { "share": 0.25 }, { "nodes": ["n0..n9"] }, { "share": 0.1 }]"#);
+        let assignment = assign(&groups, 1, 100);
+        let count = |group| assignment.iter().filter(|other| **other == Some(group)).count();
+        assert_eq!([0, 1, 2, 3].map(count), [55, 25, 10, 10]);
+        assert_eq!(assignment[..10], [Some(2); 10]);
+        assert_ne!(assignment, assign(&groups, 2, 100));
+    }
+
+    #[test]
+    fn shares_that_add_up_to_one_cover_all_nodes() {
+        let groups = parse(r#"[{ "share": 0.1 }, { "share": 0.2 }, { "share": 0.7 }]"#);
+        for count in 1..40 {
+            assert_eq!(problem(&groups, 1, &Members::all(count)), None);
+            assert!(assign(&groups, 1, count).iter().all(Option::is_some), "{count} nodes");
+        }
+    }
+
+    #[test]
+    fn invalid_groups_name_their_key() {
+        for (json, key, text) in [
+            (r#"[{ "up": "1Mbit/s" }]"#, ".0", "write `nodes` or `share`"),
+            (r#"[{ "nodes": "n0", "share": 0.5 }]"#, ".0.share", "either"),
+            (r#"[{ "share": 0.6 }, { "share": 0.6 }]"#, ".1.share", "more than 1"),
+            (r#"[{ "nodes": "n5" }]"#, ".0.nodes", "there is no n5"),
+            (r#"[{ "nodes": "n0..n2" }, { "nodes": "n2" }]"#, ".1.nodes", "n2 is in groups[0]"),
+            (r#"[{ "nodes": "rest" }, { "nodes": "rest" }]"#, ".1.nodes", "already"),
+            (r#"[{ "nodes": "rest", "clients": 0 }]"#, "", "0 for all nodes"),
+        ] {
+            let error = problem(&parse(json), 1, &Members::all(5)).unwrap();
+            assert!(error.0 == key && error.1.contains(text), "{json}: {error:?}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Checks the parts of a scenario that do not depend on the types of its protocol and its workload.
+
+use super::{FORMAT, MAX_CLIENTS, Scenario, groups};
+use crate::base::id::Members;
+use crate::base::time::{Span, Time};
+use crate::sim::fault::{Fault, FaultKind, Nemesis};
+use crate::sim::network::LinkOverride;
+
+impl Scenario {
+    /// Validates the scenario. Returns the first error as (key path, message).
+    pub(super) fn problem(&self) -> Option<(String, String)> {
+        let error = |path: &str, text: String| Some((path.to_owned(), text));
+        if self.format != FORMAT {
+            return error("format", format!("this program reads format {FORMAT}, not {}", self.format));
+        }
+        if self.name.is_empty() || self.name.chars().any(|c| c.is_control() || c == '/') {
+            return error("name", "write a short name of printable characters, without /".into());
+        }
+        if let Some(node) = self.absent.greatest().filter(|node| node.0 >= self.nodes) {
+            return error("absent", format!("there is no {node}; the nodes are n0 to n{}", self.nodes - 1));
+        }
+        let members = self.members();
+        if members.present() == 0 {
+            return error("absent", "all nodes are absent; leave at least one in the cluster".into());
+        }
+        if let Some((key, text)) = self.regions.as_ref().and_then(|regions| regions.problem(&members)) {
+            return error(&format!("regions.{key}"), text);
+        }
+        if let Some((key, text)) = groups::problem(&self.groups, self.seed, &members) {
+            return error(&format!("groups{key}"), text);
+        }
+        if let Some(text) = self.topology.problem(self.nodes) {
+            return error("topology", text);
+        }
+        if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.problem(&members)) {
+            return error(&format!("edges.{key}"), text);
+        }
+        if self.regions.is_none()
+            && self.network.bandwidth.as_ref().is_some_and(|limits| limits.between_regions.is_some())
+        {
+            let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
+            return error("network.bandwidth.between_regions", text);
+        }
+        if !(1..=MAX_CLIENTS).contains(&self.clients()) && self.concurrency.is_some() {
+            return error("concurrency", format!("write a number from 1 to {MAX_CLIENTS}"));
+        }
+        if self.timeout == Span::ZERO {
+            return error("timeout", "no response can arrive within 0s; write a longer duration".into());
+        }
+        let latencies = [
+            ("network.latency", self.network.latency),
+            ("network.pair_latency", self.network.pair_latency),
+            ("network.client_latency", self.network.client_latency),
+            ("disk.sync", self.disk.sync),
+        ];
+        for (path, latency) in latencies {
+            if let Some(text) = latency.problem() {
+                return error(path, text);
+            }
+        }
+        for (index, change) in self.network.links.iter().enumerate() {
+            if let Some((key, text)) = validate_link(change, &members) {
+                return Some((format!("network.links.{index}{key}"), text));
+            }
+        }
+        for (index, fault) in self.faults.iter().enumerate() {
+            if let Some((key, text)) = fault.problem(&members) {
+                return Some((format!("faults.{index}.{key}"), text));
+            }
+        }
+        if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::problem) {
+            return Some((format!("nemesis.{key}"), text));
+        }
+        for (index, deviation) in self.deviations.iter().enumerate() {
+            if let Some((key, text)) = deviation.problem(&members) {
+                return Some((format!("deviations.{index}.{key}"), text));
+            }
+        }
+        for (index, operation) in self.operations.iter().flatten().enumerate() {
+            if !members.contains(operation.node) {
+                let text = format!(
+                    "there is no {}; the nodes are n0 to n{}, without the absent ones",
+                    operation.node,
+                    self.nodes - 1
+                );
+                return Some((format!("operations.{index}.node"), text));
+            }
+            if operation.client >= MAX_CLIENTS {
+                return Some((
+                    format!("operations.{index}.client"),
+                    format!("clients are numbered from 0 to {}", MAX_CLIENTS - 1),
+                ));
+            }
+        }
+        None
+    }
+}
+
+/// Validates a link override by wrapping it in a link fault. Returns an error as (relative key path, message).
+fn validate_link(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
+    let fault = Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(change.clone()) };
+    fault.problem(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))
+}
