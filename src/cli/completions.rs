@@ -40,7 +40,7 @@ pub(super) fn completions(
 const SCENARIO_ARGS: [(&str, &str); 8] = [
     ("run", "scenario"),
     ("replay", "scenario"),
-    ("view", "what"),
+    ("view", "input"),
     ("why", "scenario"),
     ("explore", "scenario"),
     ("sweep", "scenario"),

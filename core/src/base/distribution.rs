@@ -77,13 +77,16 @@ impl<T> From<T> for Distribution<T> {
     }
 }
 
+/// The name by which deserializers recognize a distribution.
+pub(crate) const TYPE_NAME: &str = "Distribution";
+
 /// Names of the distributions in scenario files.
 static DISTRIBUTIONS: [&str; 4] = ["constant", "uniform", "exponential", "lognormal"];
 
 impl<'de, T: Quantity> Deserialize<'de> for Distribution<T> {
     /// Parses `{ "<distribution>": <parameters> }`, or a bare quantity such as "10ms", which serde presents as a unit variant.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Distribution<T>, D::Error> {
-        deserializer.deserialize_enum("Distribution", &DISTRIBUTIONS, DistributionVisitor(PhantomData))
+        deserializer.deserialize_enum(TYPE_NAME, &DISTRIBUTIONS, DistributionVisitor(PhantomData))
     }
 }
 

@@ -265,8 +265,19 @@ impl From<i64> for Value {
 impl Value {
     /// Returns the value's text, truncated for use in a sentence.
     pub fn brief(&self) -> String {
-        cut_short(&self.text(), 80).into_owned()
+        const MAX_CHARS: usize = 80;
+        let text = self.text();
+        // The texts that programs get for values with a size consist of a number, `~` and random letters.
+        match text.split_once('~').filter(|(start, _)| text.len() > MAX_CHARS && is_quoted_number(start)) {
+            Some((start, _)) => format!("{start}~..\""),
+            None => cut_short(&text, MAX_CHARS).into_owned(),
+        }
     }
+}
+
+/// Whether a text is a quotation mark followed by digits.
+fn is_quoted_number(text: &str) -> bool {
+    text.strip_prefix('"').is_some_and(|digits| digits.parse::<u64>().is_ok())
 }
 
 impl fmt::Display for Value {

@@ -352,6 +352,18 @@ fn many_seeds_on_one_random_graph_say_so() {
 }
 
 #[test]
+fn a_number_without_a_unit_gets_an_example() {
+    for (key, example) in [
+        ("workload.broadcast.size", "\"10kB\""),
+        ("network.pair_latency", "\"10ms\""),
+        ("network.longest", "\"10kB\""),
+    ] {
+        let output = Workspace::new().run(["check", "quickstart", "--set", &format!("{key}=10")]);
+        assert!(output.code != 0 && output.stderr.contains(example), "{output:?}");
+    }
+}
+
+#[test]
 fn a_cluster_in_a_test_has_the_same_settings() {
     let slow_receivers =
         NodeGroup { nodes: Some(Group::Rest), down: "8Mbit/s".parse().ok(), ..NodeGroup::default() };

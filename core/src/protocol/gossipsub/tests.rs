@@ -1,3 +1,5 @@
+//! The rules of GossipSub, on a single node.
+
 use super::*;
 use crate::cluster::{ms, secs};
 use crate::node::{Effect, EffectOf};

@@ -189,8 +189,10 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         candidates.push(Scenario { groups, ..scenario.clone() });
     }
     if scenario.value_sizes().is_some() {
-        candidates
-            .push(Scenario { workload: with_setting(&scenario.workload, "size=null"), ..scenario.clone() });
+        candidates.push(Scenario {
+            workload: edit_settings(&scenario.workload, &|settings| settings.leave_out("size")),
+            ..scenario.clone()
+        });
     }
     if scenario.regions.is_some() {
         candidates.push(without_regions(scenario));
@@ -305,7 +307,9 @@ fn shrink_time_limit(scenario: &Scenario) -> Vec<Scenario> {
     limits.sort_unstable();
     limits.dedup();
     let candidate = |limit| Scenario {
-        workload: with_setting(&scenario.workload, &format!("time_limit={limit}")),
+        workload: edit_settings(&scenario.workload, &|settings| {
+            settings.set(&format!("time_limit={limit}")).expect("settings are an object")
+        }),
         ..scenario.clone()
     };
     limits.into_iter().map(candidate).collect()
@@ -317,10 +321,9 @@ pub(super) fn time_limit(workload: &Choice) -> Option<Span> {
     config.get("time_limit")?.ok()
 }
 
-/// Returns the workload with a changed setting, such as "time_limit=2s".
-fn with_setting(workload: &Choice, assignment: &str) -> Choice {
-    let mut config =
+fn edit_settings(workload: &Choice, edit: &dyn Fn(&mut Document)) -> Choice {
+    let mut settings =
         Document::parse("the workload", &workload.config.0).expect("its settings were read before");
-    config.set(assignment).expect("settings are an object");
-    Choice { name: workload.name.clone(), config: Raw(config.root().json()) }
+    edit(&mut settings);
+    Choice { name: workload.name.clone(), config: Raw(settings.root().json()) }
 }

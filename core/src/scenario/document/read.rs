@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, ser};
 use serde_json::value::RawValue;
 
 use super::{Item, ItemKind, ItemOrigin, ScenarioError};
+use crate::base::distribution;
 
 /// JSON text whose type is not known yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,11 +111,13 @@ impl<'de> Deserializer<'de> for &Item {
 
     fn deserialize_enum<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         allowed: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         match &self.kind {
+            // The number lacks its unit, which the visitor's description shows.
+            ItemKind::Number(_) if name == distribution::TYPE_NAME => self.deserialize_any(visitor),
             ItemKind::Text(tag) => visitor.visit_enum(Variant { tag, content: None, origin: &self.origin }),
             ItemKind::Object(fields) if fields.len() == 1 => {
                 let (tag, content) = &fields[0];
