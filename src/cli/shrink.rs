@@ -227,7 +227,8 @@ impl ShrinkResult {
         let [before, after] =
             [&self.before.scenario, &self.after.scenario].map(|scenario| scenario.deviations.len());
         if before > 0 {
-            // This does not contradict `explore`, whose minimum holds only for the larger scenario.
+            // `explore` reports the minimum number of deviations for the original scenario. The shrunk scenario may need fewer, and the
+            // note tells the user that the two numbers do not conflict.
             let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
             row("deviations", &format!("{before} -> {after}{note}"));
         }

@@ -33,9 +33,10 @@ pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize
     Thinned { run: Cow::Owned(thin_events(run, &windows)), periods: merge_suspicions(periods, &windows) }
 }
 
-/// Merges the consecutive periods in which a member is suspected, outside the windows. The result has the highest count.
+/// Merges adjacent periods in which the same member is suspected, except in `windows`, the time ranges that are shown in full detail.
 ///
-/// A suspicion spreads to all nodes, and so does its refutation. Without merging, that makes two periods for each node.
+/// A new period begins whenever the number of suspecting nodes changes, so one refuted suspicion yields two periods for each node in the
+/// cluster. The merged period keeps the peak number of suspecting nodes.
 fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period> {
     let mut merged: Vec<Period> = Vec::new();
     // For each member, the index of its latest suspicion outside the windows.

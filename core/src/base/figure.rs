@@ -20,7 +20,7 @@ pub struct Figure {
     pub place: Prominence,
 }
 
-/// Where a figure is shown.
+/// Whether a figure is shown by default or only on request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prominence {
     /// The figure is in every table over many runs.
@@ -72,7 +72,9 @@ impl Figure {
         Figure { name, unit: Unit::Span, about, place: Prominence::Asked }
     }
 
-    /// Returns a figure whose value is the fraction of durations within a limit. `name` is the part of the figure's name before the limit.
+    /// Returns a figure whose value is the fraction of durations that do not exceed a limit.
+    ///
+    /// `name` is only a prefix. The user appends the limit when selecting the figure, as in `..._within_400ms`.
     pub const fn within(name: &'static str, about: &'static str) -> Figure {
         Figure { name, unit: Unit::Within, about, place: Prominence::Asked }
     }

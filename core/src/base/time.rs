@@ -266,7 +266,7 @@ impl FromStr for Time {
     type Err = ParseSpanError;
 
     fn from_str(text: &str) -> Result<Time, ParseSpanError> {
-        // Instants have no limit of 1000 hours: they also come from clocks in messages, and a clock may have run for longer.
+        // Unlike a `Span`, a `Time` is not capped at `Span::MAX_PARSED`: messages carry clock readings, which may be larger.
         parse_nanos(text).map(Time).ok_or_else(|| ParseSpanError::NoLength(text.to_owned()))
     }
 }

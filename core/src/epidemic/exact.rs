@@ -104,6 +104,7 @@ fn run_to_quiescence(
     budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
     let (end, relative_error) = quiescence::final_distribution(setting, budget)?;
+    // The per-round states are optional: on any error they are left out. `End` does not want them, and returns an error to skip the work.
     let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
         (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
         (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
@@ -112,6 +113,7 @@ fn run_to_quiescence(
         }
     });
     let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
+    // `end` is the distribution of the number of uninformed nodes. Every informed node except the source has forwarded the rumour.
     let mean_forwarders = (setting.nodes - 1) as f64 - end.mean();
     let messages = messages_per_node(setting, None, SenderRole::Source)
         + messages_per_node(setting, None, SenderRole::Forwarder) * mean_forwarders;

@@ -162,7 +162,8 @@ impl Node for Flood {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
             Message::Tell { messages, receipt } => {
-                // A sender that has lost its disk since it sent this message needs the values back.
+                // Values are normally not forwarded back to their sender. But if the receipt names an old disk, the sender was wiped
+                // after sending and no longer has them. Without the safeguard `DoubtOldDisks`, this check is skipped.
                 let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
                     || receipt
                         .as_ref()

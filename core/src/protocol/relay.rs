@@ -1,9 +1,10 @@
 //! Relay: a fault-tolerant broadcast that needs very few messages. A hub collects values and sends them to all nodes once a period.
 //!
 //! Terms:
-//! - *Hub*: each node follows the lowest-numbered node before it that it does not suspect of being down. A node without a hub is a *root*.
+//! - *Hub*: the node to which a *follower* sends its values. Each node picks the lowest-numbered node that it does not suspect of being down,
+//!   among those numbered below itself. A node that finds none is a *root*.
 //! - *Flush*: once a period, a hub sends all new values to its followers.
-//! - *Stream*: the values that one node received from clients while it had one disk.
+//! - *Stream*: the sequence of values that clients gave to one node. A node that loses its disk starts a new stream.
 //!
 //! A node stores a client's value and acknowledges it at once. It sends the value to its hub just before the hub's next flush, because an
 //! earlier message would not spread the value sooner. Nodes acknowledge values by reporting the length of each stream, usually as part of
@@ -14,7 +15,7 @@
 //!   message to the peer has arrived.
 //! - If a peer reports values that a node lacks, the node sends it a query. The peer answers at once, with all values that the node lacks.
 //! - Only the answer to a query clears a suspicion. So a link that works in one direction only counts as broken.
-//! - A hub always comes before its followers in the list, so there are no cycles.
+//! - A hub always has a lower number than its followers, so there are no cycles.
 //! - If the hub is late to acknowledge values, the node also sends them to a third node. So the values survive even if two nodes lose their
 //!   disks, one after the other.
 //!

@@ -302,10 +302,10 @@ impl Scenario {
     /// Returns an error if the scenario simulates disks, which external programs do not use.
     #[doc(hidden)]
     pub fn reject_disks(&self, document: &Document) -> Result<(), ScenarioError> {
-        let is_drawn = self.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Disk));
+        let has_disk_nemesis = self.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Disk));
         let path = match self.faults.iter().position(|fault| matches!(fault.fault, FaultKind::Disk(_))) {
             Some(index) => format!("faults.{index}"),
-            None if is_drawn => "nemesis.kinds".to_owned(),
+            None if has_disk_nemesis => "nemesis.kinds".to_owned(),
             None if !self.disk.is_default() => "disk".to_owned(),
             None => return Ok(()),
         };

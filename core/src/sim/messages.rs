@@ -147,7 +147,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Schedules the delivery of a message that is stored in a slot.
+    /// Schedules the delivery of the message at index `slot` of `in_flight`.
+    ///
+    /// The ideal profile has no `deliverers`, and queues the delivery directly. Otherwise the message first passes the sender's stdout pipe.
     #[inline(always)]
     fn schedule_stored(&mut self, due: Time, envelope: Envelope, slot: u32) {
         match self.deliverers {

@@ -407,7 +407,9 @@ impl<'a> SetHistory<'a> {
         figures
     }
 
-    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value that is not forgiven.
+    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value.
+    ///
+    /// Skips the values in `strict.forgiven`, whose loss the judge does not count as a failure.
     pub fn acknowledged<'b>(
         &'b self,
         strict: &'b Strict,

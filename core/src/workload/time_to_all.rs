@@ -178,7 +178,9 @@ pub enum Basis {
 }
 
 impl ToAll {
-    /// Creates the figures from two durations for each write: since its acknowledgement, and since its request.
+    /// Creates the figures from one pair for each write: the time to reach all nodes, measured from its acknowledgement and from its request.
+    ///
+    /// `None` means that the write never reached all nodes. The `elapsed_to_all` figures start empty; see [`with_elapsed`](Self::with_elapsed).
     pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> ToAll {
         ToAll {
             acknowledged: Times::new("time_to_all", times.iter().map(|(acknowledged, _)| *acknowledged)),

@@ -170,13 +170,12 @@ pub(super) fn parse_share(text: &str) -> Result<String, String> {
 
 /// Returns the kinds of random faults in `--nemesis`, which are separated by commas or spaces.
 ///
-/// Scenario files have two kinds of pauses: `suspend` is Maelstrom's `pause`, and `pause` is an older one. Programs and the profile
-/// "maelstrom" use `suspend`. The profile "ideal" keeps `pause`, so that a seed draws the same faults in every version.
+/// In the profile "maelstrom", `pause` is translated to `suspend`, the name that scenario files use for Maelstrom's pause fault. In the
+/// profile "ideal" it stays the simulator's own `pause` fault, so that a seed draws the same faults in every version.
 pub(super) fn nemesis_kinds(args: &Args) -> Vec<&str> {
     let like_maelstrom = effective_profile(args) == ProfileName::Maelstrom;
-    let kind = |word| if like_maelstrom && word == "pause" { "suspend" } else { word };
-    let words = args.nemesis.iter().flat_map(|words| words.split_whitespace());
-    words.map(kind).collect()
+    let translate = |name| if like_maelstrom && name == "pause" { "suspend" } else { name };
+    args.nemesis.iter().flat_map(|list| list.split_whitespace()).map(translate).collect()
 }
 
 /// Parses `--concurrency`: a number of clients, or a multiple of the number of nodes such as "4n".

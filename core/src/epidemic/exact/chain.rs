@@ -219,10 +219,12 @@ impl MarkovChain<'_> {
         p_no_push * if self.pulls { self.p_pulls_fail(uninformed) } else { 1.0 }
     }
 
-    /// Returns a bound on the relative rounding error so far. Each application of a sender adds one error.
+    /// Returns a bound on the relative rounding error so far: the error of one sender's transition, times the number of transitions applied.
     fn relative_error(&self) -> f64 {
+        // Allows 8 roundings for each possible number of hits, and 16 more for the transition as a whole.
         let per_sender = (8 * self.hits_pmf.len() + 16) as f64 * f64::EPSILON;
-        // Without pulls, the first round has only one sender, the source. Pulls triple the error of a round.
+        // Without pulls, the first round has only one sender, the source. Every other round has at most `nodes` senders.
+        // A round with pulls is charged three times that error.
         let (source_only_rounds, pull_factor) = if self.pulls { (0.0, 3.0) } else { (1.0, 1.0) };
         let other_rounds = (f64::from(self.round) - source_only_rounds).max(0.0);
         per_sender * (source_only_rounds + pull_factor * self.setting.nodes as f64 * other_rounds)

@@ -152,7 +152,8 @@ impl Kernel {
         let uninformed = self.min_uninformed + row as u64;
         let (min_hits, max_hits) = hypergeometric(self.candidates, uninformed, &mut self.hits);
         for arrived in 0..=max_hits {
-            // Sum over how many uninformed nodes the sender contacts, times the probability that `arrived` of these pushes are not lost.
+            // P(arrived) = sum over h of P(the sender contacts h uninformed nodes) * P(`arrived` of h pushes are delivered).
+            // `delivered` is a triangular table, whose row h starts at index h * (h + 1) / 2.
             let entry = match self.loss > 0.0 {
                 false => self.hits[arrived],
                 true => (min_hits.max(arrived)..=max_hits)

@@ -288,7 +288,7 @@ impl Relay {
         let has_earlier_slot = |planned: Time| match self.schedule.send_time(now, self.config.margin) {
             SendTime::Now => true,
             SendTime::InSlot(wait) => now + wait < planned,
-            // Impossible here: a flush has just arrived, so a message can still reach the hub before the next flush.
+            // `Late` means that a message would miss the hub's next flush. That cannot happen right after a flush.
             SendTime::Late(_) => false,
         };
         self.hub_send_wait = self.hub_send_wait.filter(|wait| match wait {

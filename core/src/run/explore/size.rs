@@ -96,20 +96,25 @@ impl Explorer<'_> {
     /// Takes one sample of Knuth's tree-size estimator: the product of the branching factors along a random path. Returns the estimated numbers of
     /// sets with `depth` and with `depth + 1` deviations.
     fn sample_path(&self, reruns: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
+        // Maps a random 64-bit word to `0..branches` by multiplying and shifting.
         let pick_index =
             |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
         let mut rng = Key::new(sample, "size").stream();
+        // Multiples of the golden ratio spread consecutive samples evenly over the roots.
         let first = &self.roots[pick_index(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
-        let (mut set, mut products) = (vec![first.deviation], [1.0, self.roots.len() as f64]);
+        let mut set = vec![first.deviation];
+        // Estimated sizes of the previous and of the current level of the tree.
+        let mut level_sizes = [1.0, self.roots.len() as f64];
         for step in 1..=depth {
             let next = self.candidates(reruns, &set);
-            products = [products[1], products[1] * next.len() as f64];
+            level_sizes = [level_sizes[1], level_sizes[1] * next.len() as f64];
             match next.get(pick_index(next.len(), rng.word())) {
                 Some(candidate) => set.push(candidate.deviation),
+                // The path ends above `depth`, so it contributes to neither level.
                 None if step < depth => return [0.0; 2],
                 None => {}
             }
         }
-        products
+        level_sizes
     }
 }

@@ -49,13 +49,15 @@ impl Reason {
 
     /// Returns whether another scenario fails for the same reason.
     ///
-    /// Besides the fingerprint, `candidate` must keep each of these properties if the original has it. Otherwise every protocol might fail it:
+    /// `candidate` must fail with the same fingerprint, and agree with the original on whether wipes destroyed all copies of the lost values.
+    /// To keep the shrinker from drifting to a scenario that no protocol can pass, it must also keep these properties if the original has them:
     /// - It passes without faults and message loss.
     /// - It acknowledges a request.
-    /// - Its topology is connected. This is checked only if the first property cannot detect a split topology.
+    /// - Its topology is connected. This is checked only if the original fails even without faults, or if `candidate` has dead links.
+    ///   In all other cases, a split topology already violates the first property.
     pub fn holds(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
-        let needs_connection = self.keeps_connected() || dead_links(candidate).next().is_some();
-        if self.is_connected && needs_connection && !is_connected(candidate) {
+        let must_check_topology = self.keeps_connected() || dead_links(candidate).next().is_some();
+        if self.is_connected && must_check_topology && !is_connected(candidate) {
             return false;
         }
         let summary = self.run(protocol, candidate);

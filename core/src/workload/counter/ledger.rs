@@ -27,7 +27,8 @@ pub struct Ledger {
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
     adds: Vec<AcceptedAdd>,
-    /// How far the slot was replicated over time, as `(time, highest extent that any other node had learned)`. Both increase.
+    /// Replication progress, as `(time, version)`: the newest version of the slot that a node other than its owner had learned by that time.
+    /// Sorted by both time and version.
     replicated: Vec<(Time, u64)>,
     /// For each other node, the length of the prefix of `adds` that it has learned.
     learned_counts: IndexMap<NodeId, usize, BuildWordHasher>,

@@ -39,7 +39,8 @@ pub(super) struct VirtualEnvironment {
     is_go: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     awaits_ruby_salt: bool,
-    /// Number of bytes of `rng` consumed by requests for a hash salt. A fork for another seed skips as many bytes of its own stream.
+    /// Number of random bytes that the process has requested as hash salt. A process that is forked for another seed discards this many bytes
+    /// of its new random stream, so that it continues like a process that was started with that seed.
     salt_bytes: u64,
     /// Whether the process may be computing a random seed: it has requested random bytes, and since then only its pid or resource usage.
     may_compute_seed: bool,
