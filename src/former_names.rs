@@ -1,5 +1,10 @@
 //! Names that public items had in released versions. Each module re-exports its part, so that old programs compile. New code does not use them.
 
+mod picture_methods;
+#[cfg(unix)]
+mod process_methods;
+mod run_methods;
+
 pub(crate) mod picture {
     #[doc(hidden)]
     pub use crate::picture::RunView as Look;
@@ -12,19 +17,20 @@ pub(crate) mod rumour {
 pub(crate) mod process {
     #[doc(hidden)]
     pub use crate::process::{
-        ErasedWorkload as Judge, ExternalNode as Foreign, ProgramPool as Company,
-        command_of_process as same_as, size_and_absent as absent, stop_then_exec as hold_still_and_become,
+        ErasedWorkload as Judge, ExternalNode as Foreign, ProgramPool as Company, RealTimeResult as Ended,
+        UnsupportedProgram as Unfit, command_of_process as same_as, erase_workload as judge_of,
+        size_and_absent as absent, stop_then_exec as hold_still_and_become,
     };
 }
 pub(crate) mod report {
     #[doc(hidden)]
     pub use crate::run::report::{
-        ReportSummary as Told, ReportedFigure as Shown, ReportedProblem as Trouble,
+        ColourMode as Paint, ReportSummary as Told, ReportedFigure as Shown, ReportedProblem as Trouble,
     };
 }
 pub(crate) mod sweep {
     #[doc(hidden)]
-    pub use crate::run::sweep::FAULT_EVENTS as SOMETIMES;
+    pub use crate::run::sweep::{FAULT_EVENTS as SOMETIMES, SeedStats as Tally};
 }
 pub(crate) mod checksum {
     #[doc(hidden)]
@@ -53,4 +59,8 @@ pub(crate) mod survey {
 pub(crate) mod vary {
     #[doc(hidden)]
     pub use crate::run::sweep::vary::{MAX_GRID_POINTS as MOST_POINTS, format_unquoted as shown};
+}
+pub(crate) mod findings {
+    #[doc(hidden)]
+    pub use crate::run::sweep::findings::SaveOutcome as Kept;
 }

@@ -1,8 +1,16 @@
 //! Names that public items had in released versions. Each module re-exports its part, so that old programs compile. New code does not use them.
 
+mod base_methods;
+mod node_methods;
+mod run_methods;
+mod scenario_methods;
+mod sim_methods;
+mod watch_methods;
+mod workload_methods;
+
 pub(crate) mod figure {
     #[doc(hidden)]
-    pub use crate::base::figure::Prominence as Place;
+    pub use crate::base::figure::{Prominence as Place, concat as joined};
 }
 pub(crate) mod id {
     #[doc(hidden)]
@@ -35,7 +43,7 @@ pub(crate) mod flood {
 }
 pub(crate) mod explore {
     #[doc(hidden)]
-    pub use crate::run::explore::SearchOrder as First;
+    pub use crate::run::explore::{SearchOrder as First, VacuousReason as Empty};
 }
 pub(crate) mod run {
     #[doc(hidden)]
@@ -43,7 +51,7 @@ pub(crate) mod run {
 }
 pub(crate) mod why {
     #[doc(hidden)]
-    pub use crate::run::why::{ReplayOutcome as Fate, SearchBudget as Effort};
+    pub use crate::run::why::{PointOfNoReturn as Decided, ReplayOutcome as Fate, SearchBudget as Effort};
 }
 pub(crate) mod document {
     #[doc(hidden)]
@@ -118,10 +126,46 @@ pub(crate) mod workload {
     #[doc(hidden)]
     pub use crate::workload::{
         ClientSession as Memory, EventCollector as Witness, FaultClass as Trouble, HistoryIndex as Stamp,
-        ReadOrWrite as Effects, ResponseAction as Heard, RunContext as Facts,
+        ReadOrWrite as Effects, ResponseAction as Heard, RunContext as Facts, SessionFactory as Memories,
     };
 }
 pub(crate) mod kind {
     #[doc(hidden)]
     pub use crate::workload::txn::kind::TxnOrdering as Tie;
+}
+pub(crate) mod text {
+    #[doc(hidden)]
+    pub use crate::base::text::{
+        format_count as counted, format_thousands as grouped, truncate_chars as cut_short,
+    };
+}
+pub(crate) mod value {
+    #[doc(hidden)]
+    pub use crate::base::value::{MAX_DEPTH as DEEPEST, MAX_TEXT_BYTES as LONGEST};
+}
+#[cfg(feature = "epidemic")]
+pub(crate) mod monte_carlo {
+    #[doc(hidden)]
+    pub use crate::epidemic::monte_carlo::{TrialsError as Refusal, trials_with_progress as watched};
+}
+#[cfg(feature = "epidemic")]
+pub(crate) mod rumor {
+    #[doc(hidden)]
+    pub use crate::epidemic::rumor::MongeringResults as Mongered;
+}
+pub(crate) mod shrink {
+    #[doc(hidden)]
+    pub use crate::run::shrink::without_faults as calm;
+}
+pub(crate) mod export {
+    #[doc(hidden)]
+    pub use crate::watch::export::ExportError as Unwritten;
+}
+pub(crate) mod kafka {
+    #[doc(hidden)]
+    pub use crate::workload::kafka::KafkaConfig as Knobs;
+}
+pub(crate) mod time_to_all {
+    #[doc(hidden)]
+    pub use crate::workload::time_to_all::{PropagationTimes as ToAll, header_line as head};
 }

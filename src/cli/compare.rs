@@ -9,7 +9,7 @@ use super::page::{Html, write};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
-use crate::base::text::{counted, printable, wrapped};
+use crate::base::text::{format_count, printable, wrapped};
 use crate::picture::compare::{Compared, drawing, page, sentence};
 use crate::protocol::Protocols;
 use crate::run::sweep::columns::{Column, in_json};
@@ -172,7 +172,7 @@ impl Trend {
 
 impl ComparisonReport<'_> {
     fn trend(&self, change: &Change) -> Trend {
-        match self.comparison.is_beyond_chance(change) {
+        match self.comparison.is_significant(change) {
             false if change.better + change.worse == 0 => Trend::Same,
             false => Trend::Unclear,
             true if change.worse <= change.better => Trend::Better,
@@ -201,7 +201,7 @@ impl ComparisonReport<'_> {
 
     fn text(&self) -> String {
         let ComparisonReport { names: [before, after], comparison, .. } = self;
-        let (headline, pairs) = (self.headline(), counted(comparison.pairs, "pair"));
+        let (headline, pairs) = (self.headline(), format_count(comparison.pairs, "pair"));
         let indent = headline.len() + 2;
         let head = [
             format!("{headline}  {}", sentence(self.names, self.columns, comparison)),
@@ -210,7 +210,7 @@ impl ComparisonReport<'_> {
         let mut text = head.map(|line| wrapped(&printable(&line), indent)).join("\n") + "\n\n";
         self.write_failures(&mut text);
         self.write_table(&mut text);
-        let min_pairs = comparison.least_pairs();
+        let min_pairs = comparison.min_pairs();
         text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
         let is_allowed = self.has(Trend::Allowed);
         text += if is_allowed { "\nallowed: worse, but by no more than --worse-than.\n" } else { "\n" };
@@ -254,7 +254,7 @@ impl ComparisonReport<'_> {
         let head = head.into_iter().map(str::to_owned).collect();
         // If there are many changes, only the statistically significant ones are listed.
         let is_listed = |change: &&Change| {
-            comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_beyond_chance(change)
+            comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_significant(change)
         };
         let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(is_listed).map(row).collect();
         let hidden = comparison.changes.len() - rows.len();
@@ -269,11 +269,11 @@ impl ComparisonReport<'_> {
         let (before, after) = (change.before.p50, change.after.p50);
         let percent = 100.0 * (after - before) / before;
         let percent = if percent.is_finite() { format!("{percent:+.1} %") } else { "-".to_owned() };
-        let mut row = Vec::from_iter(has_points.then(|| Cell::word(change.point.clone())));
-        row.push(Cell::word(column.head()));
-        row.extend([column.told(before), column.told(after), percent].map(Cell::number));
+        let mut row = Vec::from_iter(has_points.then(|| Cell::left_aligned(change.point.clone())));
+        row.push(Cell::left_aligned(column.heading()));
+        row.extend([column.format_value(before), column.format_value(after), percent].map(Cell::number));
         row.extend([change.better, change.worse].map(|pairs| Cell::number(pairs.to_string())));
-        row.push(Cell::word(self.trend(change).word().to_owned()));
+        row.push(Cell::left_aligned(self.trend(change).word().to_owned()));
         row
     }
 
@@ -291,7 +291,7 @@ impl ComparisonReport<'_> {
             for side in [change.before, change.after] {
                 cells.extend(side.for_programs().map(|(_, value)| csv_value(value)));
             }
-            cells.into_iter().map(Cell::word).collect()
+            cells.into_iter().map(Cell::left_aligned).collect()
         };
         Table { head, rows: self.comparison.changes.iter().map(row).collect(), ..Table::default() }.csv()
     }
@@ -305,7 +305,7 @@ impl ComparisonReport<'_> {
                 "before": in_json(Some(change.before)),
                 "after": in_json(Some(change.after)),
                 "better": change.better, "worse": change.worse, "chance": change.chance,
-                "beyond_chance": comparison.is_beyond_chance(change),
+                "beyond_chance": comparison.is_significant(change),
                 "worse_by": worse_by.is_finite().then_some(worse_by),
             })
         };

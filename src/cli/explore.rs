@@ -174,7 +174,7 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     )?;
     let bounds = args.bounds()?;
     let last_node = loaded.scenario.nodes - 1;
-    if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::greatest).filter(|node| node.0 > last_node) {
+    if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::max_node).filter(|node| node.0 > last_node) {
         return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last_node}")));
     }
     let interrupt = Interrupt::install()?;
@@ -248,7 +248,7 @@ fn run_remaining(
             match Folder::open(path, &manifest, &points, on_line).map_err(folder_failure)? {
                 FolderState::Complete => return Ok(results),
                 FolderState::Open(mut folder) => {
-                    if stored_parts > 0 && !folder.manifest.is_of_this_engine() {
+                    if stored_parts > 0 && !folder.manifest.has_current_engine() {
                         restart_sweep(path, &mut folder, &manifest)?;
                         (results, stored_parts) = (Found::default(), 0);
                     }
@@ -267,7 +267,7 @@ fn run_remaining(
         // A level is skipped if a lower one already breaks the protocol, or has no runs at all. A shard can only use the first rule: it may
         // have no run with two deviations, but some with three.
         let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
-        let is_over = if scope.shard.is_some() { results.is_answered() } else { results.is_over() };
+        let is_over = if scope.shard.is_some() { results.is_answered() } else { results.is_finished() };
         let is_needed = is_started || (stored_in_level == 0 && !is_over);
         let run_part =
             |part| Ok(is_needed.then(|| explorer.part(deviations, part, &|| budget.has_time_left())));
@@ -291,7 +291,7 @@ fn run_remaining(
             durations.insert(deviations, now() - started_at);
         }
         if budget.expired.load(Ordering::Relaxed) {
-            results.cut_off(deviations);
+            results.mark_incomplete(deviations);
             return Ok(results);
         }
     }

@@ -11,7 +11,7 @@ use super::page::write;
 use super::probability_format::{self, count_or_dash, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
 use crate::base::ratio::Chance;
-use crate::base::text::{counted, wrapped};
+use crate::base::text::{format_count, wrapped};
 use crate::base::topology::Topology;
 use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout};
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting, formula};
@@ -90,7 +90,7 @@ fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Fa
         series("each round, all nodes", |report| report.push.min_fanout_atomic),
         series("only once, all nodes", |report| report.push_once.min_fanout_atomic),
     ];
-    let round_count = counted(args.rounds.into(), "round");
+    let round_count = format_count(args.rounds.into(), "round");
     let requested = reports.iter().find(|report| report.nodes == args.nodes);
     let answer = requested.and_then(|requested| requested.push.min_fanout_atomic);
     let Args { nodes, target, .. } = args;
@@ -176,7 +176,8 @@ impl FanoutReport {
             Chance::NEVER => String::new(),
             loss => format!(", {} of all messages lost", loss.as_f64()),
         };
-        let (cluster, round_count) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
+        let (cluster, round_count) =
+            (format_count(*nodes, "node"), format_count(u64::from(*rounds), "round"));
         let title = format!("To how many peers K must a node send a rumour? {cluster}, {round_count}{loss}");
         let row = |name: &str, [k, missed, below, messages]: [String; 4]| {
             format!("{name:<9}  {k:>5}  {missed:>13}  {below:>10}  {messages:>8}\n")

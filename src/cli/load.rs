@@ -71,7 +71,7 @@ pub(super) fn parse_millis(text: &str) -> Result<f64, String> {
 fn parse_duration(text: &str, unit: Span, example: &str) -> Result<f64, String> {
     let plain = text.parse::<f64>().ok();
     let with_unit = || text.parse::<Span>().ok().map(|span| span.as_nanos() as f64 / unit.as_nanos() as f64);
-    let max = Span::LONGEST.as_nanos() as f64 / unit.as_nanos() as f64;
+    let max = Span::MAX_PARSED.as_nanos() as f64 / unit.as_nanos() as f64;
     let value = plain.or_else(with_unit).filter(|value| (0.0..=max).contains(value));
     value.ok_or_else(|| format!("write a duration of up to 1000h, such as {example}"))
 }
@@ -237,8 +237,8 @@ pub(super) fn load_document<'a>(
     })?;
     let Some(named) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
-        let error = unknown_protocol(protocols, name).below(name).below("protocol");
-        return Err(Failure::bad_scenario(document.find_place(error)));
+        let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
+        return Err(Failure::bad_scenario(document.locate_error(error)));
     };
     let scenario = named.protocol.in_full(&scenario, &document).map_err(Failure::bad_scenario)?;
     let is_overridden = !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some();
@@ -290,7 +290,7 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
     let path_in = |section: &str| Some(format!("{section}.{}.{key}", root.find(section)?.keys().first()?));
     let paths = [path_in("protocol"), path_in("workload"), Some(format!("network.{key}"))];
     let mut base = document.clone();
-    base.leave_out(key);
+    base.remove_key(key);
     let is_valid = |path: &String| {
         let mut document = base.clone();
         let scenario =
@@ -307,7 +307,7 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
 /// Returns the error for an unknown protocol. If no known name is similar, it explains how to run a node from the user's own crate.
 pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioError {
     let names: Vec<&str> = protocols.iter().map(|named| named.name).collect();
-    let mut error = ScenarioError::word("protocol", name, &names);
+    let mut error = ScenarioError::unknown_name("protocol", name, &names);
     if nearest(name, &names).is_none_or(|near| near.len().abs_diff(name.len()) > 1) {
         error.text +=
             "; to use a node from your own crate, start the program of that crate: `cargo run` in its folder";
@@ -333,10 +333,10 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
                 "the scenario has the {section} {current}; to replace it, write --set '{section}={{\"{name}\":{{}}}}', with its settings"
             ),
         ),
-        names => ScenarioError::word("key", name, names).below(name),
+        names => ScenarioError::unknown_name("key", name, names).under_key(name),
     };
-    let error = error.below(section);
-    Err(Failure::bad_scenario(error.standing(format!("--set {assignment}"))))
+    let error = error.under_key(section);
+    Err(Failure::bad_scenario(error.with_position(format!("--set {assignment}"))))
 }
 
 /// Returns the text of the built-in scenario of this name, unless there is a file of the same name.

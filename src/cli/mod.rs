@@ -12,7 +12,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 
 use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::protocol::Protocols;
-use crate::run::report::Paint;
+use crate::run::report::ColourMode;
 
 mod builtin;
 mod check;
@@ -326,13 +326,13 @@ fn print_clap_error(error: &clap::Error, stderr: &mut impl Write) -> u8 {
     }
 }
 
-fn choose_paint(colour: Colour) -> Paint {
+fn choose_paint(colour: Colour) -> ColourMode {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let no_color = std::env::var("NO_COLOR").is_ok_and(|value| !value.is_empty());
     match colour {
-        Colour::Always => Paint::Colour,
-        Colour::Auto if supports_ansi(&io::stdout()) && !no_color => Paint::Colour,
-        Colour::Auto | Colour::Never => Paint::Plain,
+        Colour::Always => ColourMode::Colour,
+        Colour::Auto if supports_ansi(&io::stdout()) && !no_color => ColourMode::Colour,
+        Colour::Auto | Colour::Never => ColourMode::Plain,
     }
 }
 

@@ -159,7 +159,7 @@ impl<'a> RerunPage<'a> {
         let _quiet = QuietPanics::begin();
         let mut recorder = Recorder::for_page(Window::ALL);
         let summary = run_with_stories(self.protocol, self.scenario, Some(&mut recorder));
-        let report = Report::new(self.scenario, &summary, self.overridden, self.replay).told();
+        let report = Report::new(self.scenario, &summary, self.overridden, self.replay).to_summary();
         let recording = recorder.finish();
         let RerunPage { note, extra_html, failure_curve, cursor, .. } = *self;
         let page = RunPage::new(self.scenario, &recording, &report);

@@ -18,7 +18,7 @@ use super::{Exit, shell_word};
 #[cfg(unix)]
 use crate::base::text::file_names::{from_os, to_os};
 #[cfg(unix)]
-use crate::process::{Guard, Logs, Program, ProgramPool, Unfit, Wire};
+use crate::process::{Guard, Logs, Program, ProgramPool, UnsupportedProgram, Wire};
 use crate::protocol::Protocols;
 
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -107,10 +107,10 @@ pub(super) fn replace_protocols(
         let words: Vec<String> = program.args.iter().map(|word| shell_word(word)).collect();
         arguments += &format!(" -- {}", words.join(" "));
     }
-    let start = if sockets.are_simulated { ProgramPool::with_sockets } else { ProgramPool::gather };
+    let start = if sockets.are_simulated { ProgramPool::with_sockets } else { ProgramPool::spawn_and_probe };
     let pool = start(program, arguments).map_err(|error| match error {
-        Unfit::NotStarted(error) => spawn_failure(&path, &error),
-        Unfit::Unready(reason) => {
+        UnsupportedProgram::NotStarted(error) => spawn_failure(&path, &error),
+        UnsupportedProgram::Unready(reason) => {
             // A node that exits is a test failure rather than a usage error, as in real time.
             let exit = if reason.starts_with("ended") { Exit::NodeFails } else { Exit::Usage };
             Failure { exit, text: format!("--virtual: {} {reason}", path.display()) }
@@ -119,7 +119,7 @@ pub(super) fn replace_protocols(
     // Leaked, since `Protocols` needs a `'static` reference. There is one program per process.
     let pool: &ProgramPool = Box::leak(Box::new(pool));
     _ = VIRTUAL_PROGRAM.set((path, pool));
-    Ok(protocols.clone().played_by(pool))
+    Ok(protocols.clone().with_program(pool))
 }
 
 /// The path and the processes of the program that runs in virtual time, for [`resource_failure`].
@@ -129,7 +129,7 @@ static VIRTUAL_PROGRAM: OnceLock<(PathBuf, &ProgramPool)> = OnceLock::new();
 /// Returns an error if the system ran out of processes, threads, files or memory for the nodes during a run.
 pub(super) fn resource_failure() -> Option<Failure> {
     #[cfg(unix)]
-    return VIRTUAL_PROGRAM.get().and_then(|(path, pool)| Some(spawn_failure(path, pool.shortage()?)));
+    return VIRTUAL_PROGRAM.get().and_then(|(path, pool)| Some(spawn_failure(path, pool.resource_error()?)));
     #[cfg(not(unix))]
     return None;
 }

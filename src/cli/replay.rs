@@ -15,7 +15,7 @@ use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Time;
 use crate::protocol::Protocols;
-use crate::run::report::{Paint, Report, ReportSummary};
+use crate::run::report::{ColourMode, Report, ReportSummary};
 use crate::run::{QuietPanics, Summary, run_with_stories};
 use crate::sim::ENGINE;
 use crate::watch::trace_reader::{Header, TraceReader, header, is_trace, replay_trace};
@@ -48,7 +48,12 @@ pub(super) struct Args {
     against: Option<PathBuf>,
 }
 
-pub(super) fn replay(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
+pub(super) fn replay(
+    protocols: &Protocols,
+    args: &Args,
+    paint: ColourMode,
+    out: &mut dyn Write,
+) -> CliResult {
     let file = &*to_path(&args.run.scenario);
     if file.is_file() && is_trace(&first_line(file)?) {
         note_unused(&args.run.external, "a trace is printed as it is");
@@ -66,7 +71,7 @@ pub(super) fn replay(protocols: &Protocols, args: &Args, paint: Paint, out: &mut
     };
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
-    print(out, &format!("\n{}", report.text_in_short(paint)))?;
+    print(out, &format!("\n{}", report.short_text(paint)))?;
     // With `--against` the exit code only says whether the traces differ, whatever the verdict.
     Ok(match differs {
         None => report.exit_code(),
@@ -131,12 +136,17 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     let reader = parsed.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
     let missing = reader.missing().map_or(String::new(), |missing| missing + "\n");
     let TraceReader { header, result, .. } = reader;
-    let nodes = header.members().present();
+    let nodes = header.members().present_count();
     let Header { scenario, seed, protocol, version, .. } = header;
     let verdict = result.and_then(|result| serde_json::from_str::<ReportSummary>(&result).ok());
     let verdict = match verdict {
         Some(report) => {
-            format!("{}{}: {}", report.word().to_string().to_uppercase(), report.expected, report.verdicts)
+            format!(
+                "{}{}: {}",
+                report.displayed_verdict().to_string().to_uppercase(),
+                report.expected,
+                report.verdicts
+            )
         }
         None => "The trace ends before the run was judged.".to_owned(),
     };
@@ -218,8 +228,8 @@ fn check_header(loaded: &Loaded<'_>, trace: &Path) -> Result<u32, Failure> {
     if stored.scenario != current.name {
         return mismatch("the scenario", &stored.scenario, &current.name);
     }
-    if stored.protocol != current.nodes_are() {
-        return mismatch("the protocol", &stored.protocol, current.nodes_are());
+    if stored.protocol != current.protocol_or_program() {
+        return mismatch("the protocol", &stored.protocol, current.protocol_or_program());
     }
     if stored.nodes != current.nodes {
         return mismatch("a cluster of", &stored.nodes.to_string(), &current.nodes.to_string());

@@ -15,7 +15,7 @@ use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, determinism, print};
 use crate::base::text::file_names::to_os;
 use crate::protocol::Protocols;
-use crate::run::report::{Paint, Report};
+use crate::run::report::{ColourMode, Report};
 use crate::run::{QuietPanics, Summary};
 use crate::watch::transcript::Window;
 
@@ -48,7 +48,7 @@ pub(super) struct Args {
 /// Exit code if a repeated run differs.
 const NOT_DETERMINISTIC: u8 = 3;
 
-pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
+pub(super) fn run(protocols: &Protocols, args: &Args, paint: ColourMode, out: &mut dyn Write) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let html = args.html.html.as_deref();
@@ -78,7 +78,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, paint: Paint, out: &mut dy
         }
     }
     let page_result = recording.map_or(Ok(()), |recording| {
-        RunPage::new(&loaded.scenario, &recording, &report.told()).write(&args.html)
+        RunPage::new(&loaded.scenario, &recording, &report.to_summary()).write(&args.html)
     });
     difference.and(trace_result).and(page_result).map(|()| report.exit_code())
 }

@@ -38,12 +38,13 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
         config.set(&assignment).map_err(|error| Failure::usage(error.to_string()))?;
     }
     let Some(named) = protocols.find(name) else {
-        let error = super::load::unknown_protocol(protocols, name).standing("serve");
+        let error = super::load::unknown_protocol(protocols, name).with_position("serve");
         return Err(Failure::usage(error.to_string()));
     };
     let seed = args.seed.unwrap_or_else(system_seed);
     let node = (named.serve)(&config, seed).map_err(|error| Failure::usage(error.to_string()))?;
-    let node = if named.workload == Broadcast::NAME { node.beside(&FanoutRequests) } else { node };
+    let node =
+        if named.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
     match stdio::serve(node, Box::new(io::stdin()), &mut io::stdout().lock(), &mut io::stderr()) {
         Ok(()) => Ok(0),
         Err(stdio::Failure::Io(error)) => Err(Failure::io("stdin or stdout", &error)),

@@ -135,7 +135,7 @@ impl ShrinkResult {
         let is_solvable =
             |candidate: &Scenario| reference.as_ref().is_none_or(|reference| reference.passes(candidate));
         let still_fails = |candidate: &Scenario| {
-            (0..repeats).all(|_| reason.holds(protocol, candidate)) && is_solvable(candidate)
+            (0..repeats).all(|_| reason.is_reproduced_by(protocol, candidate)) && is_solvable(candidate)
         };
         let (started_at, budget, status) =
             (now(), Duration::from_nanos(budget.as_nanos()), StatusLine::new());
@@ -148,7 +148,7 @@ impl ShrinkResult {
                 "{} faults, {} operations, {} nodes; {} of {} s",
                 smallest.faults.len(),
                 smallest.operations.as_ref().map_or(0, Vec::len),
-                smallest.members().present(),
+                smallest.members().present_count(),
                 elapsed.as_secs(),
                 budget.as_secs()
             ));
@@ -168,14 +168,14 @@ impl ShrinkResult {
         let verify = || verify_and_pin(protocol, smallest.clone(), &reason);
         let (smallest, after) =
             verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
-        let tried = shrinker.decided();
+        let tried = shrinker.decided_count();
         let values: Vec<Value> = after.problems.iter().filter_map(|problem| problem.value.clone()).collect();
         let mut observer = SequenceDiagram::new(&values);
         protocol.run(&smallest, None, Some(&mut observer));
         if after.stopped_at_failure() {
             observer.keep_last_messages();
         }
-        let diagram = observer.tell(&smallest.members());
+        let diagram = observer.render(&smallest.members());
         Ok(ShrinkResult {
             before: ScenarioRun { scenario: failing, summary: before },
             after: ScenarioRun { scenario: smallest, summary: after },
@@ -189,7 +189,7 @@ impl ShrinkResult {
     }
 
     pub(super) fn write(&self, path: &Path) -> Result<(), Failure> {
-        atomic_file::write(path, self.after.scenario.concise().as_bytes())
+        atomic_file::write(path, self.after.scenario.to_concise_json().as_bytes())
             .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error))
     }
 
@@ -214,7 +214,7 @@ impl ShrinkResult {
             [
                 ("faults", scenario.faults.len().to_string()),
                 ("operations", operations.to_string()),
-                ("nodes", scenario.members().present().to_string()),
+                ("nodes", scenario.members().present_count().to_string()),
                 ("virtual time", format!("{:.3} s", summary.ended.as_nanos() as f64 / 1e9)),
                 ("events", summary.counters.events.to_string()),
             ]
@@ -251,7 +251,7 @@ impl ShrinkResult {
             // The search may have taken long, so its result is printed instead.
             return format!(
                 "{text}the file could not be written; this is the scenario:\n\n{}\n",
-                self.after.scenario.concise()
+                self.after.scenario.to_concise_json()
             );
         }
         text.push_str(&format!("{:<15} {}\n", "written", printable(&path)));
@@ -291,7 +291,7 @@ fn verify_and_pin(
     smallest: Scenario,
     reason: &str,
 ) -> Result<(Scenario, Summary), Failure> {
-    let text = smallest.concise();
+    let text = smallest.to_concise_json();
     let run_once = || {
         let scenario = read(protocol, "the smaller scenario", &text)
             .map_err(|error| Failure::internal(format!("a smaller scenario cannot be read: {error}")))?;

@@ -11,10 +11,10 @@ use super::progress::ProgressBar;
 use super::sweep::note;
 use super::{CliResult, Failure, print, topology};
 use crate::base::ratio::Chance;
-use crate::base::text::{counted, plus_minus};
+use crate::base::text::{format_count, plus_minus};
 use crate::base::topology::Topology;
 use crate::epidemic::estimate::Estimate;
-use crate::epidemic::monte_carlo::{self, Refusal, Trials};
+use crate::epidemic::monte_carlo::{self, Trials, TrialsError};
 use crate::epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
 use crate::picture::rumour::rounds;
 use crate::run::report;
@@ -168,11 +168,11 @@ fn run_trials(
     let mut bar = ProgressBar::new("trials", count, 0);
     let progress = |done| bar.show(done, None);
     let stop = interrupt.flag();
-    let result = monte_carlo::watched_on(args.topology, setting, count, args.seed, jobs, stop, progress);
+    let result = monte_carlo::trials_on_links(args.topology, setting, count, args.seed, jobs, stop, progress);
     drop(bar);
     match result {
         Ok(trials) => Ok(Some(trials)),
-        Err(Refusal::Stopped) => Ok(None),
+        Err(TrialsError::Stopped) => Ok(None),
         Err(error) => Err(Failure::usage(format!("--trials: {error}"))),
     }
 }
@@ -279,14 +279,14 @@ impl SpreadReport<'_> {
 
     fn heading(&self) -> String {
         let Setting { nodes, fanout, rounds, loss, mode } = self.setting;
-        let mut text = format!("{} among {}, fanout {fanout}", self.mode_name(), counted(nodes, "node"));
+        let mut text = format!("{} among {}, fanout {fanout}", self.mode_name(), format_count(nodes, "node"));
         match mode {
             Mode::Limited { copies } => _ = write!(text, ", at most {copies} copies a node"),
             Mode::PushOnce(Sender::LeftOut) => text += ", never back to the sender",
             Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Pull | Mode::PushPull => {}
         }
         match rounds {
-            Some(rounds) => _ = write!(text, ", {}", counted(rounds.into(), "round")),
+            Some(rounds) => _ = write!(text, ", {}", format_count(rounds.into(), "round")),
             None => text += ", until no node has anything left to send",
         }
         if self.args.topology != Topology::Total {
@@ -322,7 +322,7 @@ impl SpreadReport<'_> {
         }
         let omitted = answer.rounds.len() - line_count;
         if omitted > 0 {
-            _ = writeln!(text, "  ... {}; --json has them", counted(omitted as u64, "more round"));
+            _ = writeln!(text, "  ... {}; --json has them", format_count(omitted as u64, "more round"));
         }
         text + "\n"
     }

@@ -15,7 +15,7 @@ use crate::picture::sweep::{drawing, page};
 use crate::protocol::Protocols;
 use crate::run::METRICS;
 use crate::run::atomic_file;
-use crate::run::sweep::findings::{COST, Findings, Kept, LATENCY};
+use crate::run::sweep::findings::{COST, Findings, LATENCY, SaveOutcome};
 use crate::run::sweep::folder::{FILES, FolderError};
 use crate::run::sweep::manifest::Manifest;
 use crate::run::sweep::survey::{First, SweepSummary};
@@ -153,7 +153,7 @@ pub(super) struct FinishedSweep<'a> {
 
 impl FinishedSweep<'_> {
     /// Returns the findings of the sweep. `saved` is the saved scenario of the first failure.
-    pub(super) fn findings(&self, saved: Option<Kept>, within: Option<Span>) -> Findings<'_> {
+    pub(super) fn findings(&self, saved: Option<SaveOutcome>, within: Option<Span>) -> Findings<'_> {
         let FinishedSweep { base, manifest, points, summary, file } = self;
         let command = file.map_or(String::new(), |file| {
             // Skip `FILE --seed N`, because the seed differs from run to run.
@@ -219,9 +219,9 @@ pub(super) fn print_summary(
         Ok(path) => {
             let path = path.display().to_string();
             let replay = run_command(sweep.base.named.protocol, &sweep.base.scenario, &shell_word(&path));
-            Kept::Saved { path, replay }
+            SaveOutcome::Saved { path, replay }
         }
-        Err(failure) => Kept::Unsaved { why: failure.text },
+        Err(failure) => SaveOutcome::Unsaved { why: failure.text },
     });
     // `--within` limits the time in which values spread, so it does not apply to workloads without such values.
     let has_latency = Figure::find(sweep.base.named.figures, LATENCY).is_some();

@@ -144,7 +144,7 @@ pub(super) fn sweep_loaded(
         vary: args.vary.clone(),
         shard: args.shard,
         explore: None,
-        protocol: Some(base.scenario.nodes_are().to_owned()),
+        protocol: Some(base.scenario.protocol_or_program().to_owned()),
         scenario: Raw(stored_document(&base).root().json()),
     };
     if manifest.share().is_empty() {
@@ -215,7 +215,7 @@ fn run_remaining(
             return Ok((summary, Interrupted::No));
         }
         Some((path, FolderState::Open(mut folder))) => {
-            let is_of_this_engine = folder.manifest.is_of_this_engine();
+            let is_of_this_engine = folder.manifest.has_current_engine();
             let samples = samples.iter().rev().take(if is_of_this_engine { 1 } else { usize::MAX });
             let mut outcome = RerunOutcome::Same;
             for (point, record) in samples {
@@ -310,7 +310,7 @@ pub(super) fn note(text: &str) {
 /// Moves the stored runs of an earlier engine to a backup file, so that all runs of the sweep come from one engine.
 pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
     let (runs, engine) = (folder.runs, folder.manifest.engine_names(" and "));
-    let backup = folder.begin_again(manifest).map_err(summary::folder_failure)?;
+    let backup = folder.restart(manifest).map_err(summary::folder_failure)?;
     note(&format!(
         "{}: the {runs} stored runs are from engine {engine}, and this program has engine {ENGINE}, so they are repeated; the old runs are moved to {}",
         path.display(),
@@ -339,7 +339,7 @@ fn compare_rerun(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest:
     {
         return RerunOutcome::Same;
     }
-    if !manifest.is_of_this_engine() {
+    if !manifest.has_current_engine() {
         return RerunOutcome::OtherEngine;
     }
     RerunOutcome::Changed(format!(

@@ -16,7 +16,7 @@ use super::{CliResult, Failure, fault_tolerance, print, save};
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::protocol::Protocols;
-use crate::run::report::{Paint, Report};
+use crate::run::report::{ColourMode, Report};
 use crate::run::{QuietPanics, explicit};
 use crate::scenario::Scenario;
 
@@ -193,7 +193,7 @@ impl Args {
     }
 
     /// Formats the report of one run as the options ask for.
-    fn format_report(&self, report: &Report<'_>, paint: Paint) -> String {
+    fn format_report(&self, report: &Report<'_>, paint: ColourMode) -> String {
         match (self.json, self.edn) {
             (true, _) => report.json(None) + "\n",
             (false, false) => report.text(paint),
@@ -202,7 +202,7 @@ impl Args {
     }
 }
 
-pub(super) fn test(built_in: &Protocols, args: &Args, paint: Paint, out: &mut dyn Write) -> CliResult {
+pub(super) fn test(built_in: &Protocols, args: &Args, paint: ColourMode, out: &mut dyn Write) -> CliResult {
     #[cfg(unix)]
     let protocols = &*args.bin.apply_to(built_in, args.seeds.is_some() || args.test_count.is_some())?;
     #[cfg(not(unix))]

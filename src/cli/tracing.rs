@@ -46,9 +46,10 @@ pub(super) fn run(
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &header(&scenario)));
         let mut recorder = picture.map(Recorder::for_page);
-        let summary = run_with_stories(protocol, &scenario, observers(&mut tracer, &mut recorder).if_any());
+        let summary =
+            run_with_stories(protocol, &scenario, observers(&mut tracer, &mut recorder).as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, result) {
-            let report = Report::new(&scenario, &summary, overridden, "").told();
+            let report = Report::new(&scenario, &summary, overridden, "").to_summary();
             tracer.result(summary.ended, &result_json(&report));
         }
         // Writing to a `LineSender` cannot fail. `Interrupt::run_with_output` returns the errors of the file.
@@ -151,7 +152,7 @@ fn header(scenario: &Scenario) -> Header<'_> {
         topology: scenario.topology,
         topology_seed: scenario.graph_seed(),
         value_sizes: scenario.value_sizes(),
-        protocol: scenario.nodes_are(),
+        protocol: scenario.protocol_or_program(),
     }
 }
 

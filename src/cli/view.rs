@@ -16,9 +16,9 @@ use super::tested_program::{load_to_run, note_unused};
 use super::tracing::{self, RecordOptions};
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
-use crate::base::text::counted;
 use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
+use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::picture::sweep::{drawing, page};
@@ -26,7 +26,7 @@ use crate::protocol::Protocols;
 use crate::run::QuietPanics;
 use crate::run::atomic_file::Draft;
 use crate::run::report::{Report, ReportSummary};
-use crate::watch::export::{Exporter, Format, Part, Unwritten};
+use crate::watch::export::{ExportError, Exporter, Format, Part};
 use crate::watch::recording::Recorder;
 use crate::watch::trace_reader::{TraceReader, is_trace, replay_trace};
 use crate::watch::transcript::Window;
@@ -129,7 +129,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     let run = tracing::run(loaded.named.protocol, &loaded.scenario, options, &interrupt)?;
     drop(quiet);
     let report =
-        Report::new(&loaded.scenario, &run.summary, loaded.overridden, &loaded.replay_command()).told();
+        Report::new(&loaded.scenario, &run.summary, loaded.overridden, &loaded.replay_command()).to_summary();
     let recording = run.recording.unwrap_or_default();
     args.show(RunPage::new(&loaded.scenario, &recording, &report), out)
 }
@@ -157,7 +157,7 @@ impl Args {
             Some(report) => {
                 format!(
                     "{}{}  {}: ",
-                    report.word().to_string().to_uppercase(),
+                    report.displayed_verdict().to_string().to_uppercase(),
                     report.expected,
                     report.scenario
                 )
@@ -208,7 +208,7 @@ fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn W
         file: None,
     };
     let findings = sweep.findings(None, args.within);
-    print(out, findings.head().split("\n\n").next().unwrap_or_default())?;
+    print(out, findings.header_text().split("\n\n").next().unwrap_or_default())?;
     print(out, "\n")?;
     let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
     let name = folder.file_name().map_or_else(|| "sweep".into(), |name| name.to_string_lossy().into_owned());
@@ -278,7 +278,7 @@ fn export_run(
         protocol.run(&scenario, None, Some(&mut exporter));
         exporter.finish()
     })?;
-    write_result.map_err(|error| export_failure(args, &Unwritten::Io(error)))?;
+    write_result.map_err(|error| export_failure(args, &ExportError::Io(error)))?;
     let result = result
         .ok_or_else(|| Failure::interrupted(format!("interrupted after {}", interrupt.elapsed_text())))?;
     result.map_err(|error| export_failure(args, &error))
@@ -291,11 +291,11 @@ fn write_failure(path: &Path, error: &std::io::Error) -> Failure {
     Failure::io(&format!("{}: cannot be written; choose another --out FILE", path.display()), error)
 }
 
-fn export_failure(args: &Args, error: &Unwritten) -> Failure {
+fn export_failure(args: &Args, error: &ExportError) -> Failure {
     match error {
-        Unwritten::Io(error) if args.out.is_none() => Failure::stdout(error),
-        Unwritten::Io(error) => Failure::io("--out", error),
-        Unwritten::TooMuch(_) => Failure::usage(format!("{}: {error}", args.input)),
+        ExportError::Io(error) if args.out.is_none() => Failure::stdout(error),
+        ExportError::Io(error) => Failure::io("--out", error),
+        ExportError::TooMuch(_) => Failure::usage(format!("{}: {error}", args.input)),
     }
 }
 
@@ -318,7 +318,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
         .transpose()
         .map_err(|error| Failure::bad_scenario(format!("{path}: its last line cannot be read: {error}")))?;
     let members = header.members();
-    let nodes = counted(members.present().into(), "node");
+    let nodes = format_count(members.present_count().into(), "node");
     let subject = format!("{}, {nodes}, seed {}", header.protocol, header.seed);
     let recording = recorder.finish();
     let page = RunPage {

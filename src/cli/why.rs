@@ -14,10 +14,10 @@ use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::rng::Reseed;
 use crate::base::sort;
-use crate::base::text::{counted, printable, wrapped};
+use crate::base::text::{format_count, printable, wrapped};
 use crate::base::time::Time;
 use crate::protocol::Protocols;
-use crate::run::why::{Curve, Decided, Instants, Point, ReplayOutcome, SearchBudget, why_on_threads};
+use crate::run::why::{Curve, Instants, Point, PointOfNoReturn, ReplayOutcome, SearchBudget, why_on_threads};
 use crate::run::{Protocol, QuietPanics, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::watch::transcript::{Transcript, Window};
@@ -89,7 +89,7 @@ struct WhyAnalysis {
     /// The measured points of the curve, in order of time.
     points: Vec<Point>,
     /// When the failure was decided; `None` if a signal ended the search.
-    decided: Option<Decided>,
+    decided: Option<PointOfNoReturn>,
     excerpt: Option<TranscriptExcerpt>,
 }
 
@@ -158,13 +158,15 @@ impl WhyAnalysis {
             Some(TranscriptExcerpt { window, transcript: transcript(protocol, &expanded, window, decided) })
         };
         let excerpt = match decided {
-            Decided::FromTheStart | Decided::Gradually(..) => None,
-            Decided::At(Point { from, .. }, _) => make_excerpt(
+            PointOfNoReturn::FromTheStart | PointOfNoReturn::Gradually(..) => None,
+            PointOfNoReturn::At(Point { from, .. }, _) => make_excerpt(
                 from,
-                instants.beside(from, -CONTEXT_INSTANTS),
-                instants.beside(from, CONTEXT_INSTANTS),
+                instants.step_from(from, -CONTEXT_INSTANTS),
+                instants.step_from(from, CONTEXT_INSTANTS),
             ),
-            Decided::Between(low, high) => make_excerpt(low.from, low.from, instants.beside(high.from, -1)),
+            PointOfNoReturn::Between(low, high) => {
+                make_excerpt(low.from, low.from, instants.step_from(high.from, -1))
+            }
         };
         Ok(WhyAnalysis { fingerprint, samples, points, decided: Some(decided), excerpt })
     }
@@ -194,7 +196,7 @@ fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, deci
     if output.len() < lines.len() {
         output.push(format!(
             "  ... and {} before and after these",
-            counted((lines.len() - output.len()) as u64, "more event")
+            format_count((lines.len() - output.len()) as u64, "more event")
         ));
     }
     output.join("\n") + "\n"
@@ -206,10 +208,12 @@ impl WhyAnalysis {
         let measured = self.points.iter().filter(|point| point.from != Time::MAX);
         let failure_curve: Vec<(Time, f64)> = measured.map(|point| (point.from, point.share())).collect();
         let cursor = match &self.decided {
-            Some(Decided::At(point, _) | Decided::Between(point, _) | Decided::Gradually(point, _)) => {
-                Some(point.from)
-            }
-            Some(Decided::FromTheStart) | None => None,
+            Some(
+                PointOfNoReturn::At(point, _)
+                | PointOfNoReturn::Between(point, _)
+                | PointOfNoReturn::Gradually(point, _),
+            ) => Some(point.from),
+            Some(PointOfNoReturn::FromTheStart) | None => None,
         };
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
@@ -247,7 +251,7 @@ impl WhyAnalysis {
     }
 
     /// Describes in one sentence when the failure was decided.
-    fn describe(&self, decided: &Decided) -> String {
+    fn describe(&self, decided: &PointOfNoReturn) -> String {
         let ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
         let redrawn = |point: &Point| match point.from {
             Time::MAX => format!("with the original draws, {}", ratio(point)),
@@ -258,24 +262,24 @@ impl WhyAnalysis {
             from => format_micros(from),
         };
         match decided {
-            Decided::FromTheStart => format!(
+            PointOfNoReturn::FromTheStart => format!(
                 "decided from the start: with all random draws replaced, {} runs still fail; the cause is in the operations, faults or settings",
                 ratio(&self.points[0])
             ),
-            Decided::At(low, high) => format!(
+            PointOfNoReturn::At(low, high) => format!(
                 "decided at {}: with new random draws from this instant on, {} runs fail; with new draws only after it, {}",
                 format_micros(low.from),
                 ratio(low),
                 ratio(high)
             ),
-            Decided::Between(low, high) => format!(
+            PointOfNoReturn::Between(low, high) => format!(
                 "decided between {} and {}: {} runs fail; {}",
                 format_micros(low.from),
                 end_label(high),
                 redrawn(low),
                 redrawn(high)
             ),
-            Decided::Gradually(low, high) => format!(
+            PointOfNoReturn::Gradually(low, high) => format!(
                 "not decided at a single moment: between {} and {} the number of failing runs grows gradually, from {} to {}",
                 format_micros(low.from),
                 end_label(high),
@@ -289,10 +293,12 @@ impl WhyAnalysis {
         let redrawn_from_ns = |point: &Point| (point.from != Time::MAX).then(|| point.from.as_nanos());
         let (kind, between_ns) = match &self.decided {
             None => ("unknown", None),
-            Some(Decided::FromTheStart) => ("from-the-start", None),
-            Some(Decided::At(low, high)) => ("at", Some([low, high].map(redrawn_from_ns))),
-            Some(Decided::Between(low, high)) => ("between", Some([low, high].map(redrawn_from_ns))),
-            Some(Decided::Gradually(low, high)) => ("gradually", Some([low, high].map(redrawn_from_ns))),
+            Some(PointOfNoReturn::FromTheStart) => ("from-the-start", None),
+            Some(PointOfNoReturn::At(low, high)) => ("at", Some([low, high].map(redrawn_from_ns))),
+            Some(PointOfNoReturn::Between(low, high)) => ("between", Some([low, high].map(redrawn_from_ns))),
+            Some(PointOfNoReturn::Gradually(low, high)) => {
+                ("gradually", Some([low, high].map(redrawn_from_ns)))
+            }
         };
         let points = self.points.iter().map(|point| PointJson {
             redrawn_from_ns: redrawn_from_ns(point),

@@ -197,13 +197,13 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
         rows.truncate(MAX_BELIEF_ROWS);
         rows.sort_unstable();
     }
-    let unaffected = view.members.present() as usize - rows.len() - omitted;
+    let unaffected = view.members.present_count() as usize - rows.len() - omitted;
 
     let mut drawing = Drawing::default();
     let height = (rows.len().max(1) as u32) * ROW_HEIGHT;
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
-    let others = view.members.present().saturating_sub(1).max(1);
+    let others = view.members.present_count().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
     let (mut suspected, mut outages) = (Bars::default(), Bars::default());
     let mut removed: [Bars; 3] = Default::default();
@@ -265,7 +265,7 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
             &node.to_string(),
         );
     }
-    drawing.leave(4);
+    drawing.add_space(4);
     let footer = match (unaffected, omitted) {
         (0, 0) => String::new(),
         (unaffected, 0) => format!("{unaffected} more members were up all the time, and nobody doubted them"),

@@ -36,7 +36,7 @@ pub(super) fn format_value(column: &Column, value: f64) -> String {
         Unit::Span => format_duration(value),
         Unit::Share | Unit::Within => format_share(value),
         Unit::Count | Unit::Gain | Unit::Number if value >= 100.0 => format!("{value:.0}"),
-        Unit::Count | Unit::Gain | Unit::Number => column.told(value),
+        Unit::Count | Unit::Gain | Unit::Number => column.format_value(value),
     }
 }
 
@@ -67,7 +67,7 @@ fn with_axes(chart: &Drawing, y_title: &str, x_title: &str) -> Drawing {
     let mut drawing = Drawing::default();
     if !y_title.is_empty() {
         drawing.text(0, 11, Anchor::Start, "title quiet", y_title);
-        drawing.leave(3);
+        drawing.add_space(3);
     }
     drawing.append(chart);
     if !x_title.is_empty() {
@@ -95,7 +95,7 @@ fn scale(column: &Column, values: impl Iterator<Item = f64> + Clone) -> Scale {
 
 /// Truncates a row label to the available width.
 fn shorten(name: &str) -> String {
-    crate::base::text::cut_short(name, 42).into_owned()
+    crate::base::text::truncate_chars(name, 42).into_owned()
 }
 
 /// Draws vertical grid lines with their labels below.
@@ -245,7 +245,7 @@ pub(super) fn cost_chart(
     };
     let x = |value: f64| LEFT + x_scale.at(value, RIGHT - LEFT - 300);
     let mut drawing = Drawing::default();
-    let (mut lines, marks) = (String::new(), y_scale.marks());
+    let (mut lines, marks) = (String::new(), y_scale.ticks());
     marks.iter().for_each(|mark| _ = write!(lines, "M0 {}H{WIDTH}", y(*mark)));
     drawing.paths(0, COST_HEIGHT, &[("grid", &lines)]);
     marks.iter().for_each(|mark| {
@@ -254,7 +254,7 @@ pub(super) fn cost_chart(
     x_grid(
         &mut drawing,
         COST_HEIGHT,
-        x_scale.marks().into_iter().map(|mark| (x(mark), format_value(costs, mark))),
+        x_scale.ticks().into_iter().map(|mark| (x(mark), format_value(costs, mark))),
     );
     if let Some(limit) = limit {
         let y = y(limit.as_nanos() as f64);
@@ -317,7 +317,7 @@ pub(super) fn rates(rates: &[(String, Rate)]) -> Drawing {
     x_grid(
         &mut drawing,
         height,
-        scale.marks().into_iter().map(|mark| (x(mark / 100.0), format!("{mark} %"))),
+        scale.ticks().into_iter().map(|mark| (x(mark / 100.0), format!("{mark} %"))),
     );
     for (i, (name, rate)) in rates.iter().enumerate() {
         let (top, y) = (ROW_HEIGHT * i as u32, MARK_Y);

@@ -9,7 +9,7 @@ use super::run::text_lines;
 use super::sweep::{Chart, figure_title, header, section, stack_charts};
 use super::words::figure_label;
 use crate::base::sort;
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::picture::svg::Drawing;
 use crate::run::sweep::columns::Column;
 use crate::run::sweep::compare::{Change, Comparison};
@@ -70,7 +70,7 @@ fn charts(input: &Compared<'_>) -> Vec<Chart> {
 /// Returns a phrase that says with how many seeds a figure got better or worse.
 fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
     let Change { better, worse, before, .. } = change;
-    match comparison.is_beyond_chance(change) {
+    match comparison.is_significant(change) {
         true if better > worse => {
             format!("better with {better} of {} seeds, worse with {worse}", before.runs)
         }
@@ -102,14 +102,14 @@ pub fn drawing(input: &Compared<'_>) -> Drawing {
 }
 
 fn conditions(input: &Compared<'_>) -> String {
-    let ([before, after], pairs) = (input.names, counted(input.comparison.pairs, "pair"));
+    let ([before, after], pairs) = (input.names, format_count(input.comparison.pairs, "pair"));
     format!("{pairs} of runs with the same seed. Grey: {before}; blue: {after}.")
 }
 
 /// Returns the significant changes, the largest first.
 fn significant_changes<'a>(columns: &[Column], comparison: &'a Comparison) -> Vec<&'a Change> {
     let mut changes: Vec<_> =
-        comparison.changes.iter().filter(|change| comparison.is_beyond_chance(change)).collect();
+        comparison.changes.iter().filter(|change| comparison.is_significant(change)).collect();
     let size = |change: &Change| change.worse_by(&columns[change.column]).abs();
     sort::by(&mut changes, |a, b| size(b).total_cmp(&size(a)));
     changes
@@ -138,7 +138,7 @@ pub(crate) fn sentence([before, after]: [&str; 2], columns: &[Column], compariso
         }
         (Some(gain), None) => format!("\"{after}\" is better than \"{before}\" in {gain}."),
         (None, Some(loss)) => format!("\"{after}\" is worse than \"{before}\" in {loss}."),
-        (None, None) if comparison.pairs < u64::from(comparison.least_pairs()) => {
+        (None, None) if comparison.pairs < u64::from(comparison.min_pairs()) => {
             format!("There are too few runs to tell \"{after}\" from \"{before}\".")
         }
         (None, None) => format!("The figures of \"{after}\" and \"{before}\" differ by no more than chance."),

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use super::Scale;
-use crate::base::text::grouped;
+use crate::base::text::format_thousands;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::run::explore::{Class, Found, Level};
 
@@ -29,16 +29,16 @@ pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
         bars(results).inline("runs by the number of deviations")
     );
     for (deviations, level) in &results.0 {
-        let suffix = if level.is_whole() { "" } else { " and more" };
-        let [broken, no_disk, unknown] =
-            [Class::Broken, Class::NoDiskLeft, Class::Unknown].map(|class| grouped(level.failing(class)));
+        let suffix = if level.is_complete() { "" } else { " and more" };
+        let [broken, no_disk, unknown] = [Class::Broken, Class::NoDiskLeft, Class::Unknown]
+            .map(|class| format_thousands(level.failing(class)));
         let elapsed = durations
             .get(deviations)
             .map_or("-".to_owned(), |elapsed| format!("{:.1}", elapsed.as_secs_f64()));
         _ = write!(
             section,
             "<tr><td class=\"number\">{deviations}</td><td class=\"number\">{}{suffix}</td>",
-            grouped(level.runs)
+            format_thousands(level.runs)
         );
         for cell in [broken, no_disk, unknown, elapsed] {
             _ = write!(section, "<td class=\"number\">{cell}</td>");
@@ -58,16 +58,19 @@ fn sentence(results: &Found) -> String {
         Some((0, _)) => "The run fails even if nothing goes wrong.".to_owned(),
         Some((1, level)) => format!(
             "A single fault is enough: {} of {} make the run fail.",
-            grouped(level.failing(Class::Broken)),
-            grouped(level.runs)
+            format_thousands(level.failing(Class::Broken)),
+            format_thousands(level.runs)
         ),
         Some((count, level)) => format!(
             "It takes {count} faults at once: {} of {} combinations make the run fail.",
-            grouped(level.failing(Class::Broken)),
-            grouped(level.runs)
+            format_thousands(level.failing(Class::Broken)),
+            format_thousands(level.runs)
         ),
         None => {
-            format!("Nothing breaks it: no run fails among {} with up to {max} faults each.", grouped(runs))
+            format!(
+                "Nothing breaks it: no run fails among {} with up to {max} faults each.",
+                format_thousands(runs)
+            )
         }
     }
 }
@@ -88,7 +91,11 @@ fn bars(results: &Found) -> Drawing {
 fn draw_bar(drawing: &mut Drawing, scale: &Scale, top: u32, level: &Level) {
     let bar_end = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.at(runs as f64, RIGHT - LEFT) };
     let broken = level.failing(Class::Broken);
-    let title = format!("{} runs, {} of them break the protocol", grouped(level.runs), grouped(broken));
+    let title = format!(
+        "{} runs, {} of them break the protocol",
+        format_thousands(level.runs),
+        format_thousands(broken)
+    );
     drawing.band([LEFT, bar_end(level.runs)], top + 3, ROW_HEIGHT - 6, "good", &title);
     if broken > 0 {
         drawing.band([LEFT, bar_end(broken)], top + 3, ROW_HEIGHT - 6, "bad", &title);

@@ -68,7 +68,7 @@ fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
 
 /// Returns whether the run has 1 to 3 values, each reaching 90 % of the nodes in under `until` / 7, so that their curves look vertical.
 fn is_steep(view: &RunView<'_>, until: Time) -> bool {
-    let threshold = view.members.present() - view.members.present() / 10;
+    let threshold = view.members.present_count() - view.members.present_count() / 10;
     let is_fast = |value: &ValueSpread| {
         let (first, reached) =
             (value.holders.first(), value.holders.iter().find(|(_, count)| *count >= threshold));

@@ -11,7 +11,7 @@ use super::moments::without_index;
 use super::page::{Page, RUN_SCRIPTS, json};
 use super::run::{About, StaticDrawings, build_page};
 use super::svg::escaped;
-use crate::base::text::cut_short;
+use crate::base::text::truncate_chars;
 use crate::sim::fault::Fault;
 use crate::watch::descriptions;
 
@@ -79,7 +79,7 @@ impl<'a> Controls<'a> {
         };
         let list_fault = |(index, entry): (usize, &'a Fault)| {
             let description = descriptions::fault(index, entry);
-            let text = format!("{} {}", cut_short(without_index(&description), 60), fault_times(entry));
+            let text = format!("{} {}", truncate_chars(without_index(&description), 60), fault_times(entry));
             ListedFault { entry, text, at_ns: entry.at.as_nanos() }
         };
         Controls {

@@ -7,7 +7,7 @@ use super::data::Subject;
 use super::periods::{Period, PeriodKind, stale_counts};
 use super::words::format_duration;
 use crate::base::sort;
-use crate::base::text::cut_short;
+use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::watch::descriptions;
 use crate::watch::recording::{Operation, Outcome, RecordedFault};
@@ -37,7 +37,7 @@ pub(super) fn moments(view: &RunView<'_>, subject: Subject, periods: &[Period]) 
     sort::by_key(&mut faults, |(_, from, until)| Reverse(until.since(*from)));
     for (index, from, until) in faults.into_iter().take(MAX_FAULT_MOMENTS) {
         let fault = descriptions::fault(index, &view.run.faults[&index].fault);
-        let text = format!("At the end of {}", cut_short(without_index(&fault), 44));
+        let text = format!("At the end of {}", truncate_chars(without_index(&fault), 44));
         moments.push(Moment { time: just_before(until, from), text, is_worst: false });
     }
     moments.truncate(MAX_MOMENTS);
@@ -64,7 +64,7 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let Some((time, count)) = counts.iter().max_by_key(|(time, count)| (*count, Reverse(*time))) else {
         return Vec::new();
     };
-    let text = format!("{count} of {} nodes lack old values", view.members.present());
+    let text = format!("{count} of {} nodes lack old values", view.members.present_count());
     let mut moments = vec![Moment { time: *time, text, is_worst: true }];
     if let Some((time, _)) = counts.last().filter(|(time, _)| *time < view.run.ended) {
         let text = "All nodes have all old values from now on".to_owned();
@@ -85,7 +85,7 @@ fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     };
     let false_alarm =
         removed().filter(|period| !is_down(period)).max_by_key(|period| (period.count, Reverse(period.from)));
-    let others = view.members.present().saturating_sub(1);
+    let others = view.members.present_count().saturating_sub(1);
     let detection = removed().find(|period| 2 * period.count >= others && is_down(period));
     let false_alarm = false_alarm.map(|period| Moment {
         time: period.from,

@@ -127,7 +127,7 @@ pub(super) fn areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
         regions.iter().map(|(name, nodes)| (name.clone(), in_area(&|node| nodes.contains(node)))).collect();
     let is_in_region = |node| regions.iter().any(|(_, nodes)| nodes.contains(node));
     let cut = groups_of_longest(view.run, members)
-        .filter(|_| regions.is_empty() && members.present() > SMALL_CLUSTER);
+        .filter(|_| regions.is_empty() && members.present_count() > SMALL_CLUSTER);
     let sides: BTreeSet<Option<u32>> = cut.iter().flatten().copied().collect();
     match cut.filter(|_| sides.len() <= MAX_AREAS) {
         Some(cut) => {

@@ -56,7 +56,7 @@ impl<'a> ReportData<'a> {
         );
         ReportData {
             sentence,
-            verdict: report.word().to_string(),
+            verdict: report.displayed_verdict().to_string(),
             digest: &report.digest,
             figures: figures.collect(),
         }

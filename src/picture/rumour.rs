@@ -105,8 +105,8 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     let x = |nodes: u64| LEFT + x_scale.at(nodes as f64, RIGHT - LEFT - 2_300);
     let y = |fanout: u64| HEIGHT - 6 - y_scale.at(fanout as f64, HEIGHT - 20);
     let fanouts: Vec<_> =
-        y_scale.marks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
-    let sizes: Vec<_> = x_scale.marks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();
+        y_scale.ticks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
+    let sizes: Vec<_> = x_scale.ticks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();
     grid(&mut drawing, top, &fanouts, &sizes);
     let mut names = Vec::new();
     for (curve, class) in curves.iter().zip(CLASSES) {

@@ -14,7 +14,7 @@ use super::slowest::{slowest, slowest_first};
 use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, spacetime};
 use super::thinned::{MAX_PAGE_EVENTS, thinned};
 use super::{RunView, Stretch, page};
-use crate::base::text::{cut_short, grouped};
+use crate::base::text::{format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::picture::svg::{Anchor, Drawing, escaped};
@@ -186,8 +186,8 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
         (kept, total) => format!(
             "<p id=\"omitted\" class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes.{suspicions} \
              For another part of the run, use <code>--from</code> and <code>--until</code>.</p>\n",
-            grouped(total as u64),
-            grouped(kept as u64)
+            format_thousands(total as u64),
+            format_thousands(kept as u64)
         ),
     }
 }
@@ -214,14 +214,14 @@ fn draw_run(view: &RunView<'_>, about: &About<'_>) -> Drawing {
     let mut drawing = Drawing::default();
     drawing.paragraph("large", &sentence(view, about.told), 100);
     drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
-    drawing.leave(8);
+    drawing.add_space(8);
     let value = selected_value(view, about);
     if let Some(diagram) = failure_diagram(view, about.told, value) {
         drawing.append(&diagram);
         return drawing;
     }
     drawing.append(&overview(view));
-    drawing.leave(8);
+    drawing.add_space(8);
     if let Some(beliefs) = beliefs(view) {
         drawing.text(0, drawing.height() + 12, Anchor::Start, "title quiet", BELIEFS_CAPTION);
         drawing.append(&beliefs);
@@ -237,7 +237,7 @@ const BELIEFS_CAPTION: &str = "each row is a member that others doubted. Yellow:
 
 /// Returns an explanation of the lanes of the nodes, with only the colours that occur.
 fn lanes_caption(view: &RunView<'_>) -> String {
-    let nodes = view.members.present();
+    let nodes = view.members.present_count();
     let (rows, pronoun) = if nodes > MAX_VISIBLE_LANES {
         (format!("each row is {} nodes", nodes.div_ceil(SHARED_ROWS)), "one of them")
     } else {
@@ -275,7 +275,7 @@ fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
     };
     body.push_str("<header>\n<h1>");
     if let Some(report) = report {
-        let verdict = report.word().to_string();
+        let verdict = report.displayed_verdict().to_string();
         _ = write!(body, "<span class=\"verdict {verdict}\">{}</span> ", verdict.to_uppercase());
     }
     _ = write!(
@@ -340,7 +340,7 @@ const MAX_PAGE_PROBLEMS: usize = 100;
 /// first problem, so the list of problems is folded.
 fn add_problems(body: &mut String, report: &ReportSummary) {
     let line = |ReportedProblem { text, value }: &ReportedProblem| {
-        let text = escaped(&cut_short(text, MAX_LINE_CHARS));
+        let text = escaped(&truncate_chars(text, MAX_LINE_CHARS));
         match value {
             Some(value) => format!("<li><a href=\"#value={}\">{text}</a></li>\n", url_encode(&label(value))),
             None => format!("<li>{text}</li>\n"),
@@ -364,14 +364,14 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
         _ = write!(
             body,
             "<details id=\"problems\"><summary>{} problems{cutoff}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n",
-            grouped(count as u64)
+            format_thousands(count as u64)
         );
     }
 }
 
 /// Escapes a text with several lines, and shortens long lines.
 pub(super) fn text_lines(text: &str) -> String {
-    text.lines().map(|line| escaped(&cut_short(line, MAX_LINE_CHARS)) + "\n").collect()
+    text.lines().map(|line| escaped(&truncate_chars(line, MAX_LINE_CHARS)) + "\n").collect()
 }
 
 /// Encodes a text for use in a URL.

@@ -48,7 +48,7 @@ impl Scale {
     }
 
     /// Returns round numbers for tick marks.
-    pub fn marks(&self) -> Vec<f64> {
+    pub fn ticks(&self) -> Vec<f64> {
         if self.is_log {
             let all: Vec<f64> = round_numbers(self.min, self.max).collect();
             let tens: Vec<f64> = all.iter().copied().filter(|mark| is_power_of_ten(*mark)).collect();
@@ -86,10 +86,10 @@ mod tests {
 
     #[test]
     fn marks_are_round_and_few() {
-        assert_eq!(Scale::even(130.0).marks(), [0.0, 20.0, 40.0, 60.0, 80.0, 100.0, 120.0]);
-        assert_eq!(Scale::log(3.0, 70.0).marks(), [2.0, 5.0, 10.0, 20.0, 50.0, 100.0]);
-        assert_eq!(Scale::log(0.001, 9_000.0).marks().len(), 8);
-        assert_eq!(Scale::even(0.0).marks().len(), 6);
+        assert_eq!(Scale::even(130.0).ticks(), [0.0, 20.0, 40.0, 60.0, 80.0, 100.0, 120.0]);
+        assert_eq!(Scale::log(3.0, 70.0).ticks(), [2.0, 5.0, 10.0, 20.0, 50.0, 100.0]);
+        assert_eq!(Scale::log(0.001, 9_000.0).ticks().len(), 8);
+        assert_eq!(Scale::even(0.0).ticks().len(), 6);
     }
 
     #[test]

@@ -12,5 +12,5 @@ pub(super) fn sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> St
     let recorded = view.run.faults.values();
     let faults =
         recorded.map(|fault| (&fault.fault, fault.until.unwrap_or(view.run.ended).since(fault.from)));
-    describe_run(view.members.present().into(), &faults.collect::<Vec<_>>(), report)
+    describe_run(view.members.present_count().into(), &faults.collect::<Vec<_>>(), report)
 }

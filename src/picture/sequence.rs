@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use super::RunView;
 use crate::base::id::NodeId;
 use crate::base::sort;
-use crate::base::text::cut_short;
+use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
@@ -94,7 +94,7 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         |time: Time, kind: RowKind, text: String| events.push(Event { time, text, kind, repeats: 0 });
     let kinds: Vec<&str> = run.kinds.iter().collect();
     let functions: Vec<&str> = run.functions.iter().collect();
-    let name = value.map(|value| cut_short(&run.values[value as usize], 16).into_owned());
+    let name = value.map(|value| truncate_chars(&run.values[value as usize], 16).into_owned());
 
     // The indices of the messages to draw, and whether each carries the value. Their replies, often acks, are drawn too.
     let mut drawn_messages: BTreeMap<usize, bool> = BTreeMap::new();
@@ -186,7 +186,8 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
     }
 
     for (index, fault) in &run.faults {
-        let text = cut_short(&descriptions::fault(*index, &fault.fault), MAX_EVENT_CHARS - 8).into_owned();
+        let text =
+            truncate_chars(&descriptions::fault(*index, &fault.fault), MAX_EVENT_CHARS - 8).into_owned();
         add(fault.from, RowKind::Note, format!("begins: {text}"));
         if let Some(until) = fault.until {
             add(until, RowKind::Note, format!("ends: {text}"));
@@ -196,7 +197,11 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
         .iter()
         .filter(|(_, deviation)| deviation.is_of_message() && !matches!(deviation, Deviation::Lose(_)))
         .for_each(|(time, deviation)| {
-            add(*time, RowKind::Note, cut_short(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned());
+            add(
+                *time,
+                RowKind::Note,
+                truncate_chars(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned(),
+            );
         });
     for (time, node, event) in run.lives.iter().filter(|(time, ..)| *time > Time::ZERO) {
         let change = match event {
@@ -263,8 +268,11 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
         };
         let text = match kind {
             RowKind::Gap => text.clone(),
-            _ => cut_short(&format!("{} {text}{suffix}", descriptions::seconds(*time)), MAX_EVENT_CHARS + 6)
-                .into_owned(),
+            _ => truncate_chars(
+                &format!("{} {text}{suffix}", descriptions::seconds(*time)),
+                MAX_EVENT_CHARS + 6,
+            )
+            .into_owned(),
         };
         match *kind {
             RowKind::Note => texts.push((0, y + 13, Anchor::Start, "bad", text)),

@@ -139,7 +139,7 @@ impl Drawing {
     }
 
     /// Adds empty space at the bottom.
-    pub fn leave(&mut self, pixels: u32) {
+    pub fn add_space(&mut self, pixels: u32) {
         self.height += pixels;
     }
 

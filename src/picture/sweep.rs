@@ -9,7 +9,7 @@ use super::run::text_lines;
 use super::words::figure_label;
 use crate::base::figure::{Metric, Unit};
 use crate::base::sort;
-use crate::base::text::{capitalized, counted};
+use crate::base::text::{capitalized, format_count};
 use crate::base::time::Span;
 use crate::picture::svg::{Drawing, escaped};
 use crate::run::sweep::columns::Column;
@@ -33,7 +33,7 @@ const MAX_CHART_ROWS: usize = 60;
 /// Returns the page as HTML.
 pub fn page(findings: &Findings<'_>) -> String {
     let name = &findings.scenario.name;
-    let head = findings.head();
+    let head = findings.header_text();
     let rest = head.split_once("\n\n").map_or("", |(_, rest)| rest);
     let mut body = header("", &findings.answer(), &conditions(findings), &findings.repeat);
     let cheapest = findings.cheapest();
@@ -69,10 +69,10 @@ fn conditions(findings: &Findings<'_>) -> String {
     let varies = |key: &str| findings.manifest.vary.iter().any(|vary| vary.key == key);
     let mut parts = vec![scenario.name.clone()];
     if !varies("nodes") {
-        parts.push(counted(scenario.nodes.into(), "node"));
+        parts.push(format_count(scenario.nodes.into(), "node"));
     }
     if !varies("protocol") {
-        parts.push(scenario.nodes_are().to_owned());
+        parts.push(scenario.protocol_or_program().to_owned());
     }
     let loss = scenario.network.loss.as_f64();
     if loss > 0.0 && !varies("network.loss") {
@@ -81,9 +81,9 @@ fn conditions(findings: &Findings<'_>) -> String {
     match scenario.faults.len() {
         0 if scenario.nemesis.is_none() => parts.push("no faults".to_owned()),
         0 => parts.push("random faults".to_owned()),
-        count => parts.push(counted(count as u64, "fault")),
+        count => parts.push(format_count(count as u64, "fault")),
     }
-    parts.push(counted(findings.survey.runs(), "run"));
+    parts.push(format_count(findings.survey.runs(), "run"));
     parts.join(", ")
 }
 
@@ -92,14 +92,14 @@ pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], r
     let mut stack = Drawing::default();
     stack.paragraph("large", sentence, 100);
     stack.paragraph("quiet", conditions, 150);
-    stack.leave(14);
+    stack.add_space(14);
     for Chart { title, caption, drawing } in charts {
         let top = stack.height();
         stack.text(0, top + 16, crate::picture::svg::Anchor::Start, "strong", title);
         stack.paragraph("quiet", caption, 150);
-        stack.leave(8);
+        stack.add_space(8);
         stack.append(drawing);
-        stack.leave(16);
+        stack.add_space(16);
     }
     if !repeat.is_empty() {
         stack.paragraph("quiet", &format!("Repeat: {repeat}"), 140);
@@ -188,12 +188,12 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
 fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     // Several environments have no single cheapest setting.
     let has_one_environment =
-        |first: &&Point| findings.points.iter().all(|point| point.given() == first.given());
+        |first: &&Point| findings.points.iter().all(|point| point.environment() == first.environment());
     let best = findings
         .points
         .first()
         .filter(has_one_environment)
-        .and_then(|point| findings.best(&point.given()))
+        .and_then(|point| findings.best(&point.environment()))
         .map(|(index, _)| index);
     let find_column =
         |name| findings.survey.all_columns().enumerate().find(|(_, column)| column.name == name);
@@ -202,7 +202,7 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
         let [cost, latency] = [costs, latency].map(|(index, column)| {
             SeedValues::new(capitalized(&figure_label(&column.name)), column, &row.values[index])
         });
-        let (is_good, is_cheapest) = (findings.is_good(row), best == Some(index));
+        let (is_good, is_cheapest) = (findings.meets_requirements(row), best == Some(index));
         Some(CostPoint { name: point.short(), cost: cost?, latency: latency?, is_good, is_cheapest })
     };
     let choices: Vec<CostPoint> =
@@ -242,7 +242,7 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
         };
     }
     let setting = |(point, row): (&Point, &Row)| {
-        let name = if point.0.is_empty() { counted(row.runs, "run") } else { point.short() };
+        let name = if point.0.is_empty() { format_count(row.runs, "run") } else { point.short() };
         SeedValues::new(name, column, &row.values[index])
     };
     let settings: Vec<_> =
@@ -263,7 +263,8 @@ fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Opt
     let bound = valid_bounds(&findings.scenario.expect.bounds)
         .find(|(name, _)| *name == column.name)
         .map(|(_, bound)| bound);
-    let misses_bound = |value: f64| bound.is_some_and(|bound| !bound.holds(to_metric(column, value)));
+    let misses_bound =
+        |value: f64| bound.is_some_and(|bound| !bound.is_satisfied_by(to_metric(column, value)));
     let cell = |(point, row): (&Point, &Row)| SeedValues::new(point.short(), column, &row.values[index]);
     let cells: Vec<_> = findings.points.iter().zip(&findings.survey.points).map(cell).collect();
     let mut caption = "The median run, and below it the worst run. The darker, the worse. The bars have one scale, and go from the lowest \

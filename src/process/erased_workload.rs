@@ -74,13 +74,13 @@ pub trait ErasedWorkload: Sync {
 }
 
 /// Returns the workload `W` as a trait object that can set up and judge runs of external programs.
-pub fn judge_of<W: Workload>() -> &'static dyn ErasedWorkload {
+pub fn erase_workload<W: Workload>() -> &'static dyn ErasedWorkload {
     Typed::<W>::REF
 }
 
 impl<W: Workload> ErasedWorkload for Typed<W> {
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode> {
-        let ClientSchedule { mut operations, when_busy, storm_end } = scenario.asked::<W>();
+        let ClientSchedule { mut operations, when_busy, storm_end } = scenario.client_schedule::<W>();
         if let Some(sizes) = scenario.value_sizes() {
             for operation in &mut operations {
                 if let Some(value) = W::added_value_mut(&mut operation.request) {
@@ -107,7 +107,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     fn value_sizes(&self, scenario: &Scenario) -> Vec<ByteSize> {
         let mut all_sizes = Vec::new();
         if let Some(sizes) = scenario.value_sizes() {
-            for mut operation in scenario.asked::<W>().operations {
+            for mut operation in scenario.client_schedule::<W>().operations {
                 all_sizes.extend(W::added_value_mut(&mut operation.request).map(|value| sizes.of(value)));
             }
         }
@@ -238,7 +238,7 @@ mod tests {
     fn clients_wait_after_a_timeout_as_in_maelstrom() {
         fn waits<W: Workload>() -> (&'static str, [bool; 2]) {
             let waits = [ReadOrWrite::Reads, ReadOrWrite::Changes]
-                .map(|timed_out| judge_of::<W>().waits_on(timed_out));
+                .map(|timed_out| erase_workload::<W>().waits_on(timed_out));
             (W::NAME, waits)
         }
         let expected = [

@@ -80,7 +80,7 @@ impl Runner<'_> {
     /// Undoes the fault with this index: repairs links, and resumes or restarts processes.
     fn end_fault(&mut self, index: usize, now: Time) -> io::Result<()> {
         self.observer.see(now, &TraceEvent::FaultEnds(index, &self.faults[index]));
-        self.network.end(index);
+        self.network.end_fault(index);
         let is_between_time_slices = end_pulses(&mut self.fault_transitions, index);
         for node in self.targets(index) {
             match self.faults[index].fault {

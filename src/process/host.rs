@@ -13,7 +13,7 @@ use super::stderr::{exit_cause, format_stderr_tail};
 use super::violations::kind_during_startup;
 use super::{NodeHost, Runner, read_clock};
 use crate::base::id::NodeId;
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::sim::TraceEvent;
 
@@ -174,7 +174,7 @@ impl Runner<'_> {
             let stderr_tail = status.map_or(Vec::new(), |_| process.stderr_tail());
             let cause =
                 exit_cause(&stderr_tail).map_or("the node wrote nothing to stderr".to_owned(), |cause| {
-                    let cause = cut_short(cause.trim(), MAX_STDERR_CHARS);
+                    let cause = truncate_chars(cause.trim(), MAX_STDERR_CHARS);
                     format!("the node wrote to stderr (--log-stderr shows all): {cause}")
                 });
             self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &stderr_tail));

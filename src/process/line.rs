@@ -276,7 +276,7 @@ pub(super) fn shorten_line(text: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::process::judge_of;
+    use crate::process::erase_workload;
     use crate::workload::broadcast::Broadcast;
     use crate::workload::echo::Echo;
     use crate::workload::txn::ListAppend;
@@ -332,7 +332,7 @@ mod tests {
     fn a_placeholder_for_an_unwritten_list_gets_the_advice_to_return_null() {
         let parse_read = |value: &str| {
             let body = format!(r#"{{"type": "txn_ok", "txn": [["r", 1, {value}]]}}"#);
-            parse_response(judge_of::<ListAppend>(), &body).map_err(|(_, text)| text)
+            parse_response(erase_workload::<ListAppend>(), &body).map_err(|(_, text)| text)
         };
         for default in ["0", "\"\"", "false", "{}"] {
             let text = parse_read(default).unwrap_err();
@@ -344,7 +344,7 @@ mod tests {
 
     #[test]
     fn responses_are_parsed_strictly() {
-        let parse = |body: &str| parse_response(judge_of::<Echo>(), body).map_err(|(kind, _)| kind);
+        let parse = |body: &str| parse_response(erase_workload::<Echo>(), body).map_err(|(kind, _)| kind);
         let rejection = |code, text: &str| Ok(Err(Rejection { code, text: text.to_owned() }));
         let parsed = parse(r#"{"type": "error", "code": 14, "text": "no"}"#);
         assert_eq!(parsed, rejection(ErrorCode::Abort, "no"));
@@ -369,7 +369,7 @@ mod tests {
     #[test]
     fn null_is_an_empty_list() {
         let null_messages = r#"{"type": "read_ok", "messages": null, "in_reply_to": 1}"#;
-        let read = super::parse_response(judge_of::<Broadcast>(), null_messages);
+        let read = super::parse_response(erase_workload::<Broadcast>(), null_messages);
         assert_eq!(read, Ok(Ok(Body::new(r#"{"type": "read_ok", "messages": []}"#.to_owned()))));
     }
 }

@@ -58,14 +58,14 @@ mod virtual_time;
 pub use crate::sim::size_and_absent;
 pub use child::{Guard, Logs, Program, Wire};
 pub(crate) use erased_workload::stderr_excerpts;
-pub use erased_workload::{ErasedWorkload, judge_of, with_stories};
+pub use erased_workload::{ErasedWorkload, erase_workload, with_stories};
 pub use external_node::{Body, ExternalNode};
 #[cfg(target_os = "linux")]
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{lower, max_parallel_runs};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(crate) use virtual_time::trap_socket_calls;
-pub use virtual_time::{ProgramPool, Unfit};
+pub use virtual_time::{ProgramPool, UnsupportedProgram};
 
 use child::{NodeOutput, RealTimeProcess};
 use open_requests::OpenRequests;
@@ -109,7 +109,7 @@ pub struct Observed {
 
 /// Result of a run in real time.
 #[derive(Debug)]
-pub struct Ended {
+pub struct RealTimeResult {
     /// Observations for the judge.
     pub seen: Observed,
     /// Violations of the process protocol that fail the run.
@@ -137,7 +137,7 @@ pub fn run<'a>(
     program: &'a Program,
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
-) -> io::Result<Ended> {
+) -> io::Result<RealTimeResult> {
     run_with_errors(setup, judge, program, interrupt, observer).map(|(ended, _)| ended)
 }
 
@@ -148,7 +148,7 @@ pub(crate) fn run_with_errors<'a>(
     program: &'a Program,
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
-) -> io::Result<(Ended, Vec<String>)> {
+) -> io::Result<(RealTimeResult, Vec<String>)> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
@@ -164,7 +164,7 @@ pub(crate) fn run_with_errors<'a>(
         // With n nodes, the first 2n client ids are reserved for the clients that send `init` and `topology`.
         clients: Clients::new(setup.operations, setup.workers, when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers)
-            .numbered_from(2 * setup.members.present(), setup.members.iter().collect())
+            .numbered_from(2 * setup.members.present_count(), setup.members.iter().collect())
             .in_closed_loop(setup.load_start..setup.storm_end),
         fault_transitions: schedule_transitions(&setup.faults, setup.storm_end),
         cut_by: vec![0; setup.faults.len()],
@@ -360,7 +360,7 @@ impl Runner<'_> {
     }
 
     /// Kills all nodes. Returns the result of the run, and the non-fatal errors from the nodes' stderr.
-    fn finish(mut self, interrupted: bool) -> (Ended, Vec<String>) {
+    fn finish(mut self, interrupted: bool) -> (RealTimeResult, Vec<String>) {
         let now = self.now();
         self.report_in_flight(now);
         while self.hosts.iter().any(|host| host.stdout_closed.is_some()) {
@@ -385,7 +385,8 @@ impl Runner<'_> {
         let seen =
             Observed { history, counters, ended: now, members, cut_by, faults, wipes, observations, crashes };
         let (problems, warnings) = (self.violations.problems(), self.violations.warnings());
-        let ended = Ended { seen, problems, warnings, last_words: self.stderr_tails, too_busy, interrupted };
+        let ended =
+            RealTimeResult { seen, problems, warnings, last_words: self.stderr_tails, too_busy, interrupted };
         (ended, errors.texts())
     }
 }

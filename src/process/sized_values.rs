@@ -14,7 +14,7 @@ use crate::base::id::NodeId;
 use crate::base::ratio::Quotient;
 use crate::base::rng::Key;
 use crate::base::time::Time;
-use crate::base::value::{LONGEST, Value, ValueSizes};
+use crate::base::value::{self, Value, ValueSizes};
 use crate::node::wire::Payload;
 use crate::run::Summary;
 use crate::sim::{Observer, TraceEvent};
@@ -28,7 +28,7 @@ const LETTERS: &[u8; 52] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxy
 /// Minimum number of letters in a text. They identify the value.
 const MIN_LETTERS: usize = 8;
 /// Maximum length of a text in bytes. It leaves room for quotes and escapes within the limit of a value.
-pub(super) const MAX_TEXT_BYTES: usize = LONGEST - 1_000;
+pub(super) const MAX_TEXT_BYTES: usize = value::MAX_TEXT_BYTES - 1_000;
 /// Maximum number of characters of a value that its text begins with.
 const MAX_LABEL_CHARS: usize = 40;
 

@@ -148,7 +148,7 @@ impl Runner<'_> {
     /// Returns the client that sends `init` or `topology` to a node.
     fn startup_client(&self, node: NodeId, round: StartupRound) -> ClientId {
         let index = self.members.iter().position(|other| other == node).unwrap_or_default();
-        ClientId(round as u32 * self.members.present() + index as u32)
+        ClientId(round as u32 * self.members.present_count() + index as u32)
     }
 
     fn send_startup_request(&mut self, client: ClientId, node: NodeId, kind: RequestKind, fields: &str) {

@@ -7,7 +7,7 @@ use std::io::{self, Read, Write};
 use super::Logs;
 use super::host::MAX_STDERR_CHARS;
 use crate::base::id::NodeId;
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 
 /// The destination of one node's stderr.
 #[derive(Debug)]
@@ -165,7 +165,7 @@ pub(super) fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String
 
 /// Formats lines of stderr for the report, below a heading.
 pub(super) fn format_excerpt(heading: &str, lines: &[String]) -> String {
-    let lines: Vec<_> = lines.iter().map(|line| cut_short(line, MAX_STDERR_CHARS)).collect();
+    let lines: Vec<_> = lines.iter().map(|line| truncate_chars(line, MAX_STDERR_CHARS)).collect();
     format!("{heading}:\n  {}", lines.join("\n  "))
 }
 

@@ -74,18 +74,18 @@ pub(crate) use traced::trap_socket_calls;
 
 /// Reason why a program cannot run in virtual time.
 #[derive(Debug)]
-pub enum Unfit {
+pub enum UnsupportedProgram {
     /// The process cannot be spawned.
     NotStarted(io::Error),
     /// The program does not behave as required. The text continues a sentence that begins with the program's name.
     Unready(String),
 }
 
-impl fmt::Display for Unfit {
+impl fmt::Display for UnsupportedProgram {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Unfit::NotStarted(error) => write!(f, "cannot be started: {error}"),
-            Unfit::Unready(reason) => f.write_str(reason),
+            UnsupportedProgram::NotStarted(error) => write!(f, "cannot be started: {error}"),
+            UnsupportedProgram::Unready(reason) => f.write_str(reason),
         }
     }
 }
@@ -129,7 +129,7 @@ pub struct ProgramPool {
     /// How the program is run. Determined when the first cluster is known.
     mode: OnceLock<StepMode>,
     /// The traced probe process, or the error from starting it. Kept only until `mode` is set.
-    probe: Mutex<Option<Result<TracedProcess, Unfit>>>,
+    probe: Mutex<Option<Result<TracedProcess, UnsupportedProgram>>>,
     /// Whether the executable contains the instruction RDRAND or RDSEED.
     has_rdrand: bool,
     name: String,
@@ -169,41 +169,44 @@ impl ProgramPool {
     ///
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
-    pub fn gather(program: Program, arguments: String) -> Result<ProgramPool, Unfit> {
+    pub fn spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
         ProgramPool::start(program, arguments, Launch::Plain)
     }
 
-    /// Like [`gather`](ProgramPool::gather), but the program's UDP and TCP sockets use the simulated network. Every process is traced.
+    /// Like [`spawn_and_probe`](ProgramPool::spawn_and_probe), but the program's UDP and TCP sockets use the simulated network.
+    /// Every process is traced.
     ///
     /// # Errors
     /// The errors of `gather`, or if the system cannot simulate sockets.
-    pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, Unfit> {
+    pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
         if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
-            return Err(Unfit::Unready(
+            return Err(UnsupportedProgram::Unready(
                 "cannot have simulated sockets: they need Linux on x86-64".to_owned(),
             ));
         }
         ProgramPool::start(program, arguments, Launch::WithSockets)
     }
 
-    fn start(program: Program, arguments: String, launch: Launch) -> Result<ProgramPool, Unfit> {
+    fn start(program: Program, arguments: String, launch: Launch) -> Result<ProgramPool, UnsupportedProgram> {
         if cfg!(target_os = "linux") && !Path::new("/proc/self").exists() {
             let reason = "cannot run in virtual time, because /proc is not mounted; mount it, for example with mount -t proc proc /proc, or \
                        test in real time: test --bin without --virtual";
-            return Err(Unfit::Unready(reason.to_owned()));
+            return Err(UnsupportedProgram::Unready(reason.to_owned()));
         }
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise();
         let probe_process = match start_probe(&program, launch) {
-            Err(Unfit::NotStarted(error)) => return Err(Unfit::NotStarted(error)),
-            Err(Unfit::Unready(reason)) if reason.starts_with("ended") => return Err(Unfit::Unready(reason)),
+            Err(UnsupportedProgram::NotStarted(error)) => return Err(UnsupportedProgram::NotStarted(error)),
+            Err(UnsupportedProgram::Unready(reason)) if reason.starts_with("ended") => {
+                return Err(UnsupportedProgram::Unready(reason));
+            }
             probe_process => probe_process,
         };
         let pids = probe_process.as_ref().map(TracedProcess::pids).unwrap_or_default();
         let may_speak_lockstep =
             launch != Launch::WithSockets && (probe_process.is_err() || probe::may_speak_lockstep(&pids));
-        let spawner = start_spawner(program.clone()).map_err(Unfit::NotStarted)?;
+        let spawner = start_spawner(program.clone()).map_err(UnsupportedProgram::NotStarted)?;
         let pool = ProgramPool {
             program,
             mode: OnceLock::new(),
@@ -235,12 +238,12 @@ impl ProgramPool {
     ///
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
-    fn mode(&self, members: &Members) -> Result<&StepMode, Unfit> {
+    fn mode(&self, members: &Members) -> Result<&StepMode, UnsupportedProgram> {
         let mut traced_probe = self.lock_probe();
         if let Some(mode) = self.mode.get() {
             return Ok(mode);
         }
-        let mut lockstep_probe = self.spawn_lockstep().map_err(Unfit::NotStarted)?;
+        let mut lockstep_probe = self.spawn_lockstep().map_err(UnsupportedProgram::NotStarted)?;
         let mode = match lockstep_probe.speaks_lockstep(members)? {
             Some(can_reset) => {
                 *traced_probe = None;
@@ -266,7 +269,7 @@ impl ProgramPool {
         }
     }
 
-    fn lock_probe(&self) -> MutexGuard<'_, Option<Result<TracedProcess, Unfit>>> {
+    fn lock_probe(&self) -> MutexGuard<'_, Option<Result<TracedProcess, UnsupportedProgram>>> {
         self.probe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -289,7 +292,7 @@ impl ProgramPool {
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
-    pub fn shortage(&self) -> Option<&io::Error> {
+    pub fn resource_error(&self) -> Option<&io::Error> {
         self.shortage.get()
     }
 
@@ -302,7 +305,7 @@ impl ProgramPool {
     }
 
     /// Starts a traced process.
-    fn spawn_traced(&self, incarnation: Incarnation) -> Result<TracedProcess, Unfit> {
+    fn spawn_traced(&self, incarnation: Incarnation) -> Result<TracedProcess, UnsupportedProgram> {
         let Some(StepMode::Traced { launch, .. }) = self.mode.get() else {
             unreachable!("the program is known to be traced")
         };
@@ -310,7 +313,7 @@ impl ProgramPool {
     }
 
     /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
-    pub fn in_place_of(
+    pub fn as_protocol(
         &'static self,
         protocol: &'static dyn Protocol,
         judge: &'static dyn ErasedWorkload,
@@ -324,9 +327,9 @@ impl ProgramPool {
     }
 
     /// Returns a process that speaks the lockstep protocol: an idle one if possible, or a new one.
-    fn acquire_lockstep(&self) -> Result<Lockstep, Unfit> {
+    fn acquire_lockstep(&self) -> Result<Lockstep, UnsupportedProgram> {
         let idle = self.idle_processes().pop();
-        idle.map_or_else(|| self.spawn_lockstep(), Ok).map_err(Unfit::NotStarted)
+        idle.map_or_else(|| self.spawn_lockstep(), Ok).map_err(UnsupportedProgram::NotStarted)
     }
 
     /// Ensures that at least `count` processes are idle. They start up in parallel, because some programs start slowly.
@@ -364,7 +367,7 @@ impl ProgramPool {
 }
 
 /// Starts a traced process outside of any run, and runs it until it reads its first line.
-fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, Unfit> {
+fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, UnsupportedProgram> {
     let _pinned = processor::PinnedCpu::pin();
     let mut process =
         TracedProcess::spawn(program, launch, Incarnation { seed: 0, node: NodeId(0), number: 0 })?;

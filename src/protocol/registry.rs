@@ -15,7 +15,7 @@ use crate::base::sort;
 use crate::node::Node;
 use crate::node::stdio::Stdio;
 #[cfg(unix)]
-use crate::process::{ErasedWorkload, ProgramPool, judge_of};
+use crate::process::{ErasedWorkload, ProgramPool, erase_workload};
 use crate::run::{METRICS, Protocol};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::workload::txn::{append::Lists, register::Registers};
@@ -88,7 +88,7 @@ impl Protocols {
             schemas: compiled.schemas,
             serve: compiled.serve,
             #[cfg(unix)]
-            judge: judge_of::<N::Workload>(),
+            judge: erase_workload::<N::Workload>(),
         });
         self
     }
@@ -96,9 +96,9 @@ impl Protocols {
     /// Replaces every protocol by an external program that serves the same workload in virtual time.
     #[cfg(unix)]
     #[must_use]
-    pub fn played_by(mut self, pool: &'static ProgramPool) -> Protocols {
+    pub fn with_program(mut self, pool: &'static ProgramPool) -> Protocols {
         for entry in &mut self.0 {
-            entry.protocol = pool.in_place_of(entry.protocol, entry.judge);
+            entry.protocol = pool.as_protocol(entry.protocol, entry.judge);
         }
         self
     }

@@ -3,7 +3,7 @@
 //! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol and no workload.
 
 use crate::base::ratio::Quotient;
-use crate::base::text::{counted, printable, wrapped};
+use crate::base::text::{format_count, printable, wrapped};
 use crate::base::time::Span;
 pub use crate::former_names::report::*;
 use crate::node::wire::SendFailure;
@@ -43,7 +43,7 @@ pub enum Overridden {
 
 /// Whether the verdict is coloured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Paint {
+pub enum ColourMode {
     /// Green, red or yellow.
     Colour,
     /// Plain text.
@@ -99,7 +99,7 @@ impl<'a> Report<'a> {
     }
 
     /// Returns a sentence for each unmet expectation, except those in `expect.storm`.
-    pub fn unmet(&self) -> &[String] {
+    pub fn unmet_expectations(&self) -> &[String] {
         &self.unmet
     }
 
@@ -118,7 +118,7 @@ impl<'a> Report<'a> {
     }
 
     /// Returns the full text report.
-    pub fn text(&self, paint: Paint) -> String {
+    pub fn text(&self, paint: ColourMode) -> String {
         let mut text = String::new();
         self.write_header(&mut text, paint);
         self.write_problems(&mut text);
@@ -129,7 +129,7 @@ impl<'a> Report<'a> {
     }
 
     /// Returns the text report without figures: the verdict, the problems and the digest.
-    pub fn text_in_short(&self, paint: Paint) -> String {
+    pub fn short_text(&self, paint: ColourMode) -> String {
         let mut text = String::new();
         self.write_header(&mut text, paint);
         self.write_problems(&mut text);
@@ -159,7 +159,7 @@ impl<'a> Report<'a> {
     }
 
     /// Writes the verdict with the summary sentence, then what was run, then the strict verdict and Maelstrom's.
-    fn write_header(&self, text: &mut String, paint: Paint) {
+    fn write_header(&self, text: &mut String, paint: ColourMode) {
         // A run that passes but misses an expectation is shown as FAIL, unless the scenario expected another verdict.
         let verdict = match (self.exit_code(), self.summary.verdict) {
             (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
@@ -167,18 +167,18 @@ impl<'a> Report<'a> {
         };
         let verdict_word = verdict.to_string().to_uppercase();
         let coloured = match (paint, verdict) {
-            (Paint::Plain, _) => verdict_word.clone(),
-            (Paint::Colour, Verdict::Pass) => format!("\x1b[1;32m{verdict_word}\x1b[0m"),
-            (Paint::Colour, Verdict::Unknown) => format!("\x1b[1;33m{verdict_word}\x1b[0m"),
-            (Paint::Colour, Verdict::Fail) => format!("\x1b[1;31m{verdict_word}\x1b[0m"),
+            (ColourMode::Plain, _) => verdict_word.clone(),
+            (ColourMode::Colour, Verdict::Pass) => format!("\x1b[1;32m{verdict_word}\x1b[0m"),
+            (ColourMode::Colour, Verdict::Unknown) => format!("\x1b[1;33m{verdict_word}\x1b[0m"),
+            (ColourMode::Colour, Verdict::Fail) => format!("\x1b[1;31m{verdict_word}\x1b[0m"),
         };
         let Scenario { name, workload, protocol, .. } = self.scenario;
         // Omit a generated name ("WORKLOAD-PROTOCOL", from `test`), because the header already shows both parts.
-        let generated_names =
-            [&protocol.name, self.scenario.nodes_are()].map(|nodes| format!("{}-{nodes}", workload.name));
+        let generated_names = [&protocol.name, self.scenario.protocol_or_program()]
+            .map(|nodes| format!("{}-{nodes}", workload.name));
         let name = if generated_names.contains(name) { String::new() } else { format!("{name}: ") };
         let headline =
-            printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.told().sentence));
+            printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.to_summary().sentence));
         let headline = wrapped(&headline, 6);
         write_line(text, &headline.replacen(&verdict_word, &coloured, 1));
         write_line(text, &wrapped(&printable(&format!("      {name}{}", self.describe_setup())), 6));
@@ -206,9 +206,9 @@ impl<'a> Report<'a> {
     /// Returns the protocol, the workload, the number of nodes and the seed, in a phrase.
     fn describe_setup(&self) -> String {
         let Scenario { workload, seed, .. } = self.scenario;
-        let present = self.scenario.members().present();
-        let nodes = counted(present.into(), "node");
-        format!("{} under {}, {nodes}, seed {seed}", self.scenario.nodes_are(), workload.name)
+        let present = self.scenario.members().present_count();
+        let nodes = format_count(present.into(), "node");
+        format!("{} under {}, {nodes}, seed {seed}", self.scenario.protocol_or_program(), workload.name)
     }
 
     /// Describes our (strict) verdict and, if Maelstrom has this workload, the verdict that Maelstrom would give.
@@ -403,7 +403,7 @@ fn missed_bounds<'a>(bounds: &'a Bounds, summary: &'a Summary) -> impl Iterator<
             Metric::None => "this run has no value for it".to_owned(),
             metric => format!("it is {metric}"),
         };
-        (!bound.holds(metric))
+        (!bound.is_satisfied_by(metric))
             .then(|| format!("expected {name} {}, but {actual}", space_after_operator(&bound.to_string())))
     })
 }

@@ -30,7 +30,7 @@ pub mod table;
 mod tally;
 pub mod vary;
 
-pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, Tally};
+pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
 
 /// Maximum number of seeds that workers may run ahead of the oldest unfinished seed. This bounds the reorder buffer.
 const MAX_SEEDS_AHEAD: u64 = 4_096;
@@ -168,8 +168,8 @@ mod tests {
         }
     }
 
-    fn tally(jobs: usize) -> Tally {
-        let mut tally = Tally::default();
+    fn tally(jobs: usize) -> SeedStats {
+        let mut tally = SeedStats::default();
         let on_outcome = |outcome| {
             tally.add(&outcome);
             Ok(())

@@ -34,7 +34,7 @@ impl BitRate {
     /// Returns how long it takes to send this many bytes, rounded up to a nanosecond.
     pub fn time_for(self, bytes: u64) -> Span {
         let nanos = (u128::from(bytes) * 8_000_000_000).div_ceil(u128::from(self.0));
-        Span::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX)).min(Span::LONGEST)
+        Span::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX)).min(Span::MAX_PARSED)
     }
 }
 

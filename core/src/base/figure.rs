@@ -94,7 +94,7 @@ impl Figure {
     }
 
     /// Returns the display name. A [`Unit::Within`] figure gets the example limit `400ms` appended.
-    pub fn shown(&self) -> String {
+    pub fn display_name(&self) -> String {
         if self.unit == Unit::Within { format!("{}400ms", self.name) } else { self.name.to_owned() }
     }
 }
@@ -103,7 +103,7 @@ impl Figure {
 ///
 /// # Panics
 /// If `N` is not the sum of the lengths of the two lists.
-pub const fn joined<const N: usize>(a: &[Figure], b: &[Figure]) -> [Figure; N] {
+pub const fn concat<const N: usize>(a: &[Figure], b: &[Figure]) -> [Figure; N] {
     assert!(a.len() + b.len() == N);
     let mut figures = [a[0]; N];
     let mut i = 0;
@@ -116,7 +116,7 @@ pub const fn joined<const N: usize>(a: &[Figure], b: &[Figure]) -> [Figure; N] {
 
 impl Unit {
     /// Returns whether a lower value is worse. Otherwise a higher value is worse.
-    pub const fn less_is_worse(self) -> bool {
+    pub const fn is_lower_worse(self) -> bool {
         matches!(self, Unit::Gain | Unit::Share | Unit::Within)
     }
 }

@@ -160,7 +160,7 @@ impl NodeSet {
     }
 
     /// Returns the greatest node in the set.
-    pub fn greatest(&self) -> Option<NodeId> {
+    pub fn max_node(&self) -> Option<NodeId> {
         self.ranges.iter().map(|(_, last)| *last).max()
     }
 
@@ -286,7 +286,7 @@ impl<'de> Deserialize<'de> for NodeSet {
 }
 
 /// Returns the schema of a set of nodes that may also be "rest": all nodes that the other side of a fault or link does not name.
-pub fn or_rest(_: &mut SchemaGenerator) -> Schema {
+pub fn schema_with_rest(_: &mut SchemaGenerator) -> Schema {
     let names = serde_json::json!({ "type": "string", "pattern": "^(rest|n[0-9]+(\\.\\.n[0-9]+)?)$" });
     json_schema!({ "anyOf": [{ "type": "array", "items": names }, names] })
 }
@@ -390,7 +390,7 @@ impl Members {
     }
 
     /// Returns the number of nodes that are present.
-    pub const fn present(&self) -> u32 {
+    pub const fn present_count(&self) -> u32 {
         self.present
     }
 
@@ -424,7 +424,7 @@ mod tests {
     #[test]
     fn absent_nodes_keep_their_numbers() {
         let members = Members::all(70).without(&NodeSet::of([0, 64, 64].map(NodeId)));
-        assert_eq!((members.id_count(), members.present()), (70, 68));
+        assert_eq!((members.id_count(), members.present_count()), (70, 68));
         assert!(
             !members.contains(NodeId(64)) && members.contains(NodeId(65)) && !members.contains(NodeId(70))
         );

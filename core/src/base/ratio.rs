@@ -99,7 +99,7 @@ const BILLION: u64 = 1_000_000_000;
 
 impl Rate {
     /// The speed of a correct clock.
-    pub const TRUE: Rate = Rate(BILLION);
+    pub const ONE: Rate = Rate(BILLION);
 
     /// Returns the rate nearest to this number, or `None` if it is not from 0.001 to 1000.
     pub fn new(rate: f64) -> Option<Rate> {
@@ -108,12 +108,12 @@ impl Rate {
     }
 
     /// Returns how far a clock of this rate advances during `span` of real time, rounded down.
-    pub fn counted(self, span: Span) -> Span {
+    pub fn to_local_span(self, span: Span) -> Span {
         Self::mul_div(span, self.0, BILLION, 0)
     }
 
     /// Returns the real time in which a clock of this rate advances by `span`, rounded up.
-    pub fn takes(self, span: Span) -> Span {
+    pub fn to_real_span(self, span: Span) -> Span {
         Self::mul_div(span, BILLION, self.0, self.0 - 1)
     }
 
@@ -131,7 +131,7 @@ impl Rate {
 
 impl Default for Rate {
     fn default() -> Rate {
-        Rate::TRUE
+        Rate::ONE
     }
 }
 
@@ -242,11 +242,11 @@ mod tests {
     #[test]
     fn rates_round_so_that_no_timer_fires_early() {
         let (twice, tenth) = (Rate::new(2.0).unwrap(), Rate::new(0.1).unwrap());
-        assert_eq!(twice.counted(Span::from_nanos(7)), Span::from_nanos(14));
-        assert_eq!(twice.takes(Span::from_nanos(7)), Span::from_nanos(4));
-        assert_eq!(tenth.takes(Span::from_secs(1)), Span::from_secs(10));
-        assert_eq!(tenth.counted(Span::from_nanos(19)), Span::from_nanos(1));
-        assert_eq!(Rate::new(1_000.0).unwrap().takes(Span::ZERO), Span::ZERO);
+        assert_eq!(twice.to_local_span(Span::from_nanos(7)), Span::from_nanos(14));
+        assert_eq!(twice.to_real_span(Span::from_nanos(7)), Span::from_nanos(4));
+        assert_eq!(tenth.to_real_span(Span::from_secs(1)), Span::from_secs(10));
+        assert_eq!(tenth.to_local_span(Span::from_nanos(19)), Span::from_nanos(1));
+        assert_eq!(Rate::new(1_000.0).unwrap().to_real_span(Span::ZERO), Span::ZERO);
         assert_eq!((Rate::new(0.0), Rate::new(f64::NAN), Rate::new(1_000.1)), (None, None, None));
     }
 }

@@ -92,7 +92,7 @@ pub struct Stream(Pcg64Mcg);
 impl Stream {
     /// Returns a uniformly random 64-bit word.
     #[inline]
-    pub fn word(&mut self) -> u64 {
+    pub fn next_word(&mut self) -> u64 {
         self.0.next_u64()
     }
 
@@ -103,11 +103,11 @@ impl Stream {
     #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "the bound must be greater than 0");
-        let mut product = u128::from(self.word()) * u128::from(bound);
+        let mut product = u128::from(self.next_word()) * u128::from(bound);
         if (product as u64) < bound {
             let threshold = bound.wrapping_neg() % bound;
             while (product as u64) < threshold {
-                product = u128::from(self.word()) * u128::from(bound);
+                product = u128::from(self.next_word()) * u128::from(bound);
             }
         }
         (product >> 64) as u64
@@ -115,7 +115,7 @@ impl Stream {
 
     /// Returns `true` with the given probability.
     pub fn chance(&mut self, chance: Chance) -> bool {
-        chance.happens(self.word())
+        chance.happens(self.next_word())
     }
 
     /// Returns a uniformly random duration from `min` to `max`, both included. Returns `min` if `max` is shorter.
@@ -127,7 +127,7 @@ impl Stream {
 
     /// Returns a uniformly random float from the 2^53 values in (0, 1].
     fn unit_float(&mut self) -> f64 {
-        ((self.word() >> 11) + 1) as f64 / (1_u64 << 53) as f64
+        ((self.next_word() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
     /// Returns an exponentially distributed duration with this mean, by inversion. It is at most 37 times the mean.
@@ -140,18 +140,18 @@ impl Stream {
         let radius = libm::sqrt(-2.0 * libm::log(self.unit_float()));
         let normal = radius * libm::cos(std::f64::consts::TAU * self.unit_float());
         let nanos = median.as_nanos() as f64 * libm::exp(sigma * normal);
-        Span::from_nanos((nanos as u64).min(Span::LONGEST.as_nanos()))
+        Span::from_nanos((nanos as u64).min(Span::MAX_PARSED.as_nanos()))
     }
 
     /// Returns a duration with this mean from a Weibull distribution, by inversion. `shape` 1 is the exponential distribution.
     pub fn weibull(&mut self, mean: Span, shape: Rate) -> Span {
-        if shape == Rate::TRUE {
+        if shape == Rate::ONE {
             return self.exponential(mean);
         }
         let shape = shape.as_f64();
         let scale = mean.as_nanos() as f64 / libm::tgamma(1.0 + 1.0 / shape);
         let nanos = scale * libm::pow(-libm::log(self.unit_float()), 1.0 / shape);
-        Span::from_nanos((nanos as u64).min(Span::LONGEST.as_nanos()))
+        Span::from_nanos((nanos as u64).min(Span::MAX_PARSED.as_nanos()))
     }
 
     /// Shuffles the items uniformly (Fisher-Yates).
@@ -214,23 +214,23 @@ impl OccurrenceCounter {
     #[inline(always)]
     pub fn next(&mut self, now: Time, pair: (u64, u64)) -> u64 {
         self.advance_to(now);
-        self.note(pair);
+        self.record(pair);
         self.count_earlier()
     }
 
-    /// Records an occurrence of the pair in the current batch, which [`compare`](OccurrenceCounter::compare) has started.
+    /// Records an occurrence of the pair in the current batch, which [`begin_batch`](OccurrenceCounter::begin_batch) has started.
     #[inline(always)]
-    pub fn note(&mut self, pair: (u64, u64)) {
+    pub fn record(&mut self, pair: (u64, u64)) {
         self.pairs.push(pair);
     }
 
     /// Returns whether a lookup of the next pair has any earlier pairs to compare it with.
     #[inline(always)]
-    pub fn before(&self) -> MayRepeat {
+    pub fn may_repeat(&self) -> MayRepeat {
         if self.scan_start == self.pairs.len() { MayRepeat::No } else { MayRepeat::Possibly }
     }
 
-    /// Returns how often the last pair passed to [`note`](OccurrenceCounter::note) occurred earlier at the current instant.
+    /// Returns how often the last pair passed to [`record`](OccurrenceCounter::record) occurred earlier at the current instant.
     #[inline(always)]
     pub fn count_earlier(&mut self) -> u64 {
         let (pair, previous) = self.pairs.split_last().expect("`note` is called before this function");
@@ -261,7 +261,7 @@ impl OccurrenceCounter {
 
     /// Starts a batch of pairs at `now`. With [`MayRepeat::No`], lookups may skip the pairs of earlier batches.
     #[inline(always)]
-    pub fn compare(&mut self, now: Time, may_repeat: MayRepeat) {
+    pub fn begin_batch(&mut self, now: Time, may_repeat: MayRepeat) {
         self.advance_to(now);
         self.scan_start = match may_repeat {
             MayRepeat::No => self.pairs.len(),

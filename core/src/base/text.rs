@@ -1,5 +1,6 @@
 //! Formatting of text for people: escapes control characters, and truncates or wraps long text.
 
+pub use crate::former_names::text::*;
 use std::borrow::Cow;
 
 #[cfg(feature = "cli")]
@@ -53,7 +54,7 @@ pub fn capitalized(text: &str) -> String {
 }
 
 /// Truncates a text to at most `max_chars` characters. A truncated text ends with "..".
-pub fn cut_short(text: &str, max_chars: usize) -> Cow<'_, str> {
+pub fn truncate_chars(text: &str, max_chars: usize) -> Cow<'_, str> {
     match text.char_indices().nth(max_chars) {
         None => Cow::Borrowed(text),
         Some(_) => Cow::Owned(text.chars().take(max_chars.saturating_sub(2)).chain("..".chars()).collect()),
@@ -89,12 +90,12 @@ fn line_break(text: &str, width: usize) -> Option<usize> {
 }
 
 /// Formats a count with its noun: "1 node", "3 nodes".
-pub fn counted(count: u64, noun: &str) -> String {
+pub fn format_count(count: u64, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
 /// Formats a number with commas between groups of three digits: "1,830".
-pub fn grouped(number: u64) -> String {
+pub fn format_thousands(number: u64) -> String {
     let digits = number.to_string();
     let groups = digits.as_bytes().rchunks(3).rev().map(|group| String::from_utf8_lossy(group));
     groups.collect::<Vec<_>>().join(",")

@@ -62,14 +62,14 @@ impl Span {
     pub const ZERO: Span = Span(0);
 
     /// The duration of something that never ends.
-    pub const EVER: Span = Span(u64::MAX);
+    pub const FOREVER: Span = Span(u64::MAX);
 
     /// Returns whether the duration is 0.
     pub const fn is_zero(&self) -> bool {
         self.0 == 0
     }
     /// The longest duration that a file may contain: a thousand hours. Sums of a few such durations do not overflow.
-    pub const LONGEST: Span = Span::from_secs(3_600_000);
+    pub const MAX_PARSED: Span = Span::from_secs(3_600_000);
 
     /// Returns a duration of `nanos` nanoseconds.
     pub const fn from_nanos(nanos: u64) -> Span {
@@ -202,7 +202,7 @@ pub enum ParseSpanError {
         "`{0}` is not a length of time; write a number and a unit, such as \"250ms\", \"1.5s\" or \"2min\""
     )]
     NoLength(String),
-    /// The duration is longer than [`Span::LONGEST`].
+    /// The duration is longer than [`Span::MAX_PARSED`].
     #[error("`{0}` is too long; the maximum is 1000h. Usual lengths are \"250ms\" or \"2min\"")]
     TooLong(String),
 }
@@ -217,11 +217,11 @@ const UNITS: [(&str, u64); 7] = [
     ("h", 3_600_000_000_000),
 ];
 
-/// Saturates at [`Span::LONGEST`].
+/// Saturates at [`Span::MAX_PARSED`].
 impl From<std::time::Duration> for Span {
     fn from(duration: std::time::Duration) -> Span {
         let nanos = u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
-        Span(nanos.min(Span::LONGEST.0))
+        Span(nanos.min(Span::MAX_PARSED.0))
     }
 }
 
@@ -236,7 +236,7 @@ impl FromStr for Span {
 
     fn from_str(text: &str) -> Result<Span, ParseSpanError> {
         match parse_nanos(text) {
-            Some(nanos) if nanos <= Span::LONGEST.0 => Ok(Span(nanos)),
+            Some(nanos) if nanos <= Span::MAX_PARSED.0 => Ok(Span(nanos)),
             Some(_) => Err(ParseSpanError::TooLong(text.to_owned())),
             None => Err(ParseSpanError::NoLength(text.to_owned())),
         }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use serde_json::value::RawValue;
 
 use crate::base::hash::stable_hash;
-use crate::base::text::cut_short;
+use crate::base::text::truncate_chars;
 
 mod canonical;
 mod index;
@@ -23,6 +23,7 @@ mod list;
 mod set;
 mod sizes;
 
+pub use crate::former_names::value::*;
 use canonical::canonical;
 pub use list::ValueList;
 pub use set::fingerprint;
@@ -30,10 +31,10 @@ pub use set::{FINGERPRINTS, ValueSet};
 pub use sizes::ValueSizes;
 
 /// Maximum nesting depth of arrays and objects in a value.
-pub const DEEPEST: usize = 100;
+pub const MAX_DEPTH: usize = 100;
 
 /// Maximum length of a value's text, in bytes. It keeps messages short enough to be read as one line.
-pub const LONGEST: usize = 1 << 20;
+pub const MAX_TEXT_BYTES: usize = 1 << 20;
 
 /// Any JSON value, in 16 bytes: an integer is stored inline, everything else as shared text.
 #[derive(Clone)]
@@ -67,10 +68,10 @@ pub enum ValueError {
     /// The text is not JSON.
     #[error("not a JSON value: {0}")]
     NotJson(String),
-    /// Arrays and objects are nested deeper than [`DEEPEST`].
+    /// Arrays and objects are nested deeper than [`MAX_DEPTH`].
     #[error("nested deeper than {DEEPEST} levels")]
     TooDeep,
-    /// The text is longer than [`LONGEST`].
+    /// The text is longer than [`MAX_TEXT_BYTES`].
     #[error("longer than {LONGEST} bytes")]
     TooLong,
 }
@@ -86,7 +87,7 @@ impl Value {
     /// Serializes `data` as a value.
     ///
     /// # Errors
-    /// If `data` cannot be written as JSON, or if the JSON text is nested deeper than [`DEEPEST`] levels or longer than [`LONGEST`] bytes.
+    /// If `data` cannot be written as JSON, or if the JSON text is nested deeper than [`MAX_DEPTH`] levels or longer than [`MAX_TEXT_BYTES`] bytes.
     pub fn of(data: &impl Serialize) -> Result<Value, ValueError> {
         let json = serde_json::to_string(data).map_err(|error| ValueError::NotJson(error.to_string()))?;
         Value::from_valid_json(&json)
@@ -125,7 +126,7 @@ impl Value {
     }
 
     /// Whether people may confuse two values that are not equal, such as 0 and 0.0, or 7 and "7".
-    pub fn looks_like(&self, other: &Value) -> bool {
+    pub fn is_confusable_with(&self, other: &Value) -> bool {
         self != other && self.number().is_some_and(|bits| other.number() == Some(bits))
     }
 
@@ -226,7 +227,7 @@ fn is_canonical_integer(integer: i64, json: &str) -> bool {
 
 /// Normalises white space in JSON text: one space after each comma and colon, and no other white space outside strings.
 fn normalise_spacing(json: &str) -> Result<String, ValueError> {
-    if json.len() > LONGEST {
+    if json.len() > MAX_TEXT_BYTES {
         return Err(ValueError::TooLong);
     }
     let mut text = String::with_capacity(json.len());
@@ -245,7 +246,7 @@ fn normalise_spacing(json: &str) -> Result<String, ValueError> {
             '"' => in_string = true,
             _ => {}
         }
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             return Err(ValueError::TooDeep);
         }
         text.push(c);
@@ -264,13 +265,13 @@ impl From<i64> for Value {
 
 impl Value {
     /// Returns the value's text, truncated for use in a sentence.
-    pub fn brief(&self) -> String {
+    pub fn to_short_text(&self) -> String {
         const MAX_CHARS: usize = 80;
         let text = self.text();
         // The texts that programs get for values with a size consist of a number, `~` and random letters.
         match text.split_once('~').filter(|(start, _)| text.len() > MAX_CHARS && is_quoted_number(start)) {
             Some((start, _)) => format!("{start}~..\""),
-            None => cut_short(&text, MAX_CHARS).into_owned(),
+            None => truncate_chars(&text, MAX_CHARS).into_owned(),
         }
     }
 }

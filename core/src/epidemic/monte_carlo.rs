@@ -13,6 +13,7 @@ use crate::base::rng::Key;
 use crate::base::thread_pool::{cores, run_scoped};
 use crate::base::topology::Topology;
 use crate::epidemic::{Mode, Setting};
+pub use crate::former_names::monte_carlo::*;
 
 mod contacts;
 mod on_links;
@@ -23,7 +24,7 @@ pub use results::{RoundsToAll, Trials};
 
 /// Why trials cannot be run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum TrialsError {
     /// The number of trials is 0.
     #[error("the number of trials must be at least 1")]
     NoTrials,
@@ -61,7 +62,7 @@ const MESSAGES_PER_BATCH: u64 = 1 << 24;
 /// Uses all cores. Takes about 3 ns per push. Each thread needs about 4 bytes of memory per node that is reached.
 ///
 /// # Errors
-/// A [`Refusal`] if the trials cannot be run.
+/// A [`TrialsError`] if the trials cannot be run.
 ///
 /// ```
 /// use rumormill::epidemic::{Mode, Setting, monte_carlo};
@@ -70,10 +71,10 @@ const MESSAGES_PER_BATCH: u64 = 1 << 24;
 /// let setting = Setting { nodes: 25, fanout: 3, rounds: Some(5), loss: Chance::NEVER, mode: Mode::Push };
 /// let trials = monte_carlo::trials(&setting, 10_000, 1)?;
 /// assert!(trials.delivery_rate.mean > 0.999);
-/// # Ok::<(), monte_carlo::Refusal>(())
+/// # Ok::<(), monte_carlo::TrialsError>(())
 /// ```
-pub fn trials(setting: &Setting, count: u64, seed: u64) -> Result<Trials, Refusal> {
-    watched(setting, count, seed, cores(), &AtomicBool::new(false), |_| ())
+pub fn trials(setting: &Setting, count: u64, seed: u64) -> Result<Trials, TrialsError> {
+    trials_with_progress(setting, count, seed, cores(), &AtomicBool::new(false), |_| ())
 }
 
 /// Runs trials like [`trials`], on `jobs` threads, and reports the number of finished trials from time to time.
@@ -82,23 +83,23 @@ pub fn trials(setting: &Setting, count: u64, seed: u64) -> Result<Trials, Refusa
 /// and equals the result of a call with this smaller `count`.
 ///
 /// # Errors
-/// A [`Refusal`] if the trials cannot be run, or if `stop` was set before the first batch was finished.
-pub fn watched(
+/// A [`TrialsError`] if the trials cannot be run, or if `stop` was set before the first batch was finished.
+pub fn trials_with_progress(
     setting: &Setting,
     count: u64,
     seed: u64,
     jobs: usize,
     stop: &AtomicBool,
     progress: impl FnMut(u64),
-) -> Result<Trials, Refusal> {
-    watched_on(Topology::Total, setting, count, seed, jobs, stop, progress)
+) -> Result<Trials, TrialsError> {
+    trials_on_links(Topology::Total, setting, count, seed, jobs, stop, progress)
 }
 
-/// Runs trials like [`watched`], in which a node contacts only its neighbours.
+/// Runs trials like [`trials_with_progress`], in which a node contacts only its neighbours.
 ///
 /// # Errors
-/// As [`watched`].
-pub fn watched_on(
+/// As [`trials_with_progress`].
+pub fn trials_on_links(
     topology: Topology,
     setting: &Setting,
     count: u64,
@@ -106,15 +107,16 @@ pub fn watched_on(
     jobs: usize,
     stop: &AtomicBool,
     mut progress: impl FnMut(u64),
-) -> Result<Trials, Refusal> {
+) -> Result<Trials, TrialsError> {
     if count == 0 {
-        return Err(Refusal::NoTrials);
+        return Err(TrialsError::NoTrials);
     }
     let messages_per_trial = max_messages(setting, count)?;
     let threads =
         if messages_per_trial.saturating_mul(count) < MIN_PARALLEL_MESSAGES { 1 } else { jobs.max(1) as u64 };
-    let mut runners =
-        (0..threads.min(count)).map(|_| TrialRunner::new(setting)).collect::<Result<Vec<_>, Refusal>>()?;
+    let mut runners = (0..threads.min(count))
+        .map(|_| TrialRunner::new(setting))
+        .collect::<Result<Vec<_>, TrialsError>>()?;
     if topology != Topology::Total {
         let links = Arc::new(topology.all_neighbours(setting.nodes as u32));
         runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
@@ -134,7 +136,7 @@ pub fn watched_on(
         runners.iter_mut().for_each(|runner| total.merge(runner.take_sums()));
         progress(done);
     }
-    total.into_trials(setting.nodes).ok_or(Refusal::Stopped)
+    total.into_trials(setting.nodes).ok_or(TrialsError::Stopped)
 }
 
 /// Runs a batch of trials. Each idle thread takes the next few trials.
@@ -157,26 +159,26 @@ fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &At
 }
 
 /// Returns the maximum number of messages in one trial. Fails if a trial never ends, or if the sums over `count` trials could overflow.
-fn max_messages(setting: &Setting, count: u64) -> Result<u64, Refusal> {
+fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
     let &Setting { nodes, rounds, mode, .. } = setting;
     if nodes > u64::from(u32::MAX) {
-        return Err(Refusal::Nodes { nodes });
+        return Err(TrialsError::Nodes { nodes });
     }
     let per_node = match (mode, rounds) {
-        (Mode::Push | Mode::Pull | Mode::PushPull, None) => return Err(Refusal::Endless),
+        (Mode::Push | Mode::Pull | Mode::PushPull, None) => return Err(TrialsError::Endless),
         (Mode::Push | Mode::Pull | Mode::PushPull, Some(rounds)) => {
             setting.contacts().saturating_mul(u64::from(rounds))
         }
         (Mode::PushOnce(_), _) => setting.contacts(),
         (Mode::Limited { copies }, _) => u64::from(copies),
     };
-    let messages = nodes.checked_mul(per_node).ok_or(Refusal::TooMuch)?;
+    let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
     // The trials' messages, informed nodes and rounds are added up, and so are their squares. None of these sums may overflow.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));
     largest
         .checked_mul(largest)
         .and_then(|square| square.checked_mul(count.into()))
-        .ok_or(Refusal::TooMuch)?;
+        .ok_or(TrialsError::TooMuch)?;
     Ok(messages)
 }
 
@@ -290,7 +292,8 @@ mod tests {
     fn any_number_of_threads_gives_the_same_answer() {
         for mode in MODES {
             let setting = setting(mode, 100, 3, Some(8), 0.1);
-            let run = |jobs| watched(&setting, 500, 5, jobs, &AtomicBool::new(false), |_| ()).unwrap();
+            let run =
+                |jobs| trials_with_progress(&setting, 500, 5, jobs, &AtomicBool::new(false), |_| ()).unwrap();
             let serial = run(1);
             assert_eq!(serial, run(2));
             assert_eq!(serial, run(7));
@@ -302,13 +305,13 @@ mod tests {
         let setting = push(1_000, 3, 20, 0.0);
         let stop = AtomicBool::new(false);
         let mut last = 0;
-        let result = watched(&setting, 1_000_000, 6, 2, &stop, |done| {
+        let result = trials_with_progress(&setting, 1_000_000, 6, 2, &stop, |done| {
             last = done;
             stop.store(true, Ordering::Relaxed);
         });
         assert!(last > 0 && last < 1_000_000);
         assert_eq!(result, trials(&setting, last, 6));
-        assert_eq!(watched(&setting, 10, 6, 2, &stop, |_| ()), Err(Refusal::Stopped));
+        assert_eq!(trials_with_progress(&setting, 10, 6, 2, &stop, |_| ()), Err(TrialsError::Stopped));
     }
 
     #[test]
@@ -355,12 +358,15 @@ mod tests {
     fn impossible_trials_are_errors() {
         let error =
             |nodes, mode, rounds| trials(&setting(mode, nodes, 3, rounds, 0.0), 1_000, 1).unwrap_err();
-        assert_eq!(trials(&push(25, 3, 5, 0.0), 0, 1), Err(Refusal::NoTrials));
-        assert_eq!(error(1 << 32, Mode::Push, Some(1)), Refusal::Nodes { nodes: 1 << 32 });
-        assert_eq!(error(u64::MAX, Mode::PushOnce(Sender::Drawn), None), Refusal::Nodes { nodes: u64::MAX });
+        assert_eq!(trials(&push(25, 3, 5, 0.0), 0, 1), Err(TrialsError::NoTrials));
+        assert_eq!(error(1 << 32, Mode::Push, Some(1)), TrialsError::Nodes { nodes: 1 << 32 });
+        assert_eq!(
+            error(u64::MAX, Mode::PushOnce(Sender::Drawn), None),
+            TrialsError::Nodes { nodes: u64::MAX }
+        );
         for mode in [Mode::Push, Mode::Pull, Mode::PushPull] {
-            assert_eq!(error(25, mode, None), Refusal::Endless);
-            assert_eq!(error(u64::from(u32::MAX), mode, Some(u32::MAX)), Refusal::TooMuch);
+            assert_eq!(error(25, mode, None), TrialsError::Endless);
+            assert_eq!(error(u64::from(u32::MAX), mode, Some(u32::MAX)), TrialsError::TooMuch);
         }
     }
 
@@ -400,7 +406,7 @@ mod tests {
     }
 
     fn trials_on(topology: Topology, setting: &Setting, count: u64) -> Trials {
-        watched_on(topology, setting, count, 5, 1, &AtomicBool::new(false), |_| ()).unwrap()
+        trials_on_links(topology, setting, count, 5, 1, &AtomicBool::new(false), |_| ()).unwrap()
     }
 
     /// With all nodes as neighbours, the plain code for topologies has the same results as the fast code.
@@ -430,7 +436,8 @@ mod tests {
     #[test]
     fn a_node_with_fewer_neighbours_than_the_fanout_sends_all_its_copies() {
         let setting = setting(Mode::Limited { copies: 6 }, 5, 3, None, 0.0);
-        let trials = watched_on(Topology::Ring, &setting, 1, 0, 1, &AtomicBool::new(false), |_| {}).unwrap();
+        let trials =
+            trials_on_links(Topology::Ring, &setting, 1, 0, 1, &AtomicBool::new(false), |_| {}).unwrap();
         assert_eq!(trials.messages.mean, 30.0);
     }
 }

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::{cores, run_scoped};
 use crate::epidemic::estimate::{Estimate, Moments};
+pub use crate::former_names::rumor::*;
 
 /// A variant of rumour mongering. In each cycle a site contacts one other site, chosen uniformly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -57,7 +58,7 @@ pub enum Removal {
 
 /// The results of trials.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Mongered {
+pub struct MongeringResults {
     /// The share of sites that the rumour never reached: the residue s of the paper.
     pub residue: Estimate,
     /// Number of rumour messages per site: the traffic m of the paper.
@@ -70,12 +71,12 @@ impl Mongering {
     /// Runs trials until no site is infective. Returns `None` if `count` is 0.
     ///
     /// Uses all cores. The result depends only on the seed, not on the number of cores.
-    pub fn trials(&self, count: u64, seed: u64) -> Option<Mongered> {
+    pub fn trials(&self, count: u64, seed: u64) -> Option<MongeringResults> {
         self.trials_on_threads(count, seed, cores())
     }
 
     /// Runs `count` trials on `jobs` threads.
-    fn trials_on_threads(&self, count: u64, seed: u64, jobs: usize) -> Option<Mongered> {
+    fn trials_on_threads(&self, count: u64, seed: u64, jobs: usize) -> Option<MongeringResults> {
         let key = Key::new(seed, "rumor");
         let next = AtomicU64::new(0);
         let thread_sums = run_scoped(0..jobs.max(1), |_| {
@@ -92,7 +93,7 @@ impl Mongering {
         let sites = f64::from(self.sites.max(1));
         let residue = sums.unreached.estimate()?.part(0.0, sites);
         let traffic = sums.sent.estimate()?.part(0.0, sites);
-        Some(Mongered { residue, traffic, last: sums.last_cycle.estimate()? })
+        Some(MongeringResults { residue, traffic, last: sums.last_cycle.estimate()? })
     }
 }
 
@@ -355,7 +356,7 @@ mod tests {
         let run = |jobs| mongering(100, Pull, Feedback, Coin, 2).trials_on_threads(200, 4, jobs).unwrap();
         assert_eq!(run(1), run(2));
         assert_eq!(run(1), run(7));
-        let Mongered { residue, traffic, last: last_cycle } = run(1);
+        let MongeringResults { residue, traffic, last: last_cycle } = run(1);
         expect!["0.0020499999999999997 4.35945 12.085"]
             .assert_eq(&format!("{} {} {}", residue.mean, traffic.mean, last_cycle.mean));
     }

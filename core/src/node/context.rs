@@ -104,7 +104,7 @@ impl<'a, N: Node> Context<'a, N> {
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let (me, members) = (self.me(), self.nodes());
         let except = except.unwrap_or(me);
-        let has_no_absent_nodes = members.present() == members.id_count();
+        let has_no_absent_nodes = members.present_count() == members.id_count();
         let is_member = |node: NodeId| has_no_absent_nodes || members.contains(node);
         let is_peer = |node: NodeId| node != me && node != except && is_member(node);
         let can_pick =
@@ -114,7 +114,7 @@ impl<'a, N: Node> Context<'a, N> {
         for node in &list[start..] {
             excluded_count += usize::from(is_peer(*node) && members.contains(*node));
         }
-        let available = members.present() as usize - excluded_count;
+        let available = members.present_count() as usize - excluded_count;
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
             // Rejection sampling would repeat too many draws.
@@ -176,11 +176,11 @@ impl<'a, N: Node> Context<'a, N> {
         self.outbox.push_reply(Effect::Reject(call, Rejection { code, text: text.into() }));
     }
 
-    /// Sets a timer to fire after a delay. If the timer is already pending, it fires only at the new time. With [`Span::EVER`]
+    /// Sets a timer to fire after a delay. If the timer is already pending, it fires only at the new time. With [`Span::FOREVER`]
     /// it never fires.
     pub fn set_timer(&mut self, timer: N::Timer, delay: Span) {
         self.outbox.push(match delay {
-            Span::EVER => Effect::CancelTimer(timer),
+            Span::FOREVER => Effect::CancelTimer(timer),
             delay => Effect::SetTimer(timer, delay),
         });
     }

@@ -39,7 +39,7 @@ impl ErrorCode {
     }
 
     /// Returns the code with this number.
-    pub fn numbered(number: u64) -> Option<ErrorCode> {
+    pub fn from_number(number: u64) -> Option<ErrorCode> {
         ErrorCode::ALL.into_iter().find(|code| code.number() == number)
     }
 
@@ -64,7 +64,7 @@ impl Rejection {
     /// Maelstrom reserves codes from 1000 up for applications. Such a code becomes [`Crash`](ErrorCode::Crash), since the request may have been
     /// executed. The original code is kept as a prefix of the text: `error 1001: out of stock`.
     pub fn from_code(code: u64, text: String) -> Rejection {
-        match ErrorCode::numbered(code) {
+        match ErrorCode::from_number(code) {
             // The text already looks like a custom code. It gets a prefix, too, so that `code_and_text` can restore it.
             Some(ErrorCode::Crash) if parse_custom_code(&text).is_some() => {}
             Some(code) => return Rejection { code, text },
@@ -89,7 +89,7 @@ impl Rejection {
 fn parse_custom_code(text: &str) -> Option<(u64, &str)> {
     let (code, text) = text.strip_prefix("error ")?.split_once(": ")?;
     let code = code.parse().ok()?;
-    matches!(ErrorCode::numbered(code), None | Some(ErrorCode::Crash)).then_some((code, text))
+    matches!(ErrorCode::from_number(code), None | Some(ErrorCode::Crash)).then_some((code, text))
 }
 
 #[cfg(test)]

@@ -37,7 +37,7 @@ impl Source {
     }
 
     /// Encodes the source as a `u64` for seeding: the variant in the high bits, and its id or hash in the low bits.
-    pub const fn word(self) -> u64 {
+    pub const fn to_seed_word(self) -> u64 {
         match self {
             Source::Start => 0,
             Source::Topology => 1,
@@ -106,7 +106,7 @@ impl HandlerEnv<'_> {
     pub(super) fn stream(&mut self) -> Stream {
         let HandlerEnv { me, at: host_time, rng, .. } = self;
         let key = rng.run.at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
-        key.with(host_time.as_nanos()).with(rng.source.word()).with(rng.earlier.count()).stream()
+        key.with(host_time.as_nanos()).with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
     }
 }
 

@@ -30,7 +30,7 @@ impl<N> Copy for View<'_, N> {}
 
 impl<N> fmt::Debug for View<'_, N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} nodes at {}", self.members().present(), self.now())
+        write!(f, "{} nodes at {}", self.members().present_count(), self.now())
     }
 }
 

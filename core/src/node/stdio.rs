@@ -100,7 +100,7 @@ impl Stdio {
 
     /// Adds a handler for requests that the host answers without the node.
     #[must_use]
-    pub fn beside(self, handler: &'static dyn ExtraRequestHandler) -> Stdio {
+    pub fn with_extra_handler(self, handler: &'static dyn ExtraRequestHandler) -> Stdio {
         Stdio { extra_requests: Some(handler), ..self }
     }
 
@@ -110,13 +110,13 @@ impl Stdio {
     }
 
     /// Returns the number of input lines that were skipped.
-    pub fn skipped(&self) -> u64 {
+    pub fn skipped_lines(&self) -> u64 {
         self.writer.skipped
     }
 
     /// Returns the error for the first message that cannot be sent as JSON. `None` if all messages could be sent. After such an error, the
     /// node is unusable.
-    pub fn stranded(&self) -> Option<&NotSerializable> {
+    pub fn serialization_error(&self) -> Option<&NotSerializable> {
         self.wire_error.as_ref()
     }
 
@@ -137,7 +137,7 @@ impl Stdio {
     }
 
     /// Counts and logs a line that was longer than [`LONGEST_LINE`].
-    pub fn too_long(&mut self) {
+    pub fn skip_long_line(&mut self) {
         self.line_number += 1;
         self.writer.skip(&format!("line {}: longer than {LONGEST_LINE} bytes", self.line_number));
     }

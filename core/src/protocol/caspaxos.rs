@@ -359,7 +359,7 @@ impl CasPaxos {
     /// Continues with the next phase once a majority has answered.
     fn advance_phase(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some(proposal) = &mut self.keys[key_index].proposal else { return };
-        let majority = majority(ctx.nodes().present() as usize);
+        let majority = majority(ctx.nodes().present_count() as usize);
         if proposal.try_start_phase_2(majority) {
             self.start_phase_2(key_index, ctx);
         } else if proposal.is_accepted(majority) {
@@ -405,7 +405,7 @@ impl CasPaxos {
         let state = &mut self.keys[key_index];
         state.round = state.round.max(promised.round);
         let Some(proposal) = &mut state.proposal else { return };
-        let node_count = ctx.nodes().present() as usize;
+        let node_count = ctx.nodes().present_count() as usize;
         let max_refusals = node_count - majority(node_count);
         let Some(max_backoff) = proposal.record_refusal(from, max_refusals, ctx.config().retry) else {
             return;

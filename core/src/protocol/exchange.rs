@@ -53,7 +53,7 @@ impl Step {
             Step::Differ(differ) => repair(seen, differ).map(Step::Repair),
             Step::Repair(repair) => {
                 for value in repair.messages {
-                    let (_, is_new) = seen.learn(&value);
+                    let (_, is_new) = seen.insert_cloned(&value);
                     on_value(value, is_new);
                 }
                 requested_values(seen, &repair.want).map(Step::Repair)
@@ -121,7 +121,7 @@ pub(super) fn repair(
     if bucket_count == 0 {
         return None;
     }
-    let (values, mut want) = seen.differ(bucket_count, &buckets, &have);
+    let (values, mut want) = seen.diff_buckets(bucket_count, &buckets, &have);
     want.sort_unstable();
     want.truncate(MAX_FINGERPRINTS);
     bounded_repair(values, want)
@@ -129,7 +129,7 @@ pub(super) fn repair(
 
 /// Returns a repair with the values whose fingerprints a peer asked for in `want`.
 pub(super) fn requested_values(seen: &mut ValueSet, want: &[u64]) -> Option<Repair> {
-    bounded_repair(seen.with_prints(want), Vec::new())
+    bounded_repair(seen.values_with_fingerprints(want), Vec::new())
 }
 
 /// Returns a repair with as many of `values` as fit, and the requested fingerprints `want`. Returns `None` if it would be empty.
@@ -161,14 +161,14 @@ mod tests {
         let values = |step: usize| (0..80_000_i64).filter(move |value| step == 0 || value % step as i64 != 0);
         let [mut complete, mut partial] = [0, 20].map(|step| {
             let mut seen = ValueSet::default();
-            values(step).for_each(|value| _ = seen.learn(&value.into()));
+            values(step).for_each(|value| _ = seen.insert_cloned(&value.into()));
             seen
         });
         let differ = compare(&mut partial, &sums(&mut complete)).unwrap();
         assert!(differ.have.len() > 10_000 && differ.have.len() <= MAX_FINGERPRINTS);
         let repair = repair(&mut complete, differ).unwrap();
         assert!(repair.messages.len() > 1_000 && repair.want.is_empty());
-        let all_are_new = repair.messages.iter().all(|value| partial.learn(value).1);
+        let all_are_new = repair.messages.iter().all(|value| partial.insert_cloned(value).1);
         assert!(all_are_new, "the peer has this value already");
     }
 

@@ -231,7 +231,7 @@ impl Flood {
     /// Adds a value and queues it for all neighbours except `except`. Returns `false` if the value is already known.
     fn store_and_queue(&mut self, entry: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
         let Told { message: value, hops } = entry;
-        let (_, is_new) = self.durable.values.learn(&value);
+        let (_, is_new) = self.durable.values.insert_cloned(&value);
         if !is_new {
             return false;
         }
@@ -366,7 +366,7 @@ impl Flood {
     /// Starts recovery: resends all stored values, and requests the neighbours' values if this node may have lost its disk.
     fn start_recovery(&mut self, ctx: &mut Context<'_, Flood>) {
         // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would round larger numbers.
-        let (nonce, first_seq) = (ctx.rng().word() >> 11, ctx.rng().word() >> 12);
+        let (nonce, first_seq) = (ctx.rng().next_word() >> 11, ctx.rng().next_word() >> 12);
         self.next_seq = first_seq;
         self.durable.disk = match self.durable.disk {
             Disk::Blank if ctx.now() == Time::ZERO => Disk::Complete(nonce),

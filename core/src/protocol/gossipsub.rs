@@ -169,7 +169,7 @@ impl Node for GossipSub {
             }
             Timer::AntiEntropy => {
                 ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
-                ctx.set_timer(Timer::AntiEntropy, ctx.config().anti_entropy.unwrap_or(Span::EVER));
+                ctx.set_timer(Timer::AntiEntropy, ctx.config().anti_entropy.unwrap_or(Span::FOREVER));
             }
         }
     }

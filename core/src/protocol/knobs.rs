@@ -36,20 +36,20 @@ pub(super) fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Spa
     }
 }
 
-/// Deserializes a delay, or null for never, which is [`Span::EVER`] in Rust.
+/// Deserializes a delay, or null for never, which is [`Span::FOREVER`] in Rust.
 pub(super) fn delay_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     let add_hint = |error| de::Error::custom(format!("{error}, or null for never"));
-    Ok(Option::deserialize(deserializer).map_err(add_hint)?.unwrap_or(Span::EVER))
+    Ok(Option::deserialize(deserializer).map_err(add_hint)?.unwrap_or(Span::FOREVER))
 }
 
-/// Deserializes the interval of a repeated action, or null for never, which is [`Span::EVER`] in Rust. Rejects zero.
+/// Deserializes the interval of a repeated action, or null for never, which is [`Span::FOREVER`] in Rust. Rejects zero.
 pub(super) fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    Ok(period(deserializer)?.unwrap_or(Span::EVER))
+    Ok(period(deserializer)?.unwrap_or(Span::FOREVER))
 }
 
-/// Serializes a delay. [`Span::EVER`] is written as null.
+/// Serializes a delay. [`Span::FOREVER`] is written as null.
 pub(super) fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Result<S::Ok, S::Error> {
-    Some(delay).filter(|delay| **delay != Span::EVER).serialize(serializer)
+    Some(delay).filter(|delay| **delay != Span::FOREVER).serialize(serializer)
 }
 
 /// Deserializes null as zero, for settings where zero means disabled.

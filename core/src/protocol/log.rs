@@ -405,7 +405,7 @@ mod tests {
             Reject(Call(0), Rejection { code: TemporarilyUnavailable, text: "the log of this key is full" })
         "#]]
         .assert_eq(&render(&node.request(request)));
-        let key = "x".repeat(crate::base::value::LONGEST);
+        let key = "x".repeat(crate::base::value::MAX_TEXT_BYTES);
         expect![[r#"
             Reject(Call(1), Rejection { code: MalformedRequest, text: "a key is longer than 1048576 bytes" })
         "#]]

@@ -131,5 +131,5 @@ fn serve<N: Node>(settings: &Document, seed: u64) -> Result<Stdio, ScenarioError
         .root()
         .read()
         .map(|config| Stdio::new::<N>(config, seed))
-        .map_err(|error| settings.find_place(error))
+        .map_err(|error| settings.locate_error(error))
 }

@@ -149,7 +149,7 @@ impl Node for Plumtree {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Broadcast { message } => {
-                let (_, is_new) = self.seen.learn(&message);
+                let (_, is_new) = self.seen.insert_cloned(&message);
                 if is_new {
                     self.deliver(message, 0, None, ctx);
                 }
@@ -165,7 +165,7 @@ impl Node for Plumtree {
         match message {
             Message::Gossip { message, hops } => self.handle_gossip(from, message, hops, ctx),
             Message::IHave { print, hops } => {
-                if !self.seen.with_prints(&[print]).is_empty() {
+                if !self.seen.values_with_fingerprints(&[print]).is_empty() {
                     return;
                 }
                 let announcers = self.missing.entry(print).or_default();
@@ -176,7 +176,7 @@ impl Node for Plumtree {
             }
             Message::Graft { print, hops } => {
                 self.make_eager(from);
-                for message in self.seen.with_prints(&[print]) {
+                for message in self.seen.values_with_fingerprints(&[print]) {
                     ctx.send(from, Message::Gossip { message, hops });
                 }
             }
@@ -232,7 +232,7 @@ impl Node for Plumtree {
 impl Plumtree {
     /// Handles a pushed value. The link over which a value arrives first joins the tree; a link that brings a duplicate is pruned.
     fn handle_gossip(&mut self, from: NodeId, value: Value, hops: u32, ctx: &mut Context<'_, Self>) {
-        let (_, is_new) = self.seen.learn(&value);
+        let (_, is_new) = self.seen.insert_cloned(&value);
         if is_new {
             self.make_eager(from);
             self.deliver(value, hops, Some(from), ctx);

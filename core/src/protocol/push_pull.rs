@@ -196,7 +196,7 @@ impl Node for PushPull {
 impl PushPull {
     /// Adds a value, and returns whether it is new.
     fn learn(&mut self, value: Value, hops: u32, ctx: &mut Context<'_, Self>) -> bool {
-        let (_, is_new) = self.seen.learn(&value);
+        let (_, is_new) = self.seen.insert_cloned(&value);
         if is_new {
             let hot = HotRumour { value: value.clone(), hops, level: 1, votes: 0 };
             self.hot.insert(fingerprint(&value), hot);

@@ -96,7 +96,7 @@ impl Rumors {
 
     /// Adds a value from a client, and sends it on if it is new.
     pub(super) fn add<N: Spreads>(&mut self, value: Value, ctx: &mut Context<'_, N>) {
-        let (_, is_new) = self.seen.learn(&value);
+        let (_, is_new) = self.seen.insert_cloned(&value);
         if is_new {
             self.send_rumour(value, 0, None, ctx);
         }
@@ -111,7 +111,7 @@ impl Rumors {
     ) {
         match message {
             Message::Rumor { message, hops } => {
-                let (_, is_new) = self.seen.learn(&message);
+                let (_, is_new) = self.seen.insert_cloned(&message);
                 if is_new {
                     self.send_rumour(message, hops, Some(from), ctx);
                 } else {
@@ -139,7 +139,7 @@ impl Rumors {
             }
             Message::Repair(repair) => {
                 for value in repair.messages {
-                    let (_, is_new) = self.seen.learn(&value);
+                    let (_, is_new) = self.seen.insert_cloned(&value);
                     ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
                 }
                 if let Some(repair) = exchange::requested_values(&mut self.seen, &repair.want) {

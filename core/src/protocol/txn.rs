@@ -159,7 +159,7 @@ impl<S: Store> Node for Logger<S> {
     fn start(_: &Config, (): (), ctx: &mut Context<'_, Logger<S>>) -> Logger<S> {
         Logger {
             // 53 bits, so that JSON readers that use floats do not round it.
-            incarnation: ctx.rng().word() >> 11,
+            incarnation: ctx.rng().next_word() >> 11,
             store: Serial::default(),
             next_index: 0,
             executed: BTreeSet::new(),

@@ -44,7 +44,7 @@ impl Node for Generator {
     type Durable = ();
 
     fn start((): &(), (): (), ctx: &mut Context<'_, Generator>) -> Generator {
-        Generator { nonce: ctx.rng().word(), counter: 0 }
+        Generator { nonce: ctx.rng().next_word(), counter: 0 }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Generator>) {

@@ -413,9 +413,9 @@ mod tests {
     #[test]
     fn the_recorded_scenario_replays_a_manual_run() {
         let cluster = cluster_after_faults();
-        let scenario = read(of::<Gossip>(), "written", &cluster.scenario().concise()).unwrap();
+        let scenario = read(of::<Gossip>(), "written", &cluster.scenario().to_concise_json()).unwrap();
         // Run the same schedule from its scenario, in which all events are known from the start.
-        let mut replay = Cluster::<Gossip>::from_scenario(&scenario.concise()).start();
+        let mut replay = Cluster::<Gossip>::from_scenario(&scenario.to_concise_json()).start();
         replay.run_for(cluster.now().since(Time::ZERO));
         assert_eq!(replay.digest(), cluster.digest());
         let mut events = EventsUntil(cluster.now(), Vec::new());
@@ -437,7 +437,7 @@ mod tests {
         // n2 passes the value on.
         cluster.deliver(2, 1);
         assert!(has_value(cluster.node(1)));
-        let mut replay = Cluster::<Gossip>::from_scenario(&cluster.scenario().concise()).start();
+        let mut replay = Cluster::<Gossip>::from_scenario(&cluster.scenario().to_concise_json()).start();
         replay.run_for(cluster.now().since(Time::ZERO));
         assert_eq!(replay.digest(), cluster.digest());
     }

@@ -45,7 +45,8 @@ mod results;
 mod size;
 
 pub use baseline::base;
-pub use results::{Class, Empty, Failure, Found, Level, OfShard, Part};
+pub(crate) use results::FailureKind;
+pub use results::{Class, Failure, Found, Level, OfShard, Part, VacuousReason};
 pub use size::Size;
 
 use candidates::possible_deviations;
@@ -176,13 +177,13 @@ pub fn explore_while(
         let mut parts: Vec<(u64, Part)> = run_scoped(0..jobs, explore_parts).into_iter().flatten().collect();
         sort::by_key(&mut parts, |(part, _)| *part);
         parts.into_iter().for_each(|(_, part)| results.add(deviations, part));
-        if results.is_over() || !results.0[&deviations].is_whole() {
+        if results.is_finished() || !results.0[&deviations].is_complete() {
             break;
         }
     }
     for failure in results.0.values_mut().flat_map(|level| &mut level.failures) {
         let deviations = failure.first.clone();
-        failure.scenario = Some(Scenario { deviations, ..scenario.clone() }.concise());
+        failure.scenario = Some(Scenario { deviations, ..scenario.clone() }.to_concise_json());
     }
     results
 }
@@ -234,7 +235,7 @@ impl<'a> Explorer<'a> {
     }
 
     /// Returns the number of runs with exactly one deviation.
-    pub fn ways(&self) -> usize {
+    pub fn single_deviation_count(&self) -> usize {
         self.roots.len()
     }
 
@@ -278,7 +279,7 @@ impl<'a> Explorer<'a> {
         let all_change_state =
             all_change_state && next.changes_state && self.bounds.first == SearchOrder::Lineage;
         // Skip the sets that belong to a part in the other half, and all sets once the search was stopped.
-        if !search.part.is_whole()
+        if !search.part.is_complete()
             || (search.only_state_changes && !all_change_state)
             || (remaining == 0 && search.only_state_changes != all_change_state)
         {
@@ -304,7 +305,7 @@ impl<'a> Explorer<'a> {
     /// Runs the scenario with the deviations in `search.chosen`, and adds the result to `search.part`.
     fn judge(&self, search: &mut SearchState<'a, '_>) {
         if !(search.keep_going)() {
-            return search.part.cut_off();
+            return search.part.mark_incomplete();
         }
         let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
         let judgement = reruns.judge(&search.chosen);

@@ -74,5 +74,5 @@ impl Judgement {
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut disks = DurableCopies::new(values);
     protocol.run(scenario, None, Some(&mut disks));
-    disks.all_gone()
+    disks.has_lost_all_copies()
 }

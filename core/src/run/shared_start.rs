@@ -95,8 +95,12 @@ mod tests {
             copy.reseed(reseed);
             let mut full_run = Sim::new(Setup { reseed: Some(reseed), ..setup.clone() }, ());
             assert_eq!((copy.run(), copy.now()), (full_run.run(), full_run.now()));
-            assert_eq!(copy.sealed(), full_run.sealed(), "{protocol}, {profile}, changed at {millis} ms");
-            digests.push(full_run.sealed());
+            assert_eq!(
+                copy.final_digest(),
+                full_run.final_digest(),
+                "{protocol}, {profile}, changed at {millis} ms"
+            );
+            digests.push(full_run.final_digest());
         }
         assert!(digests[1] != digests[2], "another seed leads to another run");
         assert_same_reasons(&scenario, of::<N>());

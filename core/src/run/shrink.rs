@@ -24,6 +24,7 @@ mod solvable;
 pub use reason::Reason;
 pub use solvable::Reference;
 
+pub use crate::former_names::shrink::*;
 use lists::List;
 use sites::Setting;
 
@@ -74,7 +75,7 @@ impl Shrinker {
     }
 
     /// Returns the number of candidates accepted or rejected so far. It does not depend on the number of threads.
-    pub fn decided(&self) -> u64 {
+    pub fn decided_count(&self) -> u64 {
         self.decided
     }
 
@@ -236,7 +237,7 @@ fn first_failing(candidates: &[Scenario], fails: &(impl Fn(&Scenario) -> bool + 
 ///
 /// A failure caused by the storm disappears in this calm version. If a candidate fails even when calm, it fails for another reason, for
 /// example because removed nodes have split its topology.
-pub fn calm(scenario: &Scenario) -> Scenario {
+pub fn without_faults(scenario: &Scenario) -> Scenario {
     Scenario {
         faults: Vec::new(),
         deviations: Vec::new(),

@@ -102,7 +102,12 @@ impl Storm {
 
 impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a scenario. {}\n{}", replay_hint(self.node_type, "storm.json"), self.scenario.concise())
+        write!(
+            f,
+            "a scenario. {}\n{}",
+            replay_hint(self.node_type, "storm.json"),
+            self.scenario.to_concise_json()
+        )
     }
 }
 
@@ -156,7 +161,12 @@ impl StormTree {
         match Reason::of(self.protocol, &self.original) {
             None => StormSearch::ByProperty(Box::new(shrinker)),
             Some((reason, _)) => {
-                shrink(&mut shrinker, 1, |candidate| reason.holds(self.protocol, candidate), |_| true);
+                shrink(
+                    &mut shrinker,
+                    1,
+                    |candidate| reason.is_reproduced_by(self.protocol, candidate),
+                    |_| true,
+                );
                 StormSearch::ByJudge(Box::new(shrinker.smallest().clone()))
             }
         }
@@ -276,7 +286,7 @@ mod tests {
         });
         let Err(TestError::Fail(_, storm)) = result else { panic!("n3 is asked again and again") };
         assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 2, "{storm:?}");
-        assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present()), (0, 1));
+        assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present_count()), (0, 1));
     }
 
     const RELEASED: &str = r#"{
@@ -296,7 +306,7 @@ mod tests {
         let config = ProptestConfig { cases: 1, source_file: Some("x"), failure_persistence, ..config() };
         let scenarios = std::cell::RefCell::new(Vec::new());
         let result = TestRunner::new(config).run(&storms::<Gossip>(RELEASED), |storm| {
-            scenarios.borrow_mut().push(storm.scenario().concise());
+            scenarios.borrow_mut().push(storm.scenario().to_concise_json());
             Ok(())
         });
         let scenarios = scenarios.into_inner();

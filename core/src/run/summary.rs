@@ -11,7 +11,7 @@ use super::figures::common_metrics;
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::expect::{Bound, valid_bounds};
@@ -92,7 +92,7 @@ impl Summary {
     pub(super) fn set_disk_counters(&mut self, disk: DiskCounters) {
         self.disk = disk;
         if disk != DiskCounters::default() {
-            let (syncs, crashes) = (counted(disk.syncs, "sync"), disk.lossy_crashes);
+            let (syncs, crashes) = (format_count(disk.syncs, "sync"), disk.lossy_crashes);
             self.rows.push(("disks", format!("{syncs}; crashes that lost unsynced writes: {crashes}")));
         }
     }
@@ -105,7 +105,8 @@ impl Summary {
         let judge = &scenario.workload.name;
         let violated_bound = || {
             let bounds = scenario.expect.bounds.iter();
-            let holds = |name: &str, bound: &Bound| bound.holds(self.metric(name).unwrap_or(Metric::None));
+            let holds =
+                |name: &str, bound: &Bound| bound.is_satisfied_by(self.metric(name).unwrap_or(Metric::None));
             let mut violations =
                 bounds.filter(|(name, bound)| bound.as_ref().is_ok_and(|bound| !holds(name, bound)));
             violations.next().map(|(name, _)| format!("bound: {name}"))
@@ -204,7 +205,7 @@ pub fn summarize<W: Workload>(
     Summary {
         verdict: if mismatches.is_empty() { strict } else { Verdict::Fail },
         maelstrom,
-        nodes: run_context.members.present(),
+        nodes: run_context.members.present_count(),
         is_in_maelstrom: W::IS_IN_MAELSTROM,
         aborts: false,
         mutes: false,
@@ -220,7 +221,7 @@ pub fn summarize<W: Workload>(
             Some(_) => String::new(),
         },
         stats,
-        greetings: u64::from(run_context.members.present()) * W::GREETINGS,
+        greetings: u64::from(run_context.members.present_count()) * W::GREETINGS,
         counters,
         disk: DiskCounters::default(),
         idle,

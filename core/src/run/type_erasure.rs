@@ -29,7 +29,7 @@ pub fn of<N: Node<Workload: Workload>>() -> &'static dyn Protocol {
 impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         scenario.check_expect(&[N::Workload::METRICS, METRICS].concat(), document)?;
-        scenario.in_full::<N>(document)
+        scenario.validate_and_fill_defaults::<N>(document)
     }
 
     fn drawn(&self, scenario: &Scenario) -> Drawn {
@@ -114,14 +114,14 @@ fn build_sim<'a, N: Node<Workload: Workload>>(
     has_digest: bool,
 ) -> JudgedSim<'a, N> {
     let collector = new_collector::<N>(scenario, &setup.members);
-    let sim = Sim::new(setup, collector).on_the_wire();
+    let sim = Sim::new(setup, collector).check_serialization();
     if has_digest { sim } else { sim.without_digest() }
 }
 
 /// Creates the workload's event collector, configured with the regions and without the nodes that fail permanently.
 fn new_collector<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Members) -> CollectorOf<N> {
     let mut collector = N::Workload::witness(members);
-    let removed = scenario.gone();
+    let removed = scenario.permanently_down();
     if !removed.is_empty() {
         collector.leave_out(&removed);
     }
@@ -162,7 +162,7 @@ impl RunPlan {
         let RunPlan { members, faults, storm_end, settled } = self;
         let log = sim.fault_history();
         let run_context = context(sim, &members, &log);
-        let (history, collector, counters) = (sim.history(), sim.witness(), sim.counters());
+        let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
         let mut summary =
             summarize::<N::Workload>(load, history, collector, &run_context, counters, detail.figures());
         if summary.verdict == Verdict::Unknown
@@ -181,13 +181,13 @@ impl RunPlan {
             // If the run did not end normally, its other problems are consequences of that.
             problems: if ended_normally { summary.problems } else { problem.into_iter().collect() },
             // Faults that deviations added come last. They cut no links.
-            cut_by: sim.cut_by()[..faults.len()].to_vec(),
+            cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
             faults,
-            missed: sim.missed(),
+            missed: sim.missed_deviations(),
             storm_end,
             settled,
             ended: sim.now(),
-            digest: sim.sealed(),
+            digest: sim.final_digest(),
             ..summary
         }
     }
@@ -203,7 +203,7 @@ fn summarize_run<N: Node<Workload: Workload>>(
     let summary = plan.summary::<N>(&scenario.workload_config::<N::Workload>(), &sim, problem, detail);
     with_reached(summary, reached)
         .check_endless_messages(|| sim.sends_forever(MAX_EVENTS_AFTER_END))
-        .warned(scenario)
+        .with_run_warnings(scenario)
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.
@@ -268,22 +268,22 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let Setup { members, .. } = &self.setup;
         let log = sim.fault_history();
         let run_context = context(&sim, members, &log);
-        let missed = sim.missed().len();
-        let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.witness(), &run_context);
+        let missed = sim.missed_deviations().len();
+        let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.collector(), &run_context);
         // Most runs pass. Then no further details are needed.
         if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
             return Judgement { missed, ..Judgement::PASSES };
         }
         let plan = RunPlan::from_setup(&self.setup);
         let summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
-        Judgement { missed, ..Judgement::of(&summary.warned(self.scenario), self.scenario) }
+        Judgement { missed, ..Judgement::of(&summary.with_run_warnings(self.scenario), self.scenario) }
     }
 
     fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {
-        let mut sim = self.sim(deviations).noting(within.clone());
+        let mut sim = self.sim(deviations).record_points_in(within.clone());
         // A panic is reported by the run that judges these deviations.
         _ = catch_node_panic(|| sim.run_recording());
-        sim.decisions().to_vec()
+        sim.injection_points().to_vec()
     }
 
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, NotCopied> {
@@ -303,7 +303,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         // Most runs pass. Then no further details are needed.
         if run.problem.is_none()
             && scenario.expect.bounds.is_empty()
-            && passes::<N::Workload>(load, run.sim.history(), run.sim.witness(), &run_context)
+            && passes::<N::Workload>(load, run.sim.history(), run.sim.collector(), &run_context)
         {
             return Ok(None);
         }
@@ -346,7 +346,7 @@ pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
     mut abort: Option<AbortCheck<'_>>,
 ) -> FinishedRun<'a, N, W> {
     let mut sim = match observer {
-        Some(observer) => sim.watched_by(observer),
+        Some(observer) => sim.with_observer(observer),
         None => sim,
     };
     let (mut invariants, mut broken, mut aborted) = (N::invariants(), None, None);
@@ -364,7 +364,7 @@ pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
     });
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
-    let run_end = RunEnd { outcome, handling: sim.handling(), now: sim.now(), max_events };
+    let run_end = RunEnd { outcome, handling: sim.running_handler(), now: sim.now(), max_events };
     let problem = broken_invariant(broken.or(unmet)).or(aborted).or_else(|| run_end.into_problem());
     if problem.is_none() {
         sim.report_in_flight();
@@ -463,7 +463,12 @@ mod tests {
         let reason =
             shrink::Reason::of(of::<Shout>(), &crate::run::explicit(of::<Shout>(), &scenario)).unwrap().0;
         let mut shrinker = shrink::Shrinker::new(crate::run::explicit(of::<Shout>(), &scenario));
-        shrink::shrink(&mut shrinker, 1, |candidate| reason.holds(of::<Shout>(), candidate), |_| true);
+        shrink::shrink(
+            &mut shrinker,
+            1,
+            |candidate| reason.is_reproduced_by(of::<Shout>(), candidate),
+            |_| true,
+        );
         assert_eq!(shrinker.smallest().operations.as_ref().unwrap().len(), 6);
     }
 
@@ -529,13 +534,13 @@ mod tests {
     fn invariants_do_not_change_a_run() {
         let scenario = scenario(1.0, 0.0);
         let setup = scenario.setup::<Shout>();
-        let mut plain = Sim::new(setup.clone(), ()).on_the_wire();
-        let mut checked = Sim::new(setup, ()).on_the_wire();
+        let mut plain = Sim::new(setup.clone(), ()).check_serialization();
+        let mut checked = Sim::new(setup, ()).check_serialization();
         assert_eq!(
             (plain.run(), checked.run_with_checks(|_| true)),
             (RunOutcome::Done, Some(RunOutcome::Done))
         );
-        assert_eq!(plain.sealed(), checked.sealed());
+        assert_eq!(plain.final_digest(), checked.final_digest());
         assert_eq!(plain.sends_forever(1_000), checked.sends_forever(1_000));
     }
 

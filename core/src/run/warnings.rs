@@ -9,7 +9,7 @@ use super::panics::catch_node_panic;
 use super::stats::ResponseCounts;
 use crate::base::figure::Metric;
 use crate::base::id::Members;
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Busy, DiskFault, Fault, FaultKind, Nemesis, NemesisKind};
@@ -30,7 +30,7 @@ impl Summary {
 
     /// Adds the warnings for this run of `scenario`.
     #[must_use]
-    pub fn warned(self, scenario: &Scenario) -> Summary {
+    pub fn with_run_warnings(self, scenario: &Scenario) -> Summary {
         let newer_warnings = self.warnings.len() as u64;
         self.with_warnings(newer_warnings, scenario)
     }
@@ -39,7 +39,7 @@ impl Summary {
     /// only in `all_warnings`.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         let members = scenario.members();
-        self.measure_idle(members.present());
+        self.measure_idle(members.present_count());
         let peer_messages = self.counters.sent.saturating_sub(self.counters.services);
         let diagnose = |(fault, dropped): (&Fault, &u64)| match fault.fault {
             FaultKind::Disk(_) if self.disk.syncs == 0 => Some(Ineffective::NoSyncs),
@@ -113,7 +113,7 @@ impl Summary {
         (2 * answered < invoked).then(|| {
             let dropped_note = match self.counters.requests_dropped {
                 0 => String::new(),
-                count => format!("; {} arrived while the node was down", counted(count, "request")),
+                count => format!("; {} arrived while the node was down", format_count(count, "request")),
             };
             format!("only {answered} of {invoked} operations had a result{dropped_note}. The verdict covers only these")
         })
@@ -146,7 +146,7 @@ fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)],
             )),
             Some(cause) => Some(format!(
                 "the nemesis injected {} without effect: {}. {}",
-                counted(faults_of_kind.len() as u64, &format!("`{name}` fault")),
+                format_count(faults_of_kind.len() as u64, &format!("`{name}` fault")),
                 cause.reason(),
                 cause.advice()
             )),
@@ -233,7 +233,7 @@ fn ineffective_fault(
     match &fault.fault {
         FaultKind::Partition(_) | FaultKind::Cut { .. } => match (dropped, peer_messages) {
             (1.., _) => None,
-            (0, _) if members.present() == 1 => Some(Ineffective::SingleNode),
+            (0, _) if members.present_count() == 1 => Some(Ineffective::SingleNode),
             (0, 0) => Some(Ineffective::NothingBetweenNodes),
             (0, 1..) => Some(Ineffective::DropsNothing),
         },

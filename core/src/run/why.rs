@@ -60,7 +60,7 @@ impl Point {
 
 /// The time at which the failure became inevitable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decided {
+pub enum PointOfNoReturn {
     /// From the start: the run fails with every seed.
     FromTheStart,
     /// At one instant. Reruns that are reseeded at the first point often pass; those reseeded at the second point, the next instant, rarely pass.
@@ -77,7 +77,7 @@ pub struct Curve {
     /// The points in order of time. At the last one, no random decision changes.
     pub points: Vec<Point>,
     /// The time at which the failure became inevitable.
-    pub decided: Decided,
+    pub decided: PointOfNoReturn,
 }
 
 /// The instants at which events happened, each listed once.
@@ -94,7 +94,7 @@ impl Observer for Instants {
 
 impl Instants {
     /// Returns the instant that is `steps` instants after `time`, or before it if `steps` is negative. Stays within the run.
-    pub fn beside(&self, time: Time, steps: isize) -> Time {
+    pub fn step_from(&self, time: Time, steps: isize) -> Time {
         let index = self.0.partition_point(|instant| *instant < time);
         let last = self.0.len().saturating_sub(1);
         self.0.get(index.saturating_add_signed(steps).min(last)).copied().unwrap_or_default()
@@ -153,7 +153,7 @@ pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
 /// Derives the seeds for the reruns that are reseeded at `from`.
 fn seeds(seed: u64, from: Time) -> impl Iterator<Item = u64> {
     let key = Key::new(seed, "why").with(from.as_nanos());
-    (0..).map(move |sample: u64| key.with(sample).stream().word())
+    (0..).map(move |sample: u64| key.with(sample).stream().next_word())
 }
 
 /// Measures the failure rate on a grid of instants, then bisects the interval in which it rises most.
@@ -190,7 +190,7 @@ fn search(
     points.push(last_point);
     let total_rise = samples - points[0].1.same;
     let decided = if total_rise == 0 {
-        Decided::FromTheStart
+        PointOfNoReturn::FromTheStart
     } else {
         bisect_steepest_step(&mut points, total_rise, measure_at)?
     };
@@ -204,7 +204,7 @@ fn bisect_steepest_step(
     points: &mut Vec<(usize, Point)>,
     total_rise: u32,
     mut measure: impl FnMut(usize) -> Option<(usize, Point)>,
-) -> Option<Decided> {
+) -> Option<PointOfNoReturn> {
     let rise = |from: Point, to: Point| to.same.saturating_sub(from.same);
     let steps = points.windows(2).map(|pair| (pair[0], pair[1]));
     let steepest = steps.min_by_key(|((_, from), (_, to))| Reverse(rise(*from, *to)));
@@ -225,11 +225,15 @@ fn bisect_steepest_step(
             (high_index, high) = (middle_index, middle);
         }
     }
-    Some(if high_index - low_index == 1 { Decided::At(low, high) } else { Decided::Between(low, high) })
+    Some(if high_index - low_index == 1 {
+        PointOfNoReturn::At(low, high)
+    } else {
+        PointOfNoReturn::Between(low, high)
+    })
 }
 
 /// Returns the interquartile range: the points at which the failure count has made 25% and 75% of its total increase, `rise`.
-fn gradual_range(points: &[(usize, Point)], rise: u32) -> Decided {
+fn gradual_range(points: &[(usize, Point)], rise: u32) -> PointOfNoReturn {
     let points = || points.iter().map(|(_, point)| *point);
     let first = points().next().expect("there is a first point");
     let rise_times_4 = |point: &Point| 4 * point.same.saturating_sub(first.same);
@@ -237,7 +241,7 @@ fn gradual_range(points: &[(usize, Point)], rise: u32) -> Decided {
         points().find(|point| rise_times_4(point) >= 3 * rise).expect("the last point has the full rise");
     let before = points().take_while(|point| point.from < high.from);
     let low = before.filter(|point| rise_times_4(point) <= rise).last().unwrap_or(first);
-    Decided::Gradually(low, high)
+    PointOfNoReturn::Gradually(low, high)
 }
 
 #[cfg(test)]
@@ -263,7 +267,7 @@ mod tests {
     #[test]
     fn the_instant_that_decides_is_found() {
         let curve = curve(|from| if from > at_secs(37) { 100 } else { 30 }, 1);
-        let Decided::At(low, high) = curve.decided else { panic!("{curve:?}") };
+        let PointOfNoReturn::At(low, high) = curve.decided else { panic!("{curve:?}") };
         assert_eq!((low.from, high.from), (at_secs(37), at_secs(38)));
         assert!(curve.points.is_sorted_by_key(|point| point.from), "{curve:?}");
     }
@@ -271,14 +275,14 @@ mod tests {
     #[test]
     fn a_deterministic_failure_is_decided_from_the_start() {
         let curve = curve(|_| 100, 1);
-        assert_eq!(curve.decided, Decided::FromTheStart);
+        assert_eq!(curve.decided, PointOfNoReturn::FromTheStart);
         assert_eq!(curve.points.len(), 2, "the start decides, so no run begins later");
     }
 
     #[test]
     fn a_gradual_increase_has_no_decisive_instant() {
         let curve = curve(|from| from.as_nanos() / 1_000_000_000, 1);
-        let Decided::Gradually(low, high) = curve.decided else { panic!("{curve:?}") };
+        let PointOfNoReturn::Gradually(low, high) = curve.decided else { panic!("{curve:?}") };
         assert!(low.from < at_secs(40) && high.from > at_secs(60), "{curve:?}");
     }
 
@@ -310,9 +314,9 @@ mod tests {
     #[test]
     fn neighbouring_instants_stay_within_the_run() {
         let instants = Instants((0..10).map(at_secs).collect());
-        let neighbours = (instants.beside(at_secs(5), -2), instants.beside(at_secs(5), 2));
+        let neighbours = (instants.step_from(at_secs(5), -2), instants.step_from(at_secs(5), 2));
         assert_eq!(neighbours, (at_secs(3), at_secs(7)));
-        let neighbours = (instants.beside(at_secs(1), -2), instants.beside(Time::MAX, 2));
+        let neighbours = (instants.step_from(at_secs(1), -2), instants.step_from(Time::MAX, 2));
         assert_eq!(neighbours, (at_secs(0), at_secs(9)));
     }
 }

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use crate::base::text::cut_short;
+use crate::base::text::truncate_chars;
 pub use crate::former_names::document::*;
 
 mod error;
@@ -109,7 +109,7 @@ impl Document {
         let parser = ItemParser { text: json };
         match parser.parse_item(raw, 0) {
             Ok(root) => Ok(document(root)),
-            Err(error) => Err(placeholder.find_place(error)),
+            Err(error) => Err(placeholder.locate_error(error)),
         }
     }
 
@@ -121,8 +121,8 @@ impl Document {
     /// Reads the value at a path as `T`, or returns `None` if there is no such value. The path of the root is "".
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Option<Result<T, ScenarioError>> {
         let item = self.root.find(path)?;
-        let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.below(path) };
-        Some(item.read().map_err(|error| self.find_place(with_path(error))))
+        let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.under_key(path) };
+        Some(item.read().map_err(|error| self.locate_error(with_path(error))))
     }
 
     /// Applies `--set path=value`. A value that is not valid JSON is taken as a string.
@@ -165,7 +165,7 @@ impl Document {
     }
 
     /// Records that the values at these paths were set by options of the command line.
-    pub fn comes_from(&mut self, options: &[(&str, &'static str)]) {
+    pub fn set_option_origins(&mut self, options: &[(&str, &'static str)]) {
         for (path, option) in options {
             let item = path.split('.').try_fold(&mut self.root, |item, key| item.field_mut(key));
             if let Some(item) = item {
@@ -175,14 +175,14 @@ impl Document {
     }
 
     /// Removes a key from the root object.
-    pub fn leave_out(&mut self, key: &str) {
+    pub fn remove_key(&mut self, key: &str) {
         if let ItemKind::Object(fields) = &mut self.root.kind {
             fields.retain(|(name, _)| name != key);
         }
     }
 
     /// Removes all keys that have the same value in `base`, from the root object and from the objects at these paths.
-    pub fn leave_out_what_is_in(&mut self, base: &Document, paths: &[&str]) {
+    pub fn remove_keys_equal_to(&mut self, base: &Document, paths: &[&str]) {
         self.root.remove_equal_fields(&base.root);
         for path in paths {
             if let (Some(item), Some(other)) = (self.root.field_mut(path), base.root.find(path)) {
@@ -192,14 +192,14 @@ impl Document {
     }
 
     /// Adds a position to an error. If the invalid value's own position is unknown, uses the deepest existing key on the error's path.
-    pub fn find_place(&self, mut error: ScenarioError) -> ScenarioError {
+    pub fn locate_error(&self, mut error: ScenarioError) -> ScenarioError {
         let keys: Vec<&str> = error.path.split('.').collect();
         let deepest = (0..=keys.len()).rev().find_map(|depth| self.root.find(&keys[..depth].join(".")));
         let fallback_origin = || deepest.map_or(ItemOrigin::Text(0), |item| item.origin.clone());
         let origin = error.at.clone().unwrap_or_else(fallback_origin);
         if error.place.is_empty() {
             error.place = match origin {
-                ItemOrigin::Set(assignment) => format!("--set {}", cut_short(&assignment, 200)),
+                ItemOrigin::Set(assignment) => format!("--set {}", truncate_chars(&assignment, 200)),
                 ItemOrigin::Option(option) => option.to_owned(),
                 ItemOrigin::Text(offset) => {
                     let (line, column) = line_and_column(&self.text, offset);
@@ -281,12 +281,12 @@ impl Item {
                 }
                 let child = fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item);
                 let child = child.expect("the key exists or was just added");
-                child.set_path(rest, value).map_err(|error| error.below(key))
+                child.set_path(rest, value).map_err(|error| error.under_key(key))
             }
             ItemKind::List(items) => {
                 let count = items.len();
                 match key.parse::<usize>().ok().and_then(|index| items.get_mut(index)) {
-                    Some(item) => item.set_path(rest, value).map_err(|error| error.below(key)),
+                    Some(item) => item.set_path(rest, value).map_err(|error| error.under_key(key)),
                     None => Err(ScenarioError::at(
                         *key,
                         format!("the list has length {count}, and its first entry is number 0"),

@@ -45,7 +45,7 @@ impl Scenario {
         let drawn = self.faults.iter().map(|fault| {
             let count = counts.entry(fault.at).or_default();
             *count += 1;
-            fault.drawn(self.seed, &members, *count - 1)
+            fault.resolve(self.seed, &members, *count - 1)
         });
         let mut faults: Vec<Fault> = drawn.collect();
         if let Some(nemesis) = &self.nemesis {
@@ -58,11 +58,11 @@ impl Scenario {
     /// Returns the complete input of the simulator. Everything that the file leaves open is drawn from the seed.
     ///
     /// # Panics
-    /// If the scenario was not checked with [`in_full`](Scenario::in_full).
+    /// If the scenario was not checked with [`validate_and_fill_defaults`](Scenario::validate_and_fill_defaults).
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
         Setup {
             memory: N::Workload::memory,
-            ..self.setup_for(parse_config(&self.protocol), self.asked::<N::Workload>())
+            ..self.setup_for(parse_config(&self.protocol), self.client_schedule::<N::Workload>())
         }
     }
 
@@ -72,7 +72,7 @@ impl Scenario {
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
-    pub fn asked<W: Workload>(&self) -> ClientSchedule<W::Request> {
+    pub fn client_schedule<W: Workload>(&self) -> ClientSchedule<W::Request> {
         let load = self.workload_config::<W>();
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
@@ -158,7 +158,7 @@ impl Scenario {
             request: request.clone(),
             phase: Phase::Final,
         };
-        let removed = self.gone();
+        let removed = self.permanently_down();
         let is_live = |node: NodeId| members.contains(node) && !removed.contains(node);
         order.into_iter().enumerate().filter(|(_, node)| is_live(*node)).map(operation).collect()
     }

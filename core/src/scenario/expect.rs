@@ -94,7 +94,7 @@ impl Relation {
 impl Bound {
     /// Returns whether a figure satisfies the bound. A figure without a value satisfies no bound. A number never satisfies a bound that is
     /// a duration, and a duration never satisfies a bound that is a number.
-    pub fn holds(&self, metric: Metric) -> bool {
+    pub fn is_satisfied_by(&self, metric: Metric) -> bool {
         match (metric, self.limit) {
             // `Never` is the time until an event that did not happen. It counts as longer than any limit.
             (Metric::Never, Operand::Span(_)) => matches!(self.relation, Relation::AtLeast | Relation::Above),
@@ -292,7 +292,7 @@ mod tests {
 
     #[test]
     fn bounds_compare_counts_numbers_and_durations() {
-        let holds = |bound: &str, metric| bound.parse::<Bound>().unwrap().holds(metric);
+        let holds = |bound: &str, metric| bound.parse::<Bound>().unwrap().is_satisfied_by(metric);
         assert!(holds("<600ms", Metric::Span(Span::from_millis(599))));
         assert!(!holds("<600ms", Metric::Span(Span::from_millis(600))));
         assert!(holds("<=5", Metric::Count(5)) && !holds("<5", Metric::Count(5)));

@@ -54,7 +54,7 @@ pub(super) fn problem(groups: &[NodeGroup], seed: u64, members: &Members) -> Opt
             }
             (Some(Group::Rest), None) => has_rest = true,
             (Some(Group::Nodes(nodes)), None) => {
-                if let Some(node) = nodes.greatest().filter(|node| node.0 >= members.id_count()) {
+                if let Some(node) = nodes.max_node().filter(|node| node.0 >= members.id_count()) {
                     let last = members.id_count() - 1;
                     return error(".nodes", &format!("there is no {node}; the nodes are n0 to n{last}"));
                 }

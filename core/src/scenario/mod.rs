@@ -151,7 +151,7 @@ pub struct Scenario {
 
 impl Scenario {
     /// Returns the name of what the nodes run: the protocol, or the program that replaces it.
-    pub fn nodes_are(&self) -> &str {
+    pub fn protocol_or_program(&self) -> &str {
         self.program.as_deref().unwrap_or(&self.protocol.name)
     }
 }
@@ -295,7 +295,7 @@ impl Scenario {
         }
         match scenario.problem() {
             None => Ok(scenario),
-            Some((path, text)) => Err(document.find_place(ScenarioError::at(path, text))),
+            Some((path, text)) => Err(document.locate_error(ScenarioError::at(path, text))),
         }
     }
 
@@ -310,7 +310,7 @@ impl Scenario {
             None => return Ok(()),
         };
         let text = "disks are simulated only for Rust nodes that call `ctx.sync`; with --bin, remove `disk`";
-        Err(document.find_place(ScenarioError::at(path, text)))
+        Err(document.locate_error(ScenarioError::at(path, text)))
     }
 
     /// Returns the client timeout for a scenario without the key `timeout`.
@@ -347,8 +347,8 @@ impl Scenario {
     }
 
     /// Returns the nodes that go down or hang, and never return.
-    pub fn gone(&self) -> NodeSet {
-        NodeSet::of(self.faults.iter().filter_map(Fault::gone).flat_map(NodeSet::iter))
+    pub fn permanently_down(&self) -> NodeSet {
+        NodeSet::of(self.faults.iter().filter_map(Fault::permanently_down).flat_map(NodeSet::iter))
     }
 
     /// Returns the number of clients that take turns.
@@ -357,7 +357,7 @@ impl Scenario {
     }
 
     /// Returns the scenario as JSON, without the keys that have their default values.
-    pub fn concise(&self) -> String {
+    pub fn to_concise_json(&self) -> String {
         let bare = Document::parse("a bare scenario", BARE).and_then(|bare| Scenario::read(&bare));
         let mut bare = bare.expect("the bare scenario is valid");
         // Keys with the same value as in `bare` are left out. The seed, the format and the number of nodes must always be written, so `bare`
@@ -365,7 +365,7 @@ impl Scenario {
         (bare.seed, bare.nodes, bare.format) = (!self.seed, 0, 0);
         bare.timeout = self.default_timeout();
         let mut document = self.document();
-        document.leave_out_what_is_in(&bare.document(), &["network"]);
+        document.remove_keys_equal_to(&bare.document(), &["network"]);
         document.root().pretty()
     }
 

@@ -35,19 +35,20 @@ impl Scenario {
     ///
     /// # Errors
     /// The first invalid value, with its position.
-    pub fn in_full<N: Node<Workload: Workload>>(
+    pub fn validate_and_fill_defaults<N: Node<Workload: Workload>>(
         &self,
         document: &Document,
     ) -> Result<Scenario, ScenarioError> {
         let name = &self.protocol.name;
         let item = document.root().find("protocol").and_then(|item| item.child(name));
         let item = item.expect("the protocol is in the document");
-        let locate = |error: ScenarioError| document.find_place(error.below(name).below("protocol"));
+        let locate =
+            |error: ScenarioError| document.locate_error(error.under_key(name).under_key("protocol"));
         let config: N::Config = item.read().map_err(locate)?;
         let workload_config = self.read_workload::<N::Workload>(document)?;
         for index in 0..self.operations.as_ref().map_or(0, Vec::len) {
             let path = format!("operations.{index}.request");
-            check_request::<N::Workload>(&path, document).map_err(|error| document.find_place(error))?;
+            check_request::<N::Workload>(&path, document).map_err(|error| document.locate_error(error))?;
         }
         Ok(Scenario {
             protocol: Choice { name: name.clone(), config: Raw::of_config(&config) },
@@ -61,22 +62,22 @@ impl Scenario {
     /// # Errors
     /// The first unknown figure or invalid bound.
     pub fn check_expect(&self, figures: &[Figure], document: &Document) -> Result<(), ScenarioError> {
-        let names: Vec<String> = figures.iter().map(Figure::shown).collect();
+        let names: Vec<String> = figures.iter().map(Figure::display_name).collect();
         let first_error = |bounds: &Bounds, keywords: &[&str]| {
             let known: Vec<&str> = keywords.iter().copied().chain(names.iter().map(String::as_str)).collect();
             let check_bound = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
                 let error = match (Figure::find(figures, name), bound) {
-                    (None, _) => ScenarioError::word("key", name, &known),
+                    (None, _) => ScenarioError::unknown_name("key", name, &known),
                     (Some(_), Err(error)) => ScenarioError::at("", error.to_string()),
                     (Some(figure), Ok(bound)) => ScenarioError::at("", bound.problem(name, figure.unit)?),
                 };
-                Some(error.below(name))
+                Some(error.under_key(name))
             };
             bounds.iter().find_map(check_bound)
         };
         let problem = first_error(&self.expect.bounds, &["verdict", "storm", "digest", "engine"])
-            .or_else(|| first_error(&self.expect.storm, &[]).map(|error| error.below("storm")));
-        problem.map_or(Ok(()), |error| Err(document.find_place(error.below("expect"))))
+            .or_else(|| first_error(&self.expect.storm, &[]).map(|error| error.under_key("storm")));
+        problem.map_or(Ok(()), |error| Err(document.locate_error(error.under_key("expect"))))
     }
 
     /// Parses and checks the settings of the workload.
@@ -92,7 +93,7 @@ impl Scenario {
             problem: check_size_key(W::NAME, config.as_ref())
                 .or_else(|| W::problem_in(&config, &self.members())),
         };
-        self.check_load(&path, load).map_or(Ok(config), |error| Err(document.find_place(error)))
+        self.check_load(&path, load).map_or(Ok(config), |error| Err(document.locate_error(error)))
     }
 
     /// Checks that the scenario names the workload that the protocol serves.
@@ -109,7 +110,7 @@ impl Scenario {
         };
         let mut error = ScenarioError::at(name.clone(), text);
         error.allowed = vec![served.to_owned()];
-        Err(document.find_place(error.below("workload")))
+        Err(document.locate_error(error.under_key("workload")))
     }
 
     /// Returns the first error in a workload's settings, its size, or the times of scheduled events.
@@ -156,8 +157,8 @@ impl Scenario {
             return too_late(fault.at, format!("faults.{index}.at"));
         }
         let (index, deviation) =
-            self.deviations.iter().enumerate().find(|(_, entry)| entry.decided().at >= end)?;
-        too_late(deviation.decided().at, format!("deviations.{index}.{}.at", deviation.kind()))
+            self.deviations.iter().enumerate().find(|(_, entry)| entry.injection_point().at >= end)?;
+        too_late(deviation.injection_point().at, format!("deviations.{index}.{}.at", deviation.kind()))
     }
 }
 
@@ -168,7 +169,7 @@ fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), Sce
     let tag = tag.ok_or_else(|| ScenarioError::at(path, "the request has no `type`"))??;
     let request: W::Request = decode(&tag, &item.json()).map_err(|error| match error {
         DecodeError::Unknown(allowed) => {
-            ScenarioError::word("request", &tag, allowed).below(&format!("{path}.type"))
+            ScenarioError::unknown_name("request", &tag, allowed).under_key(&format!("{path}.type"))
         }
         DecodeError::Malformed(text) => ScenarioError::at(path, text),
     })?;
@@ -176,7 +177,7 @@ fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), Sce
     let round_trip = Document::parse(path, &request.body())?;
     let known = round_trip.root().keys();
     match item.keys().into_iter().find(|key| !known.contains(key)) {
-        Some(key) => Err(ScenarioError::word("key", key, &known).below(&format!("{path}.{key}"))),
+        Some(key) => Err(ScenarioError::unknown_name("key", key, &known).under_key(&format!("{path}.{key}"))),
         None => Ok(()),
     }
 }

@@ -16,11 +16,11 @@ impl Scenario {
         if self.name.is_empty() || self.name.chars().any(|c| c.is_control() || c == '/') {
             return error("name", "write a short name of printable characters, without /".into());
         }
-        if let Some(node) = self.absent.greatest().filter(|node| node.0 >= self.nodes) {
+        if let Some(node) = self.absent.max_node().filter(|node| node.0 >= self.nodes) {
             return error("absent", format!("there is no {node}; the nodes are n0 to n{}", self.nodes - 1));
         }
         let members = self.members();
-        if members.present() == 0 {
+        if members.present_count() == 0 {
             return error("absent", "all nodes are absent; leave at least one in the cluster".into());
         }
         if let Some((key, text)) = self.regions.as_ref().and_then(|regions| regions.problem(&members)) {

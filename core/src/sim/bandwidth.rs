@@ -422,7 +422,7 @@ mod tests {
         };
         setup.operations = (0..).zip(texts).map(operation).collect();
         let mut log = DeliveryLog::default();
-        Sim::new(setup, ()).watched_by(&mut log).run();
+        Sim::new(setup, ()).with_observer(&mut log).run();
         log.0
     }
 

@@ -53,7 +53,7 @@ impl Clocks {
         match self.skew_of(node) {
             None => now,
             Some(ActiveSkew { since, offset, rate, .. }) => {
-                let local = *since + rate.counted(now - *since) + *offset;
+                let local = *since + rate.to_local_span(now - *since) + *offset;
                 local.max(now.min(Time::from_nanos(1)))
             }
         }
@@ -61,7 +61,7 @@ impl Clocks {
 
     /// Returns the virtual time that passes while the node's clock advances by `span`.
     pub(crate) fn virtual_span(&self, node: NodeId, span: Span) -> Span {
-        self.skew_of(node).map_or(span, |skew| skew.rate.takes(span))
+        self.skew_of(node).map_or(span, |skew| skew.rate.to_real_span(span))
     }
 
     /// Returns the skew that applies to a node: that of the fault with the highest index.

@@ -210,7 +210,7 @@ impl JsonSchema for When {
 /// Examples: "lose n0 -> n3 at 0.512s", "crash n3 at 0.531s, after n1, for 1s".
 impl fmt::Display for Deviation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let InjectionPointId { at, nth, what } = self.decided();
+        let InjectionPointId { at, nth, what } = self.injection_point();
         write!(f, "{} ", self.kind())?;
         match what {
             InjectionTarget::Message { from, to } => write!(f, "{from} -> {to} at {at}")?,
@@ -259,7 +259,7 @@ pub struct InjectionPointId {
 
 impl Deviation {
     /// Returns the message or the input at which the fault is injected.
-    pub fn decided(&self) -> InjectionPointId {
+    pub fn injection_point(&self) -> InjectionPointId {
         match *self {
             Deviation::Lose(Sent { from, to, at, nth })
             | Deviation::Delay(Late { from, to, at, nth, .. })
@@ -275,7 +275,7 @@ impl Deviation {
 
     /// Returns the same deviation with all its times mapped by `map`.
     #[must_use]
-    pub fn moved(self, map: impl Fn(Time) -> Time) -> Deviation {
+    pub fn map_times(self, map: impl Fn(Time) -> Time) -> Deviation {
         let map_late = |late: Late| Late { at: map(late.at), until: map(late.until), ..late };
         let map_outage = |outage: NodeOutage| NodeOutage { at: map(outage.at), ..outage };
         match self {
@@ -302,12 +302,12 @@ impl Deviation {
 
     /// Returns whether the fault affects a message, not a node.
     pub fn is_of_message(&self) -> bool {
-        matches!(self.decided().what, InjectionTarget::Message { .. })
+        matches!(self.injection_point().what, InjectionTarget::Message { .. })
     }
 
     /// Returns the nodes that the deviation names.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> {
-        let (first, second) = match self.decided().what {
+        let (first, second) = match self.injection_point().what {
             InjectionTarget::Message { from, to } => (from, Some(to)),
             InjectionTarget::Input { node, input: InputSource::Peer(peer) } => (node, Some(peer)),
             InjectionTarget::Input { node, .. } => (node, None),
@@ -318,10 +318,10 @@ impl Deviation {
     /// Checks the deviation for a cluster. Returns the path of the invalid key, relative to the deviation, and a description.
     pub fn problem(&self, members: &Members) -> Option<(String, String)> {
         let error = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
-        if self.decided().nth == 0 {
+        if self.injection_point().nth == 0 {
             return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
         }
-        let key_naming = |node: NodeId| match self.decided().what {
+        let key_naming = |node: NodeId| match self.injection_point().what {
             InjectionTarget::Message { from, .. } if from == node => "from",
             InjectionTarget::Message { .. } => "to",
             InjectionTarget::Input { node: target, .. } if target == node => "node",

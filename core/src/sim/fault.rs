@@ -6,7 +6,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::id::{Members, NodeId, NodeSet, or_rest};
+use crate::base::id::{Members, NodeId, NodeSet, schema_with_rest};
 use crate::base::ratio::Rate;
 use crate::base::time::{Offset, Span, Time};
 use crate::sim::network::LinkOverride;
@@ -53,10 +53,10 @@ pub enum FaultKind {
     /// Cuts the links from some nodes to others, in one direction.
     Cut {
         /// The senders. "rest" means all nodes that `to` does not name.
-        #[schemars(schema_with = "or_rest")]
+        #[schemars(schema_with = "schema_with_rest")]
         from: NodeSet,
         /// The receivers. "rest" means all nodes that `from` does not name.
-        #[schemars(schema_with = "or_rest")]
+        #[schemars(schema_with = "schema_with_rest")]
         to: NodeSet,
     },
     /// Changes the loss, latency or duplication of some links.
@@ -84,10 +84,10 @@ pub enum FaultKind {
     /// Holds back the messages from some nodes to others. When the fault ends, they arrive at once and in order.
     Hold {
         /// The senders. "rest" means all nodes that `to` does not name.
-        #[schemars(schema_with = "or_rest")]
+        #[schemars(schema_with = "schema_with_rest")]
         from: NodeSet,
         /// The receivers. "rest" means all nodes that `from` does not name.
-        #[schemars(schema_with = "or_rest")]
+        #[schemars(schema_with = "schema_with_rest")]
         to: NodeSet,
     },
 }
@@ -122,7 +122,7 @@ impl Fault {
         let end = match self.lasts {
             _ if matches!(self.fault, FaultKind::Join(_)) => return (Time::ZERO, self.at),
             None => storm_end,
-            Some(Span::EVER) => Time::MAX,
+            Some(Span::FOREVER) => Time::MAX,
             Some(duration) => (self.at + duration).min(storm_end),
         };
         (self.at, end)
@@ -176,9 +176,9 @@ impl Fault {
 
     /// Returns the nodes that the fault takes down or pauses permanently. `Busy` does not count, because busy nodes still answer. `Join` does not
     /// count, because its nodes are not members before they join.
-    pub fn gone(&self) -> Option<&NodeSet> {
+    pub fn permanently_down(&self) -> Option<&NodeSet> {
         let stops_nodes = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
-        self.hosts().filter(|_| stops_nodes && self.lasts == Some(Span::EVER))
+        self.hosts().filter(|_| stops_nodes && self.lasts == Some(Span::FOREVER))
     }
 
     /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links, clocks and disks.

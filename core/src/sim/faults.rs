@@ -136,7 +136,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if matches!(fault.fault, FaultKind::Busy(_)) {
             end_pulses(&mut self.faults.transitions, index);
         }
-        self.network.end(index);
+        self.network.end_fault(index);
         self.clocks.end(index);
         self.disks.end_fault(index);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {

@@ -32,8 +32,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn begin_input(&mut self, id: NodeId, source: Source) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
         self.network.begin_sends(self.now, may_repeat);
-        self.inputs.compare(self.now, may_repeat);
-        self.inputs.note((u64::from(id.0), source.word()));
+        self.inputs.begin_batch(self.now, may_repeat);
+        self.inputs.record((u64::from(id.0), source.to_seed_word()));
     }
 
     #[inline(always)]

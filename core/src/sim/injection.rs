@@ -78,14 +78,15 @@ impl FaultInjector {
     /// Looks for a deviation at this injection point, and otherwise records the point. `due` is `None` if the message is lost anyway.
     fn inject_or_record(&mut self, now: Time, target: InjectionTarget, due: Option<Time>) -> InjectionResult {
         let is_recording = self.recorded_range.contains(&now);
-        let has_deviation =
-            self.remaining > 0 && self.deviations.iter().any(|deviation| deviation.decided().at == now);
+        let has_deviation = self.remaining > 0
+            && self.deviations.iter().any(|deviation| deviation.injection_point().at == now);
         if !is_recording && !has_deviation {
             return InjectionResult::NotInjected;
         }
         let id = InjectionPointId { at: now, what: target, nth: self.count_occurrence(now, target) };
         if has_deviation
-            && let Some(index) = self.deviations.iter().position(|deviation| deviation.decided() == id)
+            && let Some(index) =
+                self.deviations.iter().position(|deviation| deviation.injection_point() == id)
         {
             self.remaining -= usize::from(!self.was_injected[index]);
             self.was_injected[index] = true;
@@ -149,7 +150,7 @@ impl FaultInjector {
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Records the injection points within this time range, once all deviations have been injected.
     #[must_use]
-    pub fn noting(mut self, range: Range<Time>) -> Self {
+    pub fn record_points_in(mut self, range: Range<Time>) -> Self {
         let deviations = self.fault_injector.take().map_or_else(Vec::new, |injector| injector.deviations);
         self.fault_injector = Some(Box::new(FaultInjector::new(deviations, range)));
         self.adjusts_deliveries = true;
@@ -165,13 +166,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the recorded injection points, in the order of their occurrence.
-    pub fn decisions(&mut self) -> &[InjectionPoint] {
+    pub fn injection_points(&mut self) -> &[InjectionPoint] {
         self.detect_state_change();
         self.fault_injector.as_ref().map_or(&[], |injector| &injector.recorded)
     }
 
     /// Returns the indices of the deviations that were not injected, because their message or input did not occur.
-    pub fn missed(&self) -> Vec<usize> {
+    pub fn missed_deviations(&self) -> Vec<usize> {
         self.fault_injector.as_ref().map_or_else(Vec::new, |injector| injector.missed())
     }
 

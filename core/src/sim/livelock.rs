@@ -10,7 +10,7 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-/// Number of events at one instant after which the run is checked for a livelock, unless set by [`Sim::most_at_one_instant`].
+/// Number of events at one instant after which the run is checked for a livelock, unless set by [`Sim::with_livelock_threshold`].
 const LIVELOCK_THRESHOLD: u64 = 1_000_000;
 
 /// Maximum number of waves at one instant, per node. The limit grows with the cluster, because a message may be forwarded through every node.
@@ -68,7 +68,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.livelock.waves.events_at_boundary = self.livelock.instant_events;
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
-        let nodes = u64::from(self.members.present());
+        let nodes = u64::from(self.members.present_count());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
         let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * self.livelock.threshold;
         self.livelock.waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES

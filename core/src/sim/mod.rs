@@ -236,7 +236,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Reports every event of the run to this observer.
     #[must_use]
-    pub fn watched_by(mut self, observer: &'a mut dyn Observer) -> Sim<'a, N, W> {
+    pub fn with_observer(mut self, observer: &'a mut dyn Observer) -> Sim<'a, N, W> {
         self.observer = Some(observer);
         self
     }
@@ -251,7 +251,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Sets the number of events at one instant after which the run is checked for a [livelock](RunOutcome::Livelock). Use a lower number
     /// for nodes with slow handlers.
     #[must_use]
-    pub fn most_at_one_instant(mut self, livelock_threshold: u64) -> Self {
+    pub fn with_livelock_threshold(mut self, livelock_threshold: u64) -> Self {
         self.livelock.threshold = livelock_threshold;
         self
     }

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::byte_size::ByteSize;
-use crate::base::id::{NodeId, NodeSet, or_rest};
+use crate::base::id::{NodeId, NodeSet, schema_with_rest};
 use crate::base::ratio::{Chance, ChanceThreshold};
 use crate::base::rng::{DomainKeys, Key, MayRepeat, OccurrenceCounter, Reseed, Stream};
 use crate::base::time::{Span, Time};
@@ -76,11 +76,11 @@ pub struct LinkOverride {
     /// The senders. Without this key, all nodes. The links are one-way, from these nodes to those in `to`. "rest" means all nodes that `to` does
     /// not name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "or_rest")]
+    #[schemars(schema_with = "schema_with_rest")]
     pub from: Option<NodeSet>,
     /// The receivers. Without this key, all nodes. "rest" means all nodes that `from` does not name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "or_rest")]
+    #[schemars(schema_with = "schema_with_rest")]
     pub to: Option<NodeSet>,
     /// Latency of these links. Without this key, the latency does not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -237,8 +237,8 @@ impl LinkModel {
     /// probability of loss, the same messages are lost, and others in addition.
     #[inline(always)]
     fn draw(&self, profile: Profile, now: Time, mut stream: Stream) -> Delivery {
-        let is_lost = self.loss.happens(stream.word());
-        let word = stream.word();
+        let is_lost = self.loss.happens(stream.next_word());
+        let word = stream.next_word();
         // Without duplicates the word is not used, and the compiler can skip computing it.
         let is_duplicated = self.duplicate != ChanceThreshold::NONE && self.duplicate.happens(word);
         if is_lost {
@@ -287,7 +287,7 @@ impl Network {
         self.is_uniform = false;
     }
 
-    pub fn end(&mut self, fault: FaultIndex) {
+    pub fn end_fault(&mut self, fault: FaultIndex) {
         self.cuts.remove(&fault);
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
         self.overrides.remove(&fault);
@@ -350,13 +350,13 @@ impl Network {
     /// Call before routing a handler's messages. `may_repeat` says whether the node may already have sent messages at this instant.
     #[inline]
     pub fn begin_sends(&mut self, now: Time, may_repeat: MayRepeat) {
-        self.sends.compare(now, may_repeat);
+        self.sends.begin_batch(now, may_repeat);
     }
 
     /// Returns whether the current sender may already have sent messages at this instant.
     #[inline(always)]
     pub fn may_repeat(&self) -> MayRepeat {
-        self.sends.before()
+        self.sends.may_repeat()
     }
 
     /// Draws the delivery of a message that is sent now.
@@ -382,7 +382,7 @@ impl Network {
             Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
-                self.sends.note((pair, 0));
+                self.sends.record((pair, 0));
                 let occurrence = match may_repeat {
                     MayRepeat::No => 0,
                     MayRepeat::Possibly => self.sends.count_earlier(),

@@ -25,7 +25,7 @@ pub struct MultiObserver<'a>(pub Vec<&'a mut dyn Observer>);
 
 impl MultiObserver<'_> {
     /// Returns all observers as one, or `None` if there are no observers.
-    pub fn if_any(&mut self) -> Option<&mut dyn Observer> {
+    pub fn as_observer(&mut self) -> Option<&mut dyn Observer> {
         if self.0.is_empty() { None } else { Some(self) }
     }
 }

@@ -63,7 +63,7 @@ impl Pipes {
         pipe.lines += 1;
         let key = self.keys.at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
         let mut rng = key.stream();
-        let doublings = rng.word().trailing_zeros().min(MAX_DOUBLINGS);
+        let doublings = rng.next_word().trailing_zeros().min(MAX_DOUBLINGS);
         let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;
         let after_own_delay = now + Span::from_nanos(min_delay + rng.below(min_delay));
         let after_previous = pipe.leaves_at + Span::from_nanos(1 + rng.below(MAX_PIPE_GAP.as_nanos()));

@@ -14,7 +14,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Reads the messages that are due next and their hosts, so that the cache misses overlap.
     #[inline]
     pub(super) fn prefetch(&mut self) {
-        let Some(events) = self.queue.new_in_view() else { return };
+        let Some(events) = self.queue.take_prefetch_batch() else { return };
         if self.hosts.len() < MIN_PREFETCH_HOSTS {
             return;
         }

@@ -131,7 +131,7 @@ impl<T: Copy> Queue<T> {
     /// Returns the next batch of events, latest first, or `None` if no new batch was sorted since the last call. The caller can prefetch the data
     /// of these events.
     #[inline]
-    pub fn new_in_view(&mut self) -> Option<impl Iterator<Item = T>> {
+    pub fn take_prefetch_batch(&mut self) -> Option<impl Iterator<Item = T>> {
         std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|event| event.item))
     }
 

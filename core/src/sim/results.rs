@@ -19,7 +19,7 @@ pub enum RunOutcome {
     Livelock(Time),
     /// The maximum number of events was reached at this instant.
     MaxEvents(Time),
-    /// A payload cannot be sent over the wire. Checked only after [`on_the_wire`](super::Sim::on_the_wire).
+    /// A payload cannot be sent over the wire. Checked only after [`check_serialization`](super::Sim::check_serialization).
     Stranded(NotSerializable),
 }
 
@@ -32,11 +32,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the final digest of a run that has ended. It extends [`digest`](Sim::digest) by the clients' history and the fault schedule.
-    pub fn sealed(&self) -> Digest {
+    pub fn final_digest(&self) -> Digest {
         if self.digest.is_skipped {
             return Digest::NONE;
         }
-        let schedule = hash_of_schedule(&self.faults.all, &self.missed(), self.now);
+        let schedule = hash_of_schedule(&self.faults.all, &self.missed_deviations(), self.now);
         Digest(self.clients.hashes().chain([schedule]).fold(self.digest().0, fold_digest))
     }
 
@@ -65,7 +65,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the node whose handler is running, and a description of its input. After a panic, this is the node that panicked.
-    pub fn handling(&self) -> Option<(NodeId, &'static str)> {
+    pub fn running_handler(&self) -> Option<(NodeId, &'static str)> {
         self.active_handler
     }
 
@@ -85,12 +85,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns for each fault, in the order of the schedule, the number of messages that were dropped because the fault cut their links.
-    pub fn cut_by(&self) -> &[u64] {
+    pub fn drops_by_fault(&self) -> &[u64] {
         &self.faults.cut_by
     }
 
     /// Returns the event collector of the run.
-    pub fn witness(&self) -> &W {
+    pub fn collector(&self) -> &W {
         &self.collector
     }
 }

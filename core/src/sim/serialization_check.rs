@@ -90,11 +90,11 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     /// Checks that requests, responses and messages can be sent over the wire. The first payload of each variant is serialized and parsed. The run
     /// stops if the result differs.
     #[must_use]
-    pub fn on_the_wire(self) -> Sim<'a, N, W> {
+    pub fn check_serialization(self) -> Sim<'a, N, W> {
         self.with_serialization_check(SerializationCheck::check_all())
     }
 
-    /// Like [`on_the_wire`](Sim::on_the_wire), for repeated runs: skips the variants that an earlier run has checked.
+    /// Like [`check_serialization`](Sim::check_serialization), for repeated runs: skips the variants that an earlier run has checked.
     #[must_use]
     pub fn with_serialization_check(mut self, check: SerializationCheck) -> Sim<'a, N, W> {
         self.serialization_check = check;

@@ -14,7 +14,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::sim::network::{NetworkConfig, Profile};
 use crate::sim::{DiskConfig, WhenBusy};
-use crate::workload::{Memories, Operation};
+use crate::workload::{Operation, SessionFactory};
 
 /// Complete input of a run: the same setup gives the same trace.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ pub struct Setup<N: Node> {
     pub disk: DiskConfig,
     /// Model of message delivery.
     pub profile: Profile,
-    /// Faults, with nothing left to be drawn ([`Fault::drawn`]).
+    /// Faults, with nothing left to be drawn ([`Fault::resolve`]).
     pub faults: Vec<Fault>,
     /// Faults that are injected at single messages or inputs.
     pub deviations: Vec<Deviation>,
@@ -50,7 +50,7 @@ pub struct Setup<N: Node> {
     /// Which client sends the request if the scheduled worker still waits for a response.
     pub when_busy: WhenBusy,
     /// Constructor for the state of clients, if the workload needs one.
-    pub memory: Memories<RequestOf<N>, ResponseOf<N>>,
+    pub memory: SessionFactory<RequestOf<N>, ResponseOf<N>>,
     /// Earliest time of a request.
     pub load_start: Time,
     /// End of the storm, the phase with load and faults. No fault lasts longer.
@@ -113,7 +113,7 @@ impl<N: Node> Setup<N> {
     /// If the number of nodes differs from that of the run.
     #[cfg(all(unix, feature = "cli"))]
     #[must_use]
-    pub fn among(self, nodes: &[NodeId]) -> Setup<N> {
+    pub fn with_node_ids(self, nodes: &[NodeId]) -> Setup<N> {
         assert_eq!(
             nodes.len() as u32,
             self.members.id_count(),

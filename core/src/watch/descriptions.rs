@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
 use crate::base::hash::BuildWordHasher;
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::Cause;
@@ -28,7 +28,7 @@ pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
         (tag, [(_, value)]) => format!("{tag} {value}"),
         (tag, fields) => format!("{tag} {}", join_fields(fields)),
     };
-    cut_short(&printable(&text), max_chars).into_owned()
+    truncate_chars(&printable(&text), max_chars).into_owned()
 }
 
 /// What a packet from a program's socket reveals about the values that it carries.
@@ -136,7 +136,7 @@ pub fn fault(index: usize, fault: &Fault) -> String {
             format!("{nodes}, offset {offset}, rate {rate}")
         }
     };
-    format!("fault {index}, {} {}", fault.fault.name(), cut_short(&targets, MAX_TARGET_CHARS))
+    format!("fault {index}, {} {}", fault.fault.name(), truncate_chars(&targets, MAX_TARGET_CHARS))
 }
 
 /// Describes why a message was dropped, including the case that it never left its sender.

@@ -67,7 +67,7 @@ impl<'a> DurableCopies<'a> {
     }
 
     /// Returns whether every tracked value lost its last durable copy at some time. For a counter: whether any increment was lost that way.
-    pub fn all_gone(&self) -> bool {
+    pub fn has_lost_all_copies(&self) -> bool {
         // Received messages count only if no node has reported the value.
         let is_lost = |ValueCopies { reported, received, .. }: &ValueCopies<'_>| {
             reported.was_lost || (reported.nodes.is_empty() && received.was_lost)

@@ -6,6 +6,7 @@ use std::io::{self, Write};
 
 use crate::base::time::Time;
 use crate::base::value::Value;
+pub use crate::former_names::export::*;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::event_fields::EventFields;
 use crate::watch::transcript::Window;
@@ -75,24 +76,24 @@ impl<W: Write> Exporter<W> {
     /// Writes the rest of the file after the run.
     ///
     /// # Errors
-    /// The first write error, or [`Unwritten::TooMuch`] if the format cannot hold all events.
-    pub fn finish(mut self) -> Result<(), Unwritten> {
+    /// The first write error, or [`ExportError::TooMuch`] if the format cannot hold all events.
+    pub fn finish(mut self) -> Result<(), ExportError> {
         let trailer = match &mut self.state {
             FormatState::Csv => String::new(),
-            FormatState::Mermaid(diagram) => diagram.render().map_err(Unwritten::TooMuch)?,
+            FormatState::Mermaid(diagram) => diagram.render().map_err(ExportError::TooMuch)?,
             FormatState::Perfetto(events) => events.finish(),
         };
         self.write(&trailer);
         match self.error {
             Some(error) => Err(error.into()),
-            None => self.out.flush().map_err(Unwritten::from),
+            None => self.out.flush().map_err(ExportError::from),
         }
     }
 }
 
 /// Why a run could not be exported.
 #[derive(Debug, thiserror::Error)]
-pub enum Unwritten {
+pub enum ExportError {
     /// An I/O error.
     #[error("{0}")]
     Io(#[from] io::Error),

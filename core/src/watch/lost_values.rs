@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
 use crate::base::sort;
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::SendFailure;
@@ -159,7 +159,7 @@ impl ValueHistory<'_> {
     fn explain(&self, faults: &[Fault]) -> String {
         let reached: Vec<NodeId> =
             self.members.iter().filter(|node| self.state(*node).reached_at.is_some()).collect();
-        let total = self.members.present() as usize;
+        let total = self.members.present_count() as usize;
         let reach = match reached.len() {
             0 => "it reached no node".to_owned(),
             n if n == total => "it reached all nodes".to_owned(),
@@ -172,7 +172,7 @@ impl ValueHistory<'_> {
         let origin = self.origin.map_or("no client sent it".to_owned(), |(client, node, time)| {
             format!("{client} sent it to {node} at {}", seconds(time))
         });
-        let mut lines = vec![format!("value {}: {origin}; {reach}", self.value.brief())];
+        let mut lines = vec![format!("value {}: {origin}; {reach}", self.value.to_short_text())];
         let drops = self.last_drops();
         for dropped in drops.iter().rev().take(MAX_LISTED_LOSSES) {
             let Envelope { src, dst, sent } = dropped.envelope;
@@ -180,7 +180,7 @@ impl ValueHistory<'_> {
             lines.push(format!("  last message dropped: {src} to {dst}, sent at {sent}: {reason}"));
         }
         if drops.len() > MAX_LISTED_LOSSES {
-            let more = counted((drops.len() - MAX_LISTED_LOSSES) as u64, "more node");
+            let more = format_count((drops.len() - MAX_LISTED_LOSSES) as u64, "more node");
             lines.push(format!("  the last messages to {more} were dropped, too"));
         }
         let never_sent_to: Vec<NodeId> =

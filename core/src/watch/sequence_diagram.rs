@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use crate::base::id::{Members, NodeId};
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::base::value::Value;
 pub use crate::former_names::sequence_diagram::*;
@@ -155,7 +155,7 @@ impl<'a> SequenceDiagram<'a> {
     }
 
     /// Renders the diagram, omitting the least relevant kinds of events until it fits the line limit.
-    pub fn tell(self, members: &Members) -> String {
+    pub fn render(self, members: &Members) -> String {
         let max_unfiltered = if self.values.is_empty() { MAX_DIAGRAM_LINES } else { MAX_UNFILTERED_LINES };
         let cutoffs = [
             (Relevance::Message, max_unfiltered),
@@ -253,7 +253,7 @@ fn failure_type(access: ReadOrWrite, is_definite: bool) -> &'static str {
 fn describe_rejection(access: ReadOrWrite, rejection: &Rejection) -> String {
     let outcome = failure_type(access, rejection.code.is_definite());
     let (code, text) = rejection.code_and_text();
-    format!("{outcome}: error {code}, {}", cut_short(&printable(text), MAX_LABEL_CHARS))
+    format!("{outcome}: error {code}, {}", truncate_chars(&printable(text), MAX_LABEL_CHARS))
 }
 
 impl Observer for SequenceDiagram<'_> {

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::trace::{FORMAT, RESULT};
 use crate::base::id::{MAX_NODES, Members, NodeSet};
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::base::topology::Topology;
 pub use crate::former_names::trace_reader::*;
 use crate::sim::Observer;
@@ -102,7 +102,7 @@ pub fn header(line: &str) -> Result<Header, Unreadable> {
         return Err(Unreadable::Format(trace));
     }
     let header: Header = serde_json::from_str(line).map_err(|_| Unreadable::NoTrace)?;
-    let max_absent = header.absent.greatest().map_or(0, |node| node.0);
+    let max_absent = header.absent.max_node().map_or(0, |node| node.0);
     if !(1..=MAX_NODES).contains(&header.nodes) || max_absent >= header.nodes {
         return Err(Unreadable::NoTrace);
     }
@@ -125,7 +125,7 @@ pub struct TraceReader {
 impl TraceReader {
     /// Describes what the trace lacks (unrecorded faults, a truncated end), one line each. Returns `None` if it is complete.
     pub fn missing(&self) -> Option<String> {
-        let faults = counted(self.unnamed_faults, "fault");
+        let faults = format_count(self.unnamed_faults, "fault");
         let unnamed = (self.unnamed_faults > 0)
             .then(|| format!("{faults} not shown: traces of format 1 do not record what the faults were"));
         let cut_off = self

@@ -121,7 +121,7 @@ impl EventCollector<Event> for PropagationLog {
 
     fn leave_out(&mut self, dead: &NodeSet) {
         // Recount instead of subtracting: several faults can name the same node, or a node that is not a member.
-        self.nodes = self.members.clone().without(dead).present();
+        self.nodes = self.members.clone().without(dead).present_count();
         self.thresholds = share_thresholds(self.nodes);
         self.dead = Some(Box::new(dead.clone()));
     }
@@ -131,7 +131,7 @@ impl EventCollector<Event> for PropagationLog {
     }
 
     fn rise(&mut self, time: Time, node: NodeId) {
-        self.uptimes.rise(time, node);
+        self.uptimes.record_up(time, node);
     }
 
     fn observe(&mut self, time: Time, node: NodeId, value: &Value) {
@@ -148,8 +148,8 @@ impl PropagationLog {
     /// Creates an empty log for these members.
     pub fn new(members: &Members) -> PropagationLog {
         PropagationLog {
-            nodes: members.present(),
-            thresholds: share_thresholds(members.present()),
+            nodes: members.present_count(),
+            thresholds: share_thresholds(members.present_count()),
             members: members.clone(),
             uptimes: Uptimes::default(),
             values: IndexMap::default(),
@@ -221,7 +221,7 @@ impl PropagationLog {
         if self.dead.as_ref().is_some_and(|dead| dead.contains(node)) {
             return true;
         }
-        track.arrivals.reach(time, self.uptimes.of(node));
+        track.arrivals.record_arrival(time, self.uptimes.of(node));
         if let Some(regions) = &mut self.regions {
             regions.record_arrival(index, node, time.since(track.first_arrival));
         }
@@ -281,8 +281,8 @@ impl PropagationLog {
 
     /// Returns the time from `from` until the last live node had the value, or `None` if it did not reach all nodes. Time in which
     /// a node was down or paused does not count. If the time is not known, it is [`UNKNOWN`].
-    pub fn to_all(&self, value: &Value, from: Time) -> Option<Span> {
-        let span = self.of(value)?.arrivals.to_all(from, self.nodes)?;
+    pub fn time_to_all(&self, value: &Value, from: Time) -> Option<Span> {
+        let span = self.of(value)?.arrivals.time_to_all(from, self.nodes)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
@@ -395,7 +395,7 @@ impl Track {
     }
 
     /// Returns whether the node has ever had the value.
-    pub fn held_by(&self, node: NodeId) -> bool {
+    pub fn has_reached(&self, node: NodeId) -> bool {
         let word = node.index() / 64;
         let holders = word.checked_sub(1).map_or(self.holders, |word| self.more_holders[word]);
         holders & (1 << (node.0 % 64)) != 0

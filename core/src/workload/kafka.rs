@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
+pub use crate::former_names::kafka::*;
 use crate::node::Interface;
 use crate::workload::{
     ClientSession, EntryOf, Figure, Judged, Operation, Outcome, ReadOrWrite, RunContext, Workload,
@@ -25,7 +26,7 @@ mod log;
 mod results;
 mod rules;
 
-pub use draw::Knobs;
+pub use draw::KafkaConfig;
 pub use results::Figures;
 
 /// The kafka workload.
@@ -115,15 +116,15 @@ impl Workload for Kafka {
     const ABOUT: &'static str =
         "clients append messages to logs and poll them; none may be lost, skipped or out of order";
     const METRICS: &'static [Figure] = figures::METRICS;
-    type Config = Knobs;
+    type Config = KafkaConfig;
     type Witness = ();
     type Figures = Figures;
 
-    fn problem(config: &Knobs) -> Option<(&'static str, String)> {
+    fn problem(config: &KafkaConfig) -> Option<(&'static str, String)> {
         config.problem()
     }
 
-    fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+    fn draw(config: &KafkaConfig, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         draw::draw(config, members, clients, key)
     }
 

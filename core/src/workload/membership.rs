@@ -121,9 +121,10 @@ impl Workload for Membership {
     type Figures = Figures;
 
     fn problem_in(config: &Config, members: &Members) -> Option<(&'static str, String)> {
-        let max_leaves = members.present() - 1;
-        let text =
-            || format!("the cluster has {} nodes, so at most {max_leaves} can leave", members.present());
+        let max_leaves = members.present_count() - 1;
+        let text = || {
+            format!("the cluster has {} nodes, so at most {max_leaves} can leave", members.present_count())
+        };
         Self::problem(config).or_else(|| (config.leaves > max_leaves).then(|| ("leaves", text())))
     }
 

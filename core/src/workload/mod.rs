@@ -259,7 +259,7 @@ pub enum ResponseAction<Q, A> {
 
 /// Constructor for the client state of a run.
 #[doc(hidden)]
-pub type Memories<Q, A> = fn() -> Option<Box<dyn ClientSession<Q, A>>>;
+pub type SessionFactory<Q, A> = fn() -> Option<Box<dyn ClientSession<Q, A>>>;
 
 /// Collects what a judge needs from the events that nodes emit.
 #[doc(hidden)]

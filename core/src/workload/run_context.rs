@@ -49,18 +49,18 @@ impl<'a> RunContext<'a> {
     }
 
     /// Returns the nodes that went down permanently, each with the time at which it went down.
-    pub fn gone(&self) -> Vec<(NodeId, Time)> {
+    pub fn permanently_down(&self) -> Vec<(NodeId, Time)> {
         self.fault_log.gone()
     }
 
     /// Returns when nodes lost their disks. Going down permanently counts as losing the disk.
     pub(super) fn lost_disks(&self) -> DowntimeIndex {
-        DowntimeIndex::of(&[self.wipes, &self.gone()].concat())
+        DowntimeIndex::of(&[self.wipes, &self.permanently_down()].concat())
     }
 
     /// Returns the members except the nodes that went down permanently. Only survivors must answer a final read.
     pub fn survivors(&self) -> Members {
-        let gone = self.gone();
+        let gone = self.permanently_down();
         match gone.is_empty() {
             true => self.members.clone(),
             false => self.members.clone().without(&NodeSet::of(gone.into_iter().map(|(node, _)| node))),
@@ -81,7 +81,7 @@ impl<'a> RunContext<'a> {
     /// Returns the reason that reports give for forgiving lost operations.
     ///
     /// `clause` ends the sentence "a disk was wiped before any other node ...", for example with "had them".
-    pub fn why_forgiven(&self, clause: &str) -> String {
+    pub fn forgiveness_reason(&self, clause: &str) -> String {
         match self.grace {
             None => format!("a disk was wiped before any other node {clause}"),
             Some(grace) => format!("acknowledged at most {grace} before their node was killed"),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::base::figure::joined;
+use crate::base::figure::concat;
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::ratio::Quotient;
@@ -14,7 +14,7 @@ use crate::base::time::{Span, Time};
 use crate::base::value::{Value, ValueList};
 use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
 use crate::workload::set_full::{Add, Quantiles, Read, SetFull, SetHistory, Strict};
-use crate::workload::time_to_all::{self, Basis, ToAll, columns, head};
+use crate::workload::time_to_all::{self, Basis, PropagationTimes, columns, header_line};
 use crate::workload::{Figure, Judged, Metric, Problem, RunContext, format_millis};
 
 mod results;
@@ -27,7 +27,7 @@ pub const TERMS: &str = "Nodes that go down or hang, and never return, are left 
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
-    &joined::<{ time_to_all::FIGURES.len() + SET_METRICS.len() }>(time_to_all::FIGURES, SET_METRICS);
+    &concat::<{ time_to_all::FIGURES.len() + SET_METRICS.len() }>(time_to_all::FIGURES, SET_METRICS);
 
 const SET_METRICS: &[Figure] = &[
     Figure::count("attempts", "the values that clients sent"),
@@ -136,7 +136,7 @@ pub(super) fn judge(
     let set_full = set.set_full();
     let first_two = |value: &Value| log.first_two(value);
     let mut strict = set.strict(run_context, first_two);
-    strict.kept = set.kept(&strict, run_context.crashes, first_two);
+    strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
     // `grace` is set exactly if the nodes are external programs.
     let evidence = match run_context.grace {
         None if log.is_unknown() => HoldingEvidence::NativeReads(reads),
@@ -147,10 +147,10 @@ pub(super) fn judge(
     let acknowledged: Vec<(&Value, Time, Time)> =
         if log.is_unknown() { Vec::new() } else { set.acknowledged(&strict).collect() };
     let latencies = acknowledged.iter().map(|(value, invoked, acknowledged)| {
-        (log.to_all(value, *acknowledged), log.to_all(value, *invoked))
+        (log.time_to_all(value, *acknowledged), log.time_to_all(value, *invoked))
     });
     let elapsed = acknowledged.iter().map(|(value, _, time)| log.elapsed_to_all(value, *time));
-    let to_all = ToAll::new(latencies.collect()).with_elapsed(elapsed).known_from(log.basis());
+    let to_all = PropagationTimes::new(latencies.collect()).with_elapsed(elapsed).known_from(log.basis());
     build_report(&set_full, &strict, (log, &evidence), to_all, run_context)
 }
 
@@ -159,7 +159,7 @@ pub(super) fn build_report(
     set_full: &SetFull,
     strict: &Strict,
     (log, evidence): (&PropagationLog, &HoldingEvidence<'_>),
-    to_all: ToAll,
+    to_all: PropagationTimes,
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
     let shares = std::array::from_fn(|share| log.share_latency(share));
@@ -206,7 +206,7 @@ impl HoldingEvidence<'_> {
         match self {
             HoldingEvidence::Events(log) => {
                 let was_held = |(value, node): &(&Value, NodeId)| {
-                    log.of(value).is_some_and(|track| track.held_by(*node))
+                    log.of(value).is_some_and(|track| track.has_reached(*node))
                 };
                 lacking.filter(was_held).collect()
             }
@@ -267,7 +267,7 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
         let (kind, cause) = evidence.explain_loss(never_held, lacking.len());
         let similar = value.number().and_then(|number| invented_by_number.get(&number)).into_iter().flatten();
         let lookalike =
-            similar.copied().find(|(other, node)| lacking.contains(node) && other.looks_like(value));
+            similar.copied().find(|(other, node)| lacking.contains(node) && other.is_confusable_with(value));
         let hint = lookalike.map_or(String::new(), |(other, node)| {
             format!(
                 "; a read of {node} shows {other}, which is another value: in JSON, 1, 1.0 and \"1\" are different"
@@ -275,7 +275,7 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
         });
         let text = format!(
             "value {} was acknowledged, but is not in the final read of {}; {cause}{hint}",
-            value.brief(),
+            value.to_short_text(),
             abbreviate_nodes(lacking)
         );
         problems.push(Problem { kind: kind.into(), text, value: Some(value.clone()) });
@@ -285,11 +285,11 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
         problems.push(Problem::new("silent", text));
     }
     for (value, node) in &strict.duplicated {
-        let text = format!("a read of {node} shows value {} twice", value.brief());
+        let text = format!("a read of {node} shows value {} twice", value.to_short_text());
         problems.push(Problem::new("twice", text));
     }
     for (value, node) in &strict.invented {
-        let text = format!("a read of {node} shows value {}, which no client sent", value.brief());
+        let text = format!("a read of {node} shows value {}, which no client sent", value.to_short_text());
         problems.push(Problem::new("invented", text));
     }
     problems
@@ -339,7 +339,7 @@ fn metrics(
 
 /// Returns the mean share of the live nodes that have an acknowledged value in the end.
 fn reach(set_full: &SetFull, strict: &Strict, run_context: &RunContext<'_>) -> Metric {
-    let answering_nodes = run_context.survivors().present().saturating_sub(strict.silent.len() as u32);
+    let answering_nodes = run_context.survivors().present_count().saturating_sub(strict.silent.len() as u32);
     let expected = set_full.acknowledged as f64 * f64::from(answering_nodes);
     let missing: usize = strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
     if expected > 0.0 { Metric::Number(1.0 - missing as f64 / expected) } else { Metric::None }
@@ -350,7 +350,7 @@ fn rows(
     set_full: &SetFull,
     strict: &Strict,
     log: &PropagationLog,
-    (summary, to_all): (&LatencySummary, &ToAll),
+    (summary, to_all): (&LatencySummary, &PropagationTimes),
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
     let mut rows: Vec<(&str, String)> = to_all.rows("value");
@@ -360,7 +360,7 @@ fn rows(
         rows.push(("stable latency", format!("{cells}  ms, as reads show it")));
     }
     if !rows.is_empty() {
-        rows.insert(0, head());
+        rows.insert(0, header_line());
     }
     let lost = strict.lost.len();
     let mut values =
@@ -373,7 +373,8 @@ fn rows(
         values += &format!(", {stale} stale in some read");
     }
     if !strict.forgiven.is_empty() {
-        values += &format!(", {} forgiven ({})", strict.forgiven.len(), run_context.why_forgiven("had them"));
+        values +=
+            &format!(", {} forgiven ({})", strict.forgiven.len(), run_context.forgiveness_reason("had them"));
     }
     if !strict.kept.is_empty() {
         values += &format!(", {} survived a crash only on a disk", strict.kept.len());

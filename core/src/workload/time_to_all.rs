@@ -3,10 +3,11 @@
 //! Every acknowledged write counts, even if it never reaches all nodes. For a node that was down or paused, the time starts when the node
 //! runs again; only the `elapsed_to_all` figures include downtime. This module does not know what spreads, or how.
 
-use crate::base::figure::{Figure, Metric, Times, joined};
+use crate::base::figure::{Figure, Metric, Times, concat};
 use crate::base::id::NodeId;
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
+pub use crate::former_names::time_to_all::*;
 
 /// Explains the words in the descriptions of the figures.
 #[cfg(feature = "cli")]
@@ -66,7 +67,7 @@ pub const FIGURES: &[Figure] = &{
     // The headline figures are p99 and max.
     time_to_all[2] = time_to_all[2].headline();
     time_to_all[4] = time_to_all[4].headline();
-    joined::<20>(&joined::<12>(&time_to_all, &ASKED_TO_ALL), &joined::<8>(&ELAPSED_TO_ALL, &IDLE))
+    concat::<20>(&concat::<12>(&time_to_all, &ASKED_TO_ALL), &concat::<8>(&ELAPSED_TO_ALL, &IDLE))
 };
 
 /// Names of the figures that are filled in when the run is summarized.
@@ -90,7 +91,7 @@ pub struct Uptimes(Vec<Time>);
 
 impl Uptimes {
     /// Records that `node` restarted or resumed at `time`.
-    pub fn rise(&mut self, time: Time, node: NodeId) {
+    pub fn record_up(&mut self, time: Time, node: NodeId) {
         self.0.resize(self.0.len().max(node.index() + 1), Time::ZERO);
         self.0[node.index()] = time;
     }
@@ -122,7 +123,7 @@ impl Arrivals {
 
     /// Records that the value reached one more node at `time`. `live_since` is when that node last started or resumed.
     #[inline]
-    pub fn reach(&mut self, time: Time, live_since: Time) {
+    pub fn record_arrival(&mut self, time: Time, live_since: Time) {
         self.nodes += 1;
         if live_since > self.first {
             self.after_resume.push((time, live_since));
@@ -134,7 +135,7 @@ impl Arrivals {
     /// Returns the longest time that any node waited for the value, counted from `from` or from the node's later restart.
     ///
     /// Returns `None` if the value reached fewer than `nodes` nodes.
-    pub fn to_all(&self, from: Time, nodes: u32) -> Option<Span> {
+    pub fn time_to_all(&self, from: Time, nodes: u32) -> Option<Span> {
         let delays_after_resume =
             self.after_resume.iter().map(|(arrived, resumed)| arrived.since(from.max(*resumed)));
         (self.nodes >= nodes).then(|| delays_after_resume.fold(self.last.since(from), Span::max))
@@ -150,7 +151,7 @@ impl Arrivals {
 
 /// How long all acknowledged writes took to reach all nodes, measured from the acknowledgement and from the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ToAll {
+pub struct PropagationTimes {
     acknowledged: Times,
     requested: Times,
     elapsed: Times,
@@ -161,7 +162,7 @@ pub struct ToAll {
 
 /// Sentinel for a finite but unknown duration: a read showed the value at a node, but not when it arrived there.
 /// It sorts after all known durations, so quantiles are never underestimated.
-pub(crate) const UNKNOWN: Span = Span::EVER;
+pub(crate) const UNKNOWN: Span = Span::FOREVER;
 
 /// Converts a duration to a metric, mapping [`UNKNOWN`] to `Metric::None`.
 pub(crate) fn span_metric(span: Span) -> Metric {
@@ -177,12 +178,12 @@ pub enum Basis {
     Observed,
 }
 
-impl ToAll {
+impl PropagationTimes {
     /// Creates the figures from one pair for each write: the time to reach all nodes, measured from its acknowledgement and from its request.
     ///
     /// `None` means that the write never reached all nodes. The `elapsed_to_all` figures start empty; see [`with_elapsed`](Self::with_elapsed).
-    pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> ToAll {
-        ToAll {
+    pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> PropagationTimes {
+        PropagationTimes {
             acknowledged: Times::new("time_to_all", times.iter().map(|(acknowledged, _)| *acknowledged)),
             requested: Times::new("asked_to_all", times.iter().map(|(_, requested)| *requested)),
             elapsed: Times::new("elapsed_to_all", []),
@@ -193,14 +194,14 @@ impl ToAll {
 
     /// Sets the `elapsed_to_all` durations, which start at the acknowledgement and include downtime and pauses.
     #[must_use]
-    pub fn with_elapsed(self, times: impl IntoIterator<Item = Option<Span>>) -> ToAll {
-        ToAll { elapsed: Times::new("elapsed_to_all", times), ..self }
+    pub fn with_elapsed(self, times: impl IntoIterator<Item = Option<Span>>) -> PropagationTimes {
+        PropagationTimes { elapsed: Times::new("elapsed_to_all", times), ..self }
     }
 
     /// Sets whether the durations come from node events, or from observed messages and reads.
     #[must_use]
-    pub fn known_from(self, basis: Basis) -> ToAll {
-        ToAll { basis, ..self }
+    pub fn known_from(self, basis: Basis) -> PropagationTimes {
+        PropagationTimes { basis, ..self }
     }
 
     /// Returns the figures of [`FIGURES`], except the `..._within_` figures. The idle figures are empty here; the summary of the
@@ -217,7 +218,7 @@ impl ToAll {
     /// Returns the "time to all" report line as `(label, text)`, or `None` if there are no writes. `noun` names a write, such as "add".
     pub fn row(&self, noun: &str) -> Option<(&'static str, String)> {
         let times = &self.acknowledged;
-        let values = counted(times.count() as u64, noun);
+        let values = format_count(times.count() as u64, noun);
         let text = match (self.basis, self.unknown) {
             (_, unknown) if unknown > 0 && unknown == times.count() => {
                 format!("not known for {values}: reads show them, but no message does")
@@ -258,11 +259,11 @@ const QUANTILES: [(usize, &str); 5] =
     [(500, "50 %"), (950, "95 %"), (990, "99 %"), (999, "99.9 %"), (1_000, "max")];
 
 /// Returns the report line with the column headers, one for each quantile.
-pub fn head() -> (&'static str, String) {
+pub fn header_line() -> (&'static str, String) {
     ("", columns(QUANTILES.map(|(_, header)| header.to_owned())))
 }
 
-/// Joins one cell per quantile, right-aligned in the 8-character columns of [`head`].
+/// Joins one cell per quantile, right-aligned in the 8-character columns of [`header_line`].
 pub fn columns(cells: [String; 5]) -> String {
     cells.map(|cell| if cell.len() < 8 { format!("{cell:>8}") } else { format!(" {cell}") }).concat()
 }
@@ -300,24 +301,32 @@ mod tests {
         let mut uptimes = Uptimes::default();
         let mut value = Arrivals::from(at(10));
         for (node, ms) in [(0, 10), (1, 30)] {
-            value.reach(at(ms), uptimes.of(NodeId(node)));
+            value.record_arrival(at(ms), uptimes.of(NodeId(node)));
         }
-        assert_eq!(value.to_all(at(12), 3), None);
-        uptimes.rise(at(5_000), NodeId(2));
-        value.reach(at(5_040), uptimes.of(NodeId(2)));
-        assert_eq!(value.to_all(at(12), 3), Some(Span::from_millis(40)));
+        assert_eq!(value.time_to_all(at(12), 3), None);
+        uptimes.record_up(at(5_000), NodeId(2));
+        value.record_arrival(at(5_040), uptimes.of(NodeId(2)));
+        assert_eq!(value.time_to_all(at(12), 3), Some(Span::from_millis(40)));
         assert_eq!(value.elapsed(at(12), 3), Some(Span::from_millis(5_028)));
-        assert_eq!(value.to_all(at(5_030), 3), Some(Span::from_millis(10)), "the acknowledgement came late");
-        uptimes.rise(at(5), NodeId(3));
-        value.reach(at(7_000), uptimes.of(NodeId(3)));
+        assert_eq!(
+            value.time_to_all(at(5_030), 3),
+            Some(Span::from_millis(10)),
+            "the acknowledgement came late"
+        );
+        uptimes.record_up(at(5), NodeId(3));
+        value.record_arrival(at(7_000), uptimes.of(NodeId(3)));
         let expected = Some(Span::from_millis(6_988));
-        assert_eq!(value.to_all(at(12), 4), expected, "n3 ran again before the first node had the value");
+        assert_eq!(
+            value.time_to_all(at(12), 4),
+            expected,
+            "n3 ran again before the first node had the value"
+        );
     }
 
     #[test]
     fn every_figure_has_its_value() {
         let ms = |ms| Some(Span::from_millis(ms));
-        let to_all = ToAll::new(vec![(ms(1), ms(2)), (ms(3), ms(4)), (None, None)]);
+        let to_all = PropagationTimes::new(vec![(ms(1), ms(2)), (ms(3), ms(4)), (None, None)]);
         let to_all = to_all.with_elapsed([ms(1), ms(9), None]);
         let metrics = to_all.metrics();
         assert_eq!(metrics.len(), 17);
@@ -329,7 +338,7 @@ mod tests {
         let rows = to_all.rows("value");
         assert_eq!(rows[0].1, "     3.0   never   never   never   never  ms, over 3 values");
         assert!(rows[1].1.starts_with("     9.0   never"), "{rows:?}");
-        let same = ToAll::new(vec![(ms(1), ms(2))]).with_elapsed([ms(1)]);
+        let same = PropagationTimes::new(vec![(ms(1), ms(2))]).with_elapsed([ms(1)]);
         assert_eq!(same.rows("value").len(), 1, "no node was down");
     }
 }

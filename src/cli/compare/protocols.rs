@@ -174,7 +174,8 @@ pub(super) fn compare(
 
 /// Lists the settings on which the result of a comparison with sizes depends, by their keys in a scenario.
 fn describe_settings(scenario: &Scenario) -> String {
-    let document = Document::parse("the comparison", &scenario.concise()).expect("a scenario is valid JSON");
+    let document =
+        Document::parse("the comparison", &scenario.to_concise_json()).expect("a scenario is valid JSON");
     let mut text = String::new();
     for key in ["topology", "network.latency", "network.pair_latency", "network.bandwidth", "warmup"] {
         if let Some(item) = document.root().find(key) {
@@ -206,7 +207,7 @@ impl ClusterArgs {
         }
         let mut document = Document::parse("the comparison", &json.to_string())
             .map_err(|error: ScenarioError| Failure::usage(error.to_string()))?;
-        document.comes_from(&[
+        document.set_option_origins(&[
             ("nodes", "--nodes"),
             ("network.latency", "--latency"),
             ("network.loss", "--loss"),

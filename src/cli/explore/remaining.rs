@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::ExploreScope;
 use super::report::LevelDurations;
-use crate::base::text::grouped;
+use crate::base::text::format_thousands;
 use crate::cli::progress::now;
 use crate::run::explore::{Explorer, Found, Part, Size};
 
@@ -29,10 +29,10 @@ impl RemainingRuns {
     /// Returns `None` if no more runs are needed, for example because a run has broken the protocol. Also returns `None` if the level turns
     /// out to be empty, after recording that in `results`.
     pub(super) fn count(scope: &ExploreScope<'_>, results: &mut Found) -> Option<RemainingRuns> {
-        let is_needed = scope.shard.is_none() && !results.is_over() && results.empty().is_none();
+        let is_needed = scope.shard.is_none() && !results.is_finished() && results.empty().is_none();
         let (last_deviations, level) = results.0.last_key_value().filter(|_| is_needed)?;
         let (deviations, is_started) =
-            if level.is_whole() { (last_deviations + 1, false) } else { (*last_deviations, true) };
+            if level.is_complete() { (last_deviations + 1, false) } else { (*last_deviations, true) };
         let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
         let started_at = now();
         // A started level means that the budget ran out. Only then does `COUNT_TIMEOUT` apply, so that other output does not depend on
@@ -69,7 +69,7 @@ impl RemainingRuns {
         let secs = elapsed.map(|elapsed| elapsed.as_secs_f64() * total as f64 / completed as f64);
         let eta = secs
             .map_or(String::new(), |secs| format!(", and all would take about {}", format_duration(secs)));
-        format!("{subject}; {} were made{eta}; give a longer --budget", grouped(completed))
+        format!("{subject}; {} were made{eta}; give a longer --budget", format_thousands(completed))
     }
 
     pub(super) fn json(self) -> Value {

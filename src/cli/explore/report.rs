@@ -8,14 +8,14 @@ use serde_json::json;
 
 use super::ExploreScope;
 use super::remaining::RemainingRuns;
-use crate::base::text::{counted, printable};
+use crate::base::text::{format_count, printable};
 use crate::base::value::Value;
 use crate::cli::load::run_command;
 use crate::cli::page::{Html, RerunPage};
 use crate::cli::{CliResult, Failure, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::run::QuietPanics;
-use crate::run::explore::{Class, Empty, Found, Kind, OfShard};
+use crate::run::explore::{Class, Found, Kind, OfShard, VacuousReason};
 use crate::scenario::Scenario;
 use crate::watch::sequence_diagram::SequenceDiagram;
 
@@ -43,7 +43,7 @@ pub(super) fn print_report(
     html: &Html,
     out: &mut dyn Write,
 ) -> CliResult {
-    let breaking_run = results.fewest(Class::Broken).map(|(deviations, group)| {
+    let breaking_run = results.minimal_failure(Class::Broken).map(|(deviations, group)| {
         let name = format!("{}-{deviations}-deviations", scope.base.name);
         save_breaking_run(scope, Scenario { name, deviations: group.first.clone(), ..scope.base.clone() })
     });
@@ -70,7 +70,7 @@ pub(super) fn print_report(
 
 /// Returns 1 if a run breaks the protocol, 0 if none does, and 2 if that is unknown.
 fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
-    let is_conclusive = results.is_whole() && inconclusive_reason(scope, results).is_none();
+    let is_conclusive = results.is_complete() && inconclusive_reason(scope, results).is_none();
     let is_broken = results.is_answered();
     match (is_broken, is_conclusive) {
         (true, _) => 1,
@@ -80,8 +80,8 @@ fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
 }
 
 /// Returns why the exploration proves nothing, if so. A shard without any deviations to try is normal, and does not count.
-fn inconclusive_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<Empty> {
-    results.empty().filter(|reason| scope.shard.is_none() || *reason == Empty::NothingToJudge)
+fn inconclusive_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<VacuousReason> {
+    results.empty().filter(|reason| scope.shard.is_none() || *reason == VacuousReason::NothingToJudge)
 }
 
 /// Returns the error for a merged exploration of an external program: `merge` cannot repeat its runs.
@@ -119,7 +119,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
     });
     let problems: Vec<String> =
         summary.problems.iter().map(|problem| format!("  - {}\n", printable(&problem.text))).collect();
-    let explanation = format!("{}\n{}", problems.concat(), diagram.tell(&scenario.members()));
+    let explanation = format!("{}\n{}", problems.concat(), diagram.render(&scenario.members()));
     BreakingRun { scenario, explanation, saved }
 }
 
@@ -130,7 +130,7 @@ fn format_text(
     breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base: Scenario { name, workload, seed, .. }, shard, .. } = scope;
-    let nodes = counted(scope.base.members().present().into(), "node");
+    let nodes = format_count(scope.base.members().present_count().into(), "node");
     let shard_note = shard.map_or(String::new(), |shard| format!(", shard {shard}"));
     let levels = if shard.is_some() { OfShard(results).to_string() } else { results.to_string() };
     let verdict = match exit_code(scope, results) {
@@ -141,7 +141,7 @@ fn format_text(
     let mut text = format!(
         "{verdict}  {}: {} under {}, {nodes}, seed {seed}{shard_note}\n      {}\n\n{levels}",
         printable(name),
-        printable(scope.base.nodes_are()),
+        printable(scope.base.protocol_or_program()),
         printable(&workload.name),
         conclusion(scope, results)
     );
@@ -173,23 +173,23 @@ fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
     if scope.shard.is_some() && !results.is_answered() {
         return "no run of this shard breaks the protocol; `merge` gives the result of all shards".to_owned();
     }
-    match results.fewest(Class::Broken) {
+    match results.minimal_failure(Class::Broken) {
         Some((0, _)) => "the protocol already breaks without deviations".to_owned(),
-        Some((fewest, _)) => match results.closed() {
+        Some((fewest, _)) => match results.survived_depth() {
             Some(last_complete_level) if last_complete_level + 1 == fewest && fewest == 1 => {
                 "a single deviation breaks the protocol".to_owned()
             }
             Some(last_complete_level) if last_complete_level + 1 == fewest => {
-                let nodes = scope.base.members().present();
+                let nodes = scope.base.members().present_count();
                 format!("{fewest} deviations break the protocol among {nodes} nodes, and fewer do not")
             }
             Some(_) | None => format!("{fewest} deviations break the protocol; fewer may be enough"),
         },
-        None if results.is_whole() && results.is_over() => {
+        None if results.is_complete() && results.is_finished() => {
             "no combination of these deviations breaks the protocol".to_owned()
         }
-        None if results.is_whole() => survives(scope.bounds.most),
-        None => match results.closed() {
+        None if results.is_complete() => survives(scope.bounds.most),
+        None => match results.survived_depth() {
             Some(0) | None => "no run so far breaks the protocol, but not all runs were made".to_owned(),
             Some(last_complete_level) => {
                 format!("{}; not all runs with more deviations were made", survives(last_complete_level))
@@ -223,10 +223,10 @@ fn format_json(
 ) -> String {
     let ExploreScope { base, bounds, shard, .. } = scope;
     let levels = results.0.iter().map(|(deviations, level)| {
-        json!({ "deviations": deviations, "runs": level.runs, "complete": level.is_whole(), "failures": level.failures })
+        json!({ "deviations": deviations, "runs": level.runs, "complete": level.is_complete(), "failures": level.failures })
     });
     let fewest = |class| {
-        results.fewest(class).map(|(deviations, group)| {
+        results.minimal_failure(class).map(|(deviations, group)| {
             json!({ "deviations": deviations, "fingerprint": group.fingerprint, "first": group.first })
         })
     };
@@ -235,12 +235,12 @@ fn format_json(
         "format": FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
         "scenario": base.name,
-        "protocol": base.nodes_are(),
+        "protocol": base.protocol_or_program(),
         "workload": base.workload.name,
         "seed": base.seed,
         "shard": shard,
         "bounds": bounds,
-        "closed": results.closed().filter(|_| shard.is_none()),
+        "closed": results.survived_depth().filter(|_| shard.is_none()),
         "levels": levels.collect::<Vec<_>>(),
         "missing": missing.map(RemainingRuns::json),
         "fewest": fewest(Class::Broken),

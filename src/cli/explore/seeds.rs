@@ -13,7 +13,7 @@ use crate::base::text::printable;
 use crate::cli::Failure;
 use crate::cli::load::Loaded;
 use crate::cli::progress::ProgressBar;
-use crate::run::explore::{Bounds, Class, Empty, Explorer, Found, PARTS};
+use crate::run::explore::{Bounds, Class, Explorer, Found, PARTS, VacuousReason};
 use crate::run::sweep::manifest::format_seeds;
 use crate::run::sweep::sweep;
 use crate::scenario::Scenario;
@@ -28,7 +28,7 @@ pub(super) struct SeedCounts {
     /// Number of seeds with a result.
     decided: u64,
     /// Number of explorations that prove nothing, and the reason of the last one.
-    inconclusive: Option<(u64, Empty)>,
+    inconclusive: Option<(u64, VacuousReason)>,
 }
 
 struct SeedGroup {
@@ -41,7 +41,7 @@ enum SeedResult {
     /// The smallest number of deviations that breaks the protocol; `None` if no run within the bounds does.
     Fewest(Option<u32>),
     /// The exploration proves nothing.
-    Empty(Empty),
+    Empty(VacuousReason),
     /// The budget was used up, or a signal came.
     Unfinished,
 }
@@ -62,14 +62,14 @@ pub(super) fn explore_seeds(
         for deviations in 0..=bounds.most {
             for part in 0..PARTS {
                 results.add(deviations, explorer.part(deviations, part, &|| budget.has_time_left()));
-                if let Some((fewest, _)) = results.fewest(Class::Broken) {
+                if let Some((fewest, _)) = results.minimal_failure(Class::Broken) {
                     return Ok((seed, SeedResult::Fewest(Some(fewest))));
                 }
             }
         }
         let result = match results.empty() {
             Some(reason) => SeedResult::Empty(reason),
-            None if results.is_whole() => SeedResult::Fewest(None),
+            None if results.is_complete() => SeedResult::Fewest(None),
             None => SeedResult::Unfinished,
         };
         Ok::<_, Failure>((seed, result))
@@ -124,7 +124,7 @@ impl SeedCounts {
         let mut text = format!(
             "{}: {}, {nodes} nodes, seeds {}\nsmallest number of deviations ({}) that breaks the protocol:\n\n",
             printable(name),
-            printable(scenario.nodes_are()),
+            printable(scenario.protocol_or_program()),
             format_seeds(&self.seeds),
             kinds.join(", ")
         );

@@ -51,7 +51,7 @@ pub(super) fn manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
         vary: vec![Vary { key: "deviations".to_owned(), values }],
         shard: *shard,
         explore: Some(to_raw(serde_json::to_string(&settings))),
-        protocol: Some(base.nodes_are().to_owned()),
+        protocol: Some(base.protocol_or_program().to_owned()),
         scenario: to_raw(serde_json::to_string(&Scenario { about, ..base.clone() })),
     };
     let points =
@@ -94,7 +94,7 @@ impl StoredPart {
 
     /// Whether the part is complete or was skipped.
     pub(super) fn is_complete(&self) -> bool {
-        self.runs.as_ref().is_none_or(Part::is_whole)
+        self.runs.as_ref().is_none_or(Part::is_complete)
     }
 
     pub(super) fn add_to(&self, results: &mut Found, deviations: u32) {
@@ -152,5 +152,5 @@ pub(in crate::cli) fn merge_shards(
     let base_scenario = base.scenario.clone();
     let scope =
         ExploreScope { loaded: base, base: base_scenario, bounds, shard: None, interrupt: &interrupt };
-    report::print_report(&scope, results.as_if_whole(), &BTreeMap::new(), as_json, html, out)
+    report::print_report(&scope, results.without_excess_levels(), &BTreeMap::new(), as_json, html, out)
 }

@@ -6,10 +6,10 @@ use serde::Serialize;
 
 use super::Args;
 use crate::base::ratio::Chance;
-use crate::base::text::{counted, wrapped};
+use crate::base::text::{format_count, wrapped};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::{CliResult, Failure, print, probability_format, topology};
-use crate::epidemic::monte_carlo::{Refusal, watched_on};
+use crate::epidemic::monte_carlo::{TrialsError, trials_on_links};
 use crate::epidemic::{Mode, Sender, Setting};
 use crate::run::report;
 
@@ -77,9 +77,9 @@ fn search_fanouts(
     let mut previous = None;
     for fanout in 1..=MAX_TRIED_FANOUT {
         let setting = Setting { nodes: args.nodes, fanout, rounds, loss: args.loss, mode };
-        let stats = watched_on(args.topology, &setting, TRIALS, 0, jobs, interrupt.flag(), |_| ());
+        let stats = trials_on_links(args.topology, &setting, TRIALS, 0, jobs, interrupt.flag(), |_| ());
         let stats = stats.map_err(|error| match error {
-            Refusal::Stopped => Failure::interrupted("interrupted before there was a result"),
+            TrialsError::Stopped => Failure::interrupted("interrupted before there was a result"),
             other => Failure::usage(other.to_string()),
         })?;
         if fanouts.min_fanout_per_node.is_none() && stats.delivery_rate.mean >= args.target {
@@ -104,7 +104,8 @@ fn search_fanouts(
 impl TopologyFanoutReport {
     fn text(&self) -> String {
         let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
-        let (cluster, round_count) = (counted(*nodes, "node"), counted(u64::from(*rounds), "round"));
+        let (cluster, round_count) =
+            (format_count(*nodes, "node"), format_count(u64::from(*rounds), "round"));
         let loss = match self.loss {
             Chance::NEVER => String::new(),
             loss => format!(", {} of all messages lost", loss.as_f64()),

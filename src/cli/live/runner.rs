@@ -107,7 +107,7 @@ impl Job {
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
             }
-            let mut report = Report::new(scenario, &summary, Overridden::Yes, "").told();
+            let mut report = Report::new(scenario, &summary, Overridden::Yes, "").to_summary();
             // Live pages show no expectations, not even the default one that the run passes.
             report.unmet.clear();
             let recording = observer.recorder.finish();

@@ -159,8 +159,8 @@ impl Settings {
 fn to_document(scenario: &Scenario) -> Document {
     let json = serde_json::to_string(scenario).expect("a scenario can be written as JSON");
     let mut document = Document::parse("the scenario", &json).expect("a written scenario is valid JSON");
-    document.leave_out("expect");
-    document.leave_out("$schema");
+    document.remove_key("expect");
+    document.remove_key("$schema");
     document
 }
 

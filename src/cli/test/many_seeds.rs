@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use super::{Args, replay_command, shrink};
-use crate::base::text::{counted, printable, wrapped};
+use crate::base::text::{format_count, printable, wrapped};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, Loaded};
 use crate::cli::page::RerunPage;
@@ -16,7 +16,7 @@ use crate::protocol::Protocols;
 use crate::run::report::{Overridden, Report};
 use crate::run::sweep::answer::{SHARED_GRAPH, describe_no_failure};
 use crate::run::sweep::columns::{Column, Quantiles, distributions, in_json};
-use crate::run::sweep::{FAULT_EVENTS, Rate, SeedOutcome, Tally, sweep};
+use crate::run::sweep::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats, sweep};
 use crate::scenario::Scenario;
 
 pub(super) fn test(
@@ -35,7 +35,7 @@ pub(super) fn test(
         let scenario = with_seed(seed);
         let summary = named.protocol.run_for(&scenario, figures);
         let report = Report::new(&scenario, &summary, Overridden::Yes, "");
-        Ok(Some(SeedOutcome::new(seed, &summary, report.unmet(), columns)))
+        Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
     };
     let requested = seeds.end - seeds.start;
     let counts = run_seeds(seeds.clone(), args.jobs, interrupt, run_seed)?;
@@ -75,8 +75,8 @@ pub(super) fn run_seeds(
     jobs: Option<usize>,
     interrupt: &Interrupt,
     run_seed: impl Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync,
-) -> Result<Tally, Failure> {
-    let (mut counts, mut bar) = (Tally::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
+) -> Result<SeedStats, Failure> {
+    let (mut counts, mut bar) = (SeedStats::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
     let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
     sweep(seeds, jobs, interrupt.flag(), run_seed, |outcome| {
         outcome.iter().for_each(|outcome| counts.add(outcome));
@@ -90,7 +90,7 @@ pub(super) fn run_seeds(
 pub(super) fn print_summary(
     as_json: bool,
     scenario: &Scenario,
-    counts: &Tally,
+    counts: &SeedStats,
     columns: &[Column],
     requested: u64,
     saved: Option<&Path>,
@@ -104,14 +104,17 @@ pub(super) fn print_summary(
 }
 
 /// Returns an error if not all requested seeds were run.
-pub(super) fn check_complete(Tally { runs, failures, .. }: &Tally, requested: u64) -> Result<(), Failure> {
+pub(super) fn check_complete(
+    SeedStats { runs, failures, .. }: &SeedStats,
+    requested: u64,
+) -> Result<(), Failure> {
     let text = || format!("interrupted: {runs} of {requested} seeds were run, {failures} failed");
     if *runs < requested { Err(Failure::interrupted(text())) } else { Ok(()) }
 }
 
 /// Returns the result of all seeds in a sentence.
-fn conclusion(counts: &Tally, requested: u64) -> String {
-    let Tally { runs, failures, unknown, .. } = counts;
+fn conclusion(counts: &SeedStats, requested: u64) -> String {
+    let SeedStats { runs, failures, unknown, .. } = counts;
     match &counts.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
         None if *runs < requested => {
@@ -125,7 +128,7 @@ fn conclusion(counts: &Tally, requested: u64) -> String {
 /// Returns the summary as text.
 fn format_summary(
     scenario: &Scenario,
-    counts: &Tally,
+    counts: &SeedStats,
     columns: &[Column],
     requested: u64,
     saved: Option<&Path>,
@@ -136,10 +139,10 @@ fn format_summary(
         _ => "UNKNOWN",
     };
     let workload = &scenario.workload;
-    let nodes = counted(scenario.members().present().into(), "node");
+    let nodes = format_count(scenario.members().present_count().into(), "node");
     let counts_line = format!(
         "      {} under {}, {nodes}: {} of {} seeds failed{}",
-        scenario.nodes_are(),
+        scenario.protocol_or_program(),
         workload.name,
         counts.failures,
         counts.runs,
@@ -181,11 +184,12 @@ fn format_summary(
         row("first unknown", format!("seed {seed}: {}", printable(reason)));
         _ = writeln!(text, "{:<15} {}", "replay", replay_command(*seed));
     }
-    let table = distributions(columns, &counts.values, &format!("over {}", counted(counts.runs, "seed")));
+    let table =
+        distributions(columns, &counts.values, &format!("over {}", format_count(counts.runs, "seed")));
     if table.is_empty() { text } else { format!("{text}\n{table}") }
 }
 
-fn json(scenario: &Scenario, counts: &Tally, columns: &[Column], requested: u64) -> String {
+fn json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested: u64) -> String {
     let Rate { estimate, low, high } = counts.failure_rate();
     let figures = columns
         .iter()
@@ -196,7 +200,7 @@ fn json(scenario: &Scenario, counts: &Tally, columns: &[Column], requested: u64)
     let json = serde_json::json!({
         "format": crate::run::report::FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
-        "protocol": scenario.nodes_are(),
+        "protocol": scenario.protocol_or_program(),
         "workload": scenario.workload.name,
         "runs": counts.runs,
         "complete": counts.runs == requested,

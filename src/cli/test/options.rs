@@ -47,7 +47,9 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         protocols.iter().find(|named| named.workload == args.workload).map(|named| named.name);
     let default_protocol = default_protocol.ok_or_else(|| {
         Failure::usage(
-            ScenarioError::word("workload", &args.workload, &workloads).standing("--workload").to_string(),
+            ScenarioError::unknown_name("workload", &args.workload, &workloads)
+                .with_position("--workload")
+                .to_string(),
         )
     })?;
     let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
@@ -108,7 +110,7 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
     let mut document =
         Document::parse("the command line", &json).map_err(|error| Failure::usage(error.to_string()))?;
     let workload_key = |key: &str| format!("workload.{}.{key}", args.workload);
-    document.comes_from(&[
+    document.set_option_origins(&[
         ("protocol", if args.protocol.is_some() { "--protocol" } else { "--workload" }),
         ("workload", "--workload"),
         (&workload_key("rate"), "--rate"),

@@ -15,10 +15,11 @@ use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
 use crate::process::sized_values::{CopyCounter, size_problem};
 use crate::process::{
-    Ended, Program, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts, with_stories,
+    Program, RealTimeResult, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts,
+    with_stories,
 };
 use crate::run::Summary;
-use crate::run::report::{Overridden, Paint, Report};
+use crate::run::report::{ColourMode, Overridden, Report};
 use crate::run::sweep::SeedOutcome;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::Observer;
@@ -52,7 +53,7 @@ pub(super) fn test(
     args: &Args,
     loaded: &Loaded<'_>,
     seeds: Range<u64>,
-    paint: Paint,
+    paint: ColourMode,
     out: &mut dyn Write,
 ) -> CliResult {
     args.bin.check_nodes()?;
@@ -125,7 +126,7 @@ impl RealTimeTest<'_> {
         if let Some(text) = size_problem(&value_sizes, MAX_READ_BYTES) {
             return Err(Failure::usage(format!("workload.{}.size: {text}", scenario.workload.name)));
         }
-        let setup = judge.setup(&scenario).among(&self.nodes);
+        let setup = judge.setup(&scenario).with_node_ids(&self.nodes);
         let (storm_end, settled, members) = (setup.storm_end, setup.end, setup.members.clone());
         let mut recorder = Some(Recorder::for_page(Window::ALL));
         let measures_bytes = self.loaded.scenario.measures_bytes();
@@ -135,9 +136,10 @@ impl RealTimeTest<'_> {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copies = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copies.iter_mut().map(|copies| copies as &mut dyn Observer));
-        let result = run_with_errors(setup, judge, program, self.interrupt, observers.if_any())
+        let result = run_with_errors(setup, judge, program, self.interrupt, observers.as_observer())
             .map_err(|error| spawn_failure(&program.path, &error))?;
-        let (Ended { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) = result;
+        let (RealTimeResult { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) =
+            result;
         if interrupted {
             return Ok(None);
         }
@@ -157,8 +159,8 @@ impl RealTimeTest<'_> {
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);
-        let summary =
-            summary.check_endless_messages(|| has_endless_chain(&recording, idle_since, members.present()));
+        let summary = summary
+            .check_endless_messages(|| has_endless_chain(&recording, idle_since, members.present_count()));
         Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording }))
     }
 
@@ -167,7 +169,7 @@ impl RealTimeTest<'_> {
         &self,
         seed: u64,
         log_seed: Option<u64>,
-        paint: Paint,
+        paint: ColourMode,
         out: &mut dyn Write,
     ) -> CliResult {
         let Args { html, trace, .. } = self.args;
@@ -189,7 +191,7 @@ impl RealTimeTest<'_> {
         let replay = replay_command(seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
         print(out, &self.args.format_report(&report, paint))?;
-        let result = report.told();
+        let result = report.to_summary();
         let trace_result = tracing::end(tracer, trace, Some((summary.ended, &result)));
         let page_result = RunPage::new(scenario, &recording, &result).write(html);
         trace_result.and(page_result).map(|()| report.exit_code())
@@ -217,7 +219,7 @@ impl RealTimeTest<'_> {
                 return Ok(None);
             };
             let report = Report::new(&scenario, &summary, Overridden::Yes, "");
-            Ok(Some(SeedOutcome::new(seed, &summary, report.unmet(), columns)))
+            Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
         };
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::cores);

@@ -10,7 +10,7 @@ use crate::cli::tracing::{self, RecordOptions, TracedRun};
 use crate::cli::{CliResult, determinism, print, save};
 use crate::protocol::Protocols;
 use crate::run::Summary;
-use crate::run::report::{Overridden, Paint, Report};
+use crate::run::report::{ColourMode, Overridden, Report};
 use crate::run::sweep::columns::Column;
 use crate::watch::transcript::Window;
 
@@ -18,7 +18,7 @@ pub(super) fn test(
     built_in: &Protocols,
     args: &Args,
     loaded: &Loaded<'_>,
-    paint: Paint,
+    paint: ColourMode,
     interrupt: &Interrupt,
     out: &mut dyn Write,
 ) -> CliResult {
@@ -43,16 +43,17 @@ pub(super) fn test(
         }
         shrink(built_in, args, loaded, scenario, &path, interrupt, out)?;
     }
-    let page_result = recording
-        .map_or(Ok(()), |recording| RunPage::new(scenario, &recording, &report.told()).write(&args.html));
+    let page_result = recording.map_or(Ok(()), |recording| {
+        RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)
+    });
     trace_result.and(page_result).map(|()| report.exit_code())
 }
 
 /// Returns a line for each figure in `--figures`.
 fn format_figures(columns: &[Column], summary: &Summary) -> String {
     let line = |column: &Column| {
-        let value = column.of(summary).map_or("none".to_owned(), |value| column.told(value));
-        format!("{}: {value}\n", column.head())
+        let value = column.of(summary).map_or("none".to_owned(), |value| column.format_value(value));
+        format!("{}: {value}\n", column.heading())
     };
     columns.iter().map(line).collect()
 }

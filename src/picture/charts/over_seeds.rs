@@ -101,7 +101,7 @@ pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
 fn axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
     let values = || settings.iter().flat_map(|setting| setting.sorted.iter().copied());
     let scale = scale(column, values());
-    let mut marks = if values().any(f64::is_finite) { scale.marks() } else { Vec::new() };
+    let mut marks = if values().any(f64::is_finite) { scale.ticks() } else { Vec::new() };
     marks.extend(values().find(|value| value.is_infinite()));
     (scale, marks)
 }
@@ -136,7 +136,7 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
         );
         drawing.dot(x(p50), top + 40, solid, &setting.tooltip(column), "");
         // The labels point away from each other, since the marks can be close.
-        let anchors = if column.unit.less_is_worse() {
+        let anchors = if column.unit.is_lower_worse() {
             [Anchor::Start, Anchor::End]
         } else {
             [Anchor::End, Anchor::Start]

@@ -192,7 +192,7 @@ mod tests {
         let mut drawing = Drawing::default();
         drawing.dot(5_000, 50, "", "", "");
         drawing.text(5_000, 52, Anchor::Start, "name", "a name");
-        drawing.leave(40);
+        drawing.add_space(40);
         assert!(drawing.file(400, "").contains("y=\"78\""));
     }
 }

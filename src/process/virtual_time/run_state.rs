@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::caveat::Caveat;
 use super::processor::PinnedCpu;
-use super::{Incarnation, ProgramPool, SpawnMode, StepMode, SteppedProcess, Unfit};
+use super::{Incarnation, ProgramPool, SpawnMode, StepMode, SteppedProcess, UnsupportedProgram};
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::{Call, Context};
@@ -189,15 +189,16 @@ fn startup_client(node: NodeId, round: StartupRound) -> ClientId {
 
 impl ProgramRunState {
     /// Returns a process for the next incarnation of a node: an idle lockstep process, a fork of a template, or a new process.
-    fn next_process(&mut self, node: NodeId) -> Result<SteppedProcess, Unfit> {
+    fn next_process(&mut self, node: NodeId) -> Result<SteppedProcess, UnsupportedProgram> {
         if let Some(shortage) = &self.shortage {
             let errno = shortage.raw_os_error().unwrap_or_default();
-            return Err(Unfit::NotStarted(io::Error::from_raw_os_error(errno)));
+            return Err(UnsupportedProgram::NotStarted(io::Error::from_raw_os_error(errno)));
         }
         let count = self.start_counts.entry(node).or_default();
         let incarnation = Incarnation { seed: self.seed, node, number: *count };
         *count += 1;
-        let log = open_log(&self.program.logs, node, incarnation.number).map_err(Unfit::NotStarted)?;
+        let log =
+            open_log(&self.program.logs, node, incarnation.number).map_err(UnsupportedProgram::NotStarted)?;
         if let StepMode::Lockstep { .. } = self.pool.mode(&self.members)? {
             let mut lockstep = self.pool.acquire_lockstep()?;
             lockstep.process.stderr_log.assign_to(node, log);

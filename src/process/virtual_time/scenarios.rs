@@ -43,10 +43,10 @@ impl Protocol for ExternalProtocol {
         scenario.reject_disks(document)?;
         if let Some(text) = size_problem(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
             let path = format!("workload.{}.size", scenario.workload.name);
-            return Err(document.find_place(ScenarioError::at(path, text)));
+            return Err(document.locate_error(ScenarioError::at(path, text)));
         }
         let to_error =
-            |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).standing("--virtual");
+            |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).with_position("--virtual");
         self.pool.mode(&scenario.members()).map_err(to_error)?;
         let (program, workload) = (&self.pool.name, &scenario.workload.name);
         // A generated name contains the name of the protocol. Replace the protocol's name with the program's name.
@@ -100,7 +100,7 @@ fn check_bounds(
     let text = format!(
         "`{name}` cannot be measured for an external program, because only built-in nodes report the events behind it; {advice}"
     );
-    Err(document.find_place(ScenarioError::at("", text).below(name).below("expect")))
+    Err(document.locate_error(ScenarioError::at("", text).under_key(name).under_key("expect")))
 }
 
 impl ExternalProtocol {
@@ -114,7 +114,7 @@ impl ExternalProtocol {
         injection_window: Option<&Range<Time>>,
     ) -> (Summary, Vec<InjectionPoint>) {
         let pool = self.pool;
-        let nodes = u64::from(scenario.members().present());
+        let nodes = u64::from(scenario.members().present_count());
         let files = pool.files_per_node * nodes;
         let (limit, template_files) = (open_file_limit::raise(), TEMPLATES_PER_NODE * files);
         // Runs with an observer do not fork, because they are compared event by event. Forks would hide nondeterminism: they inherit values
@@ -159,8 +159,9 @@ impl ExternalProtocol {
         let (storm_end, settled) = (setup.storm_end, setup.end);
         let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup);
         let setup = Setup { config: state.clone(), ..setup };
-        let sim = Sim::new(setup, ()).most_at_one_instant(LIVELOCK_CHECK_EVENTS);
-        let sim = if let Some(window) = injection_window { sim.noting(window.clone()) } else { sim };
+        let sim = Sim::new(setup, ()).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
+        let sim =
+            if let Some(window) = injection_window { sim.record_points_in(window.clone()) } else { sim };
         // External programs report no events, so the values that a node holds are derived from its messages and reads.
         let mut recorder = Recorder::for_page(Window::NONE);
         let mut traffic = scenario.measures_bytes().then(|| Traffic::new(scenario.nodes, regions, None));
@@ -172,12 +173,12 @@ impl ExternalProtocol {
             observers.0.push(observer);
         }
         let (mut storm_limit, cancellation) =
-            (MessageStormLimit::new(members.present()), Cancellation::watch());
+            (MessageStormLimit::new(members.present_count()), Cancellation::watch());
         let mut check_abort =
             |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
         let FinishedRun { mut sim, problem: abort, .. } =
             run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
-        let (injection_points, missed) = (sim.decisions().to_vec(), sim.missed());
+        let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
         // A crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk.
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
         let mut wipes: Vec<(NodeId, _)> = sim.wipes().iter().chain(crashes).copied().collect();
@@ -187,13 +188,13 @@ impl ExternalProtocol {
             counters: sim.counters(),
             ended: sim.now(),
             members: members.clone(),
-            cut_by: sim.cut_by()[..faults.len()].to_vec(),
+            cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
             faults,
             wipes,
             observations: Observations::default(),
             crashes: sim.kills().to_vec(),
         };
-        let digest = sim.sealed();
+        let digest = sim.final_digest();
         let ProgramDiagnostics { problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
             state.finish();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.

@@ -145,7 +145,7 @@ fn write_figure_table(page: &mut String, title: &str, definitions: &str, figures
             Unit::Share | Unit::Within => "a share, 0 to 1",
             Unit::Span => "time",
         };
-        _ = writeln!(page, "| `{}` | {unit} | {} |", figure.shown(), figure.about);
+        _ = writeln!(page, "| `{}` | {unit} | {} |", figure.display_name(), figure.about);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::base::text::counted;
+use crate::base::text::format_count;
 use crate::base::time::Span;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -33,7 +33,7 @@ impl AchievedLoad {
         let waiting_text = match clients {
             1 => "the only client was waiting for answers".to_owned(),
             2 => "both clients were waiting for answers".to_owned(),
-            _ => format!("all {} were waiting for answers", counted(clients.into(), "client")),
+            _ => format!("all {} were waiting for answers", format_count(clients.into(), "client")),
         };
         let busy_text = "this machine was too busy to send requests".to_owned();
         let busy_delay = Span::from_nanos(total_delay.as_nanos().saturating_sub(waiting_delay.as_nanos()));

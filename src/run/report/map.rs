@@ -72,7 +72,7 @@ pub(super) fn verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
 fn availability_verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
     let share = Metric::Number(summary.stats.availability().as_f64());
     match scenario.expect.bounds.get("availability") {
-        Some(Ok(bound)) if !bound.holds(share) => Verdict::Fail,
+        Some(Ok(bound)) if !bound.is_satisfied_by(share) => Verdict::Fail,
         Some(_) | None => Verdict::Pass,
     }
 }

@@ -2,7 +2,7 @@
 
 use super::storm::count_names;
 use super::{Report, ReportSummary};
-use crate::base::text::{capitalized, counted, cut_short};
+use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::Verdict;
@@ -27,7 +27,7 @@ impl Report<'_> {
 
 /// Returns the summary sentence of a run. `faults` has each fault with its duration. Without a report, it names only nodes and faults.
 pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option<&ReportSummary>) -> String {
-    let nodes = counted(nodes, "node");
+    let nodes = format_count(nodes, "node");
     let faults = describe_faults(faults);
     let Some(report) = report else {
         return format!("A run of {nodes}, without a result{}.", after_clause(&faults));
@@ -67,7 +67,7 @@ fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, 
     let loss_matters = lost_of_total.is_some() || report.figure("false_alarms") > Some(0.0);
     let cause = match report.figure("dropped_by_loss") {
         Some(count) if count > 0.0 && faults.is_empty() && loss_matters => {
-            format!("the network lost {}", counted(count as u64, "message"))
+            format!("the network lost {}", format_count(count as u64, "message"))
         }
         _ => faults,
     };
@@ -117,7 +117,7 @@ fn describe_detection(report: &ReportSummary) -> String {
         Some(count) => format!(
             " On the way there {} {}.",
             if count == 1.0 { "was" } else { "were" },
-            counted(count as u64, "false alarm")
+            format_count(count as u64, "false alarm")
         ),
     };
     alarms + &slowest.map_or_else(String::new, |time| format!(" All knew of a failure within {time}."))
@@ -125,7 +125,7 @@ fn describe_detection(report: &ReportSummary) -> String {
 
 /// Removes the final full stop from a problem's text, and truncates a long text, at a clause boundary if possible.
 fn shorten_problem(text: &str) -> String {
-    let short = cut_short(text, MAX_PROBLEM_CHARS);
+    let short = truncate_chars(text, MAX_PROBLEM_CHARS);
     if short == text {
         return text.trim_end_matches('.').to_owned();
     }
@@ -156,7 +156,7 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     if faults.len() <= MAX_DESCRIBED_FAULTS {
         let describe = |&(fault, duration): &(&Fault, Span)| {
             let name = fault.fault.description();
-            let for_duration = if fault.lasts == Some(Span::EVER) || duration == Span::ZERO {
+            let for_duration = if fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO {
                 String::new()
             } else {
                 format!(" for {}", format_duration(duration.as_nanos() as f64))

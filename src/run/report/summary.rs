@@ -47,7 +47,7 @@ pub struct ReportSummary {
 
 impl ReportSummary {
     /// Returns the verdict to display. A run that misses a bound is shown as failed, even if its judge found no problem.
-    pub fn word(&self) -> Verdict {
+    pub fn displayed_verdict(&self) -> Verdict {
         let is_missed_bound = |text: &String| !text.starts_with("expected the verdict");
         match self.verdict {
             Verdict::Pass if self.unmet.iter().any(is_missed_bound) => Verdict::Fail,
@@ -82,7 +82,7 @@ pub struct ReportedFigure {
 
 impl Report<'_> {
     /// Returns the serializable form of this report.
-    pub fn told(&self) -> ReportSummary {
+    pub fn to_summary(&self) -> ReportSummary {
         let problems = self.summary.problems.iter().map(|problem| {
             let value = problem.value.as_ref().map(|value| value.text().into_owned());
             ReportedProblem { text: problem.text.clone(), value }
@@ -120,7 +120,7 @@ impl Report<'_> {
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),
         };
-        let nodes = self.scenario.members().present().into();
+        let nodes = self.scenario.members().present_count().into();
         ReportSummary { sentence: describe_run(nodes, &self.fault_durations(), Some(&report)), ..report }
     }
 }

@@ -66,15 +66,15 @@ impl Findings<'_> {
 
     /// Returns whether the sweep varies the protocol or the topology, as opposed to only environment settings such as message loss.
     pub(crate) fn has_choices(&self) -> bool {
-        self.points.iter().any(|point| point.given() != *point)
+        self.points.iter().any(|point| point.environment() != *point)
     }
 
-    /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies [`Self::is_good`].
+    /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies [`Self::meets_requirements`].
     ///
     /// Points with too few runs are skipped: the upper confidence bound on a point's failure rate must be at most twice the lowest such bound
     /// in this environment.
     pub fn best(&self, environment: &Point) -> Option<(usize, f64)> {
-        let in_environment = |index: &usize| self.points[*index].given() == *environment;
+        let in_environment = |index: &usize| self.points[*index].environment() == *environment;
         self.best_by(COST, &(0..self.points.len()).filter(in_environment).collect::<Vec<_>>())
     }
 
@@ -82,7 +82,8 @@ impl Findings<'_> {
     pub(super) fn best_by(&self, figure: &str, indices: &[usize]) -> Option<(usize, f64)> {
         let rows = || indices.iter().map(|index| (*index, &self.survey.points[*index]));
         let min_upper_bound = rows().map(|(_, row)| row.rate().high).fold(1.0, f64::min);
-        let good = rows().filter(|(_, row)| self.is_good(row) && row.rate().high <= 2.0 * min_upper_bound);
+        let good = rows()
+            .filter(|(_, row)| self.meets_requirements(row) && row.rate().high <= 2.0 * min_upper_bound);
         let costs = good.filter_map(|(index, row)| Some((index, self.quantiles(row, figure)?.p50)));
         costs.min_by(|(_, a), (_, b)| a.total_cmp(b))
     }
@@ -92,7 +93,7 @@ impl Findings<'_> {
         let mut environments: Vec<(Point, Vec<usize>)> = Vec::new();
         let mut position_by_json = BTreeMap::new();
         for (index, point) in self.points.iter().enumerate() {
-            let environment = point.given();
+            let environment = point.environment();
             let json = environment.json().map(|json| json.0);
             let position = *position_by_json.entry(json).or_insert(environments.len());
             match environments.get_mut(position) {
@@ -107,7 +108,8 @@ impl Findings<'_> {
     fn answer_without_cost(&self, condition: &str) -> String {
         let Findings { points, survey, .. } = self;
         let names_where = |is_good: bool| {
-            let rows = points.iter().zip(&survey.points).filter(|(_, row)| self.is_good(row) == is_good);
+            let rows =
+                points.iter().zip(&survey.points).filter(|(_, row)| self.meets_requirements(row) == is_good);
             rows.map(|(point, _)| point.short()).collect::<Vec<_>>()
         };
         let (good, bad) = (names_where(true), names_where(false));
@@ -216,7 +218,7 @@ impl Findings<'_> {
         for &index in indices {
             let (name, row) = (self.points[index].short(), &self.survey.points[index]);
             let median = |figure| self.quantiles(row, figure).map(|quantiles| quantiles.p50);
-            match self.is_good(row) {
+            match self.meets_requirements(row) {
                 true => passing.push((name, median(BYTES_COST)?, median(TYPICAL_LATENCY)?)),
                 false => failing.push(name),
             }

@@ -32,7 +32,7 @@ impl Column {
     }
 
     /// Returns the column heading: the name, with "(ms)" for durations.
-    pub fn head(&self) -> String {
+    pub fn heading(&self) -> String {
         match self.unit {
             Unit::Span => format!("{} (ms)", self.name),
             Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within => self.name.clone(),
@@ -40,7 +40,7 @@ impl Column {
     }
 
     /// Formats a value of this figure for a table cell. Durations are converted from nanoseconds to milliseconds.
-    pub fn told(&self, value: f64) -> String {
+    pub fn format_value(&self, value: f64) -> String {
         match self.unit {
             _ if value.is_infinite() => NEVER.to_owned(),
             Unit::Span => format!("{:.1}", value / 1e6),
@@ -76,7 +76,7 @@ pub fn columns(
         let figure = Figure::find(figures(), figure_name);
         let column = figure.map(|figure| Column { name: figure_name.to_owned(), unit: figure.unit });
         column.ok_or_else(|| {
-            let names: Vec<String> = figures().map(Figure::shown).collect();
+            let names: Vec<String> = figures().map(Figure::display_name).collect();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let hint =
                 nearest(name, &names).map_or(String::new(), |similar| format!("; did you mean `{similar}`?"));
@@ -152,7 +152,7 @@ impl Quantiles {
     pub fn of(column: &Column, values: &[f64]) -> Option<Quantiles> {
         let mut values = values.to_vec();
         values.sort_unstable_by(f64::total_cmp);
-        if column.unit.less_is_worse() {
+        if column.unit.is_lower_worse() {
             values.reverse();
         }
         let percentile = |percent: usize| values[(values.len() * percent).div_ceil(100) - 1];
@@ -200,8 +200,8 @@ pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> St
         .zip(values)
         .filter_map(|(column, values)| Some((column, Quantiles::of(column, values)?)));
     let table_row = |(column, quantiles): (&Column, Quantiles)| {
-        let cells = quantiles.named().map(|(_, value)| Cell::number(column.told(value)));
-        std::iter::once(Cell::word(column.head())).chain(cells).collect()
+        let cells = quantiles.named().map(|(_, value)| Cell::number(column.format_value(value)));
+        std::iter::once(Cell::left_aligned(column.heading())).chain(cells).collect()
     };
     let rows: Vec<Vec<Cell>> = quantiles.map(table_row).collect();
     if rows.is_empty() {
@@ -226,7 +226,7 @@ mod tests {
         let scenario = read(of::<Gossip>(), "x", &file).unwrap();
         let requested: Vec<String> = requested.iter().map(|name| (*name).to_owned()).collect();
         let columns = columns(&requested, &scenario, Broadcast::METRICS)?;
-        Ok(columns.iter().map(Column::head).collect())
+        Ok(columns.iter().map(Column::heading).collect())
     }
 
     #[test]

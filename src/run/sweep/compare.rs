@@ -117,12 +117,12 @@ impl Comparison {
     }
 
     /// Returns whether a change is statistically significant.
-    pub fn is_beyond_chance(&self, change: &Change) -> bool {
+    pub fn is_significant(&self, change: &Change) -> bool {
         change.chance <= self.corrected_significance_level()
     }
 
     /// Returns the minimum number of pairs with which a change can be significant.
-    pub fn least_pairs(&self) -> u32 {
+    pub fn min_pairs(&self) -> u32 {
         const MAX_PAIRS: u32 = 200;
         let level = self.corrected_significance_level();
         (1..MAX_PAIRS).find(|pairs| sign_test(u64::from(*pairs), 0) <= level).unwrap_or(MAX_PAIRS)
@@ -145,7 +145,7 @@ impl Change {
             (true, true) if before == after => 0.0,
             (true, true) => (after - before) / before.abs().max(f64::MIN_POSITIVE),
         };
-        if column.unit.less_is_worse() { -change } else { change }
+        if column.unit.is_lower_worse() { -change } else { change }
     }
 }
 
@@ -155,7 +155,7 @@ fn compare_column(point: &str, column_index: usize, column: &Column, pairs: &[(f
     let decreases = pairs.iter().filter(|(old, new)| new < old).count() as u64;
     let increases = pairs.iter().filter(|(old, new)| new > old).count() as u64;
     let (better, worse) =
-        if column.unit.less_is_worse() { (increases, decreases) } else { (decreases, increases) };
+        if column.unit.is_lower_worse() { (increases, decreases) } else { (decreases, increases) };
     Some(Change {
         point: point.to_owned(),
         column: column_index,
@@ -237,11 +237,11 @@ mod tests {
             (40, 1, &[("k=1".to_owned(), 1, 9)][..])
         );
         let change = &shifted.changes[0];
-        assert!(shifted.is_beyond_chance(change) && (change.better, change.worse) == (0, 40), "{change:?}");
+        assert!(shifted.is_significant(change) && (change.better, change.worse) == (0, 40), "{change:?}");
         assert!(change.worse_by(&columns[0]) > 0.01);
         let noise = compare(|seed| if seed % 2 == 0 { 9.0 } else { -9.0 });
-        assert!(!noise.is_beyond_chance(&noise.changes[0]));
+        assert!(!noise.is_significant(&noise.changes[0]));
         assert_eq!(compare(|_| 0.0).changes[0].chance, 1.0);
-        assert_eq!(shifted.least_pairs(), 6);
+        assert_eq!(shifted.min_pairs(), 6);
     }
 }

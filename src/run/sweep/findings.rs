@@ -13,8 +13,9 @@ use super::survey::{Row, SweepSummary};
 use super::table::{Cell, Table};
 use super::vary::{Point, format_unquoted, label};
 use crate::base::figure::NEVER;
-use crate::base::text::{counted, printable, shell_word, wrapped};
+use crate::base::text::{format_count, printable, shell_word, wrapped};
 use crate::base::time::Span;
+pub use crate::former_names::findings::*;
 use crate::scenario::Scenario;
 use crate::sim::ENGINE;
 
@@ -41,7 +42,7 @@ pub struct Findings<'a> {
     /// Statistics over the runs.
     pub survey: &'a SweepSummary,
     /// Whether the scenario of the first failing run was saved. `None` if no attempt was made.
-    pub kept: Option<Kept>,
+    pub kept: Option<SaveOutcome>,
     /// Latency limit: in every run, 99 % of the values must reach all nodes within this time.
     pub within: Option<Span>,
     /// Command that runs the scenario without the varied settings. Empty if unknown.
@@ -52,7 +53,7 @@ pub struct Findings<'a> {
 
 /// Result of saving the scenario of the first failing run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Kept {
+pub enum SaveOutcome {
     /// The scenario was written to a file.
     Saved {
         /// Path of the file.
@@ -70,11 +71,11 @@ pub enum Kept {
 impl Findings<'_> {
     /// Returns the whole text output.
     pub fn text(&self) -> String {
-        self.head() + &self.tables()
+        self.header_text() + &self.tables()
     }
 
     /// Returns the first part of the text output: the answer, the verdict and the totals over all runs.
-    pub fn head(&self) -> String {
+    pub fn header_text(&self) -> String {
         let Findings { scenario: Scenario { name, nodes, workload, .. }, survey, .. } = self;
         let verdict = match survey.failures() {
             0 if survey.runs() < self.all() => "UNKNOWN",
@@ -83,9 +84,13 @@ impl Findings<'_> {
         };
         // If the protocol or the number of nodes is varied, the table lists its values, and this line omits them.
         let varies = |key: &str| self.manifest.vary.iter().any(|vary| vary.key == key);
-        let protocol = if varies("protocol") { "several protocols" } else { self.scenario.nodes_are() };
-        let nodes =
-            if varies("nodes") { String::new() } else { format!(", {}", counted((*nodes).into(), "node")) };
+        let protocol =
+            if varies("protocol") { "several protocols" } else { self.scenario.protocol_or_program() };
+        let nodes = if varies("nodes") {
+            String::new()
+        } else {
+            format!(", {}", format_count((*nodes).into(), "node"))
+        };
         let totals = format!(
             "{}: {} under {}{nodes}: {} of {} runs failed",
             printable(name),
@@ -122,7 +127,7 @@ impl Findings<'_> {
             _ = writeln!(text, "{}", if is_copied { line } else { wrapped(&line, 16) });
         };
         write_row("seeds", &self.describe_seeds());
-        if !self.manifest.is_of_this_engine() {
+        if !self.manifest.has_current_engine() {
             let engines = self.manifest.engine_names(" and ");
             write_row(
                 "engine",
@@ -141,11 +146,11 @@ impl Findings<'_> {
             write_row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
         }
         match &self.kept {
-            Some(Kept::Saved { path, replay }) => {
+            Some(SaveOutcome::Saved { path, replay }) => {
                 write_row("saved", path);
                 write_row("replay", replay);
             }
-            Some(Kept::Unsaved { why }) => write_row("not saved", why),
+            Some(SaveOutcome::Unsaved { why }) => write_row("not saved", why),
             None => {}
         }
     }
@@ -154,9 +159,11 @@ impl Findings<'_> {
     fn tables(&self) -> String {
         let (survey, mut text) = (self.survey, String::new());
         let table = match survey.points.as_slice() {
-            [point] if self.manifest.vary.is_empty() => {
-                distributions(&survey.columns, &point.values, &format!("over {}", counted(point.runs, "run")))
-            }
+            [point] if self.manifest.vary.is_empty() => distributions(
+                &survey.columns,
+                &point.values,
+                &format!("over {}", format_count(point.runs, "run")),
+            ),
             _ => self.table().aligned(),
         };
         if !table.is_empty() {
@@ -187,7 +194,7 @@ impl Findings<'_> {
     }
 
     /// Returns whether all runs of a point passed and stayed within the latency limit.
-    pub fn is_good(&self, row: &Row) -> bool {
+    pub fn meets_requirements(&self, row: &Row) -> bool {
         let in_time = |limit: Span| {
             let latency = self.quantiles(row, LATENCY);
             latency.is_some_and(|latency| latency.worst <= limit.as_nanos() as f64)
@@ -195,7 +202,7 @@ impl Findings<'_> {
         row.runs > 0 && row.failures == 0 && self.within.is_none_or(in_time)
     }
 
-    /// Describes the grid point with the fewest messages per value, among the points that satisfy [`Self::is_good`].
+    /// Describes the grid point with the fewest messages per value, among the points that satisfy [`Self::meets_requirements`].
     ///
     /// There is one sentence for each combination of environment settings, such as message loss, because users cannot choose these.
     pub fn cheapest(&self) -> Vec<String> {
@@ -221,7 +228,7 @@ impl Findings<'_> {
     /// Describes the cheapest passing grid point of `environment`, or says that none passes. `indices` index into `self.points`.
     fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
-        let has_no_good_point = !indices.iter().any(|index| self.is_good(&survey.points[*index]));
+        let has_no_good_point = !indices.iter().any(|index| self.meets_requirements(&survey.points[*index]));
         let settings = if environment.0.is_empty() { String::new() } else { format!(" with {environment}") };
         let best = self.best_by(COST, indices).map(|(index, cost)| (&points[index], cost));
         Some(match (best, within) {
@@ -272,7 +279,7 @@ impl Findings<'_> {
             write_row(if index == 0 { "kinds" } else { "" }, &line);
         }
         if kinds.len() > MAX_PRINTED_KINDS {
-            let more = counted((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
+            let more = format_count((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
             write_row("", &format!("and {more} (--json lists them)"));
         }
     }
@@ -310,7 +317,7 @@ impl Findings<'_> {
         head.extend(["runs", "failed", "rate %", "95 % interval"].map(str::to_owned));
         let mut groups = vec![(String::new(), 1); head.len()];
         for column in &self.survey.columns {
-            groups.push((column.head(), 2));
+            groups.push((column.heading(), 2));
             head.extend(["50 %", "worst"].map(str::to_owned));
         }
         let row_cells = |(point, row): (&Point, &Row)| {
@@ -323,7 +330,8 @@ impl Findings<'_> {
                 _ => [percent(rate.estimate), format!("{} to {}", percent(rate.low), percent(rate.high))],
             });
             for (column, quantiles) in self.survey.columns.iter().zip(row.quantiles(&self.survey.columns)) {
-                let to_cell = |value: Option<f64>| value.map_or("-".to_owned(), |value| column.told(value));
+                let to_cell =
+                    |value: Option<f64>| value.map_or("-".to_owned(), |value| column.format_value(value));
                 cells.push(to_cell(quantiles.map(|stats| stats.p50)));
                 cells.push(to_cell(quantiles.map(|stats| stats.worst)));
             }
@@ -384,8 +392,8 @@ impl Findings<'_> {
             })
         };
         let (path, replay) = match kept {
-            Some(Kept::Saved { path, replay }) => (Some(path), Some(replay)),
-            Some(Kept::Unsaved { .. }) | None => (None, None),
+            Some(SaveOutcome::Saved { path, replay }) => (Some(path), Some(replay)),
+            Some(SaveOutcome::Unsaved { .. }) | None => (None, None),
         };
         let first = survey.first.as_ref().map(|first| {
             json!({
@@ -399,7 +407,7 @@ impl Findings<'_> {
             "engines": manifest.engines,
             "scenario": scenario.name,
             "id": manifest.id,
-            "protocol": scenario.nodes_are(),
+            "protocol": scenario.protocol_or_program(),
             "workload": scenario.workload.name,
             "seeds": format_seeds(&manifest.seeds),
             "shard": manifest.shard,

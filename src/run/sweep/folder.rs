@@ -131,7 +131,7 @@ pub fn manifest(folder: &Path) -> Result<Option<Manifest>, FolderError> {
     let path = folder.join(MANIFEST);
     let name = path.display().to_string();
     match std::fs::read(&path) {
-        Ok(bytes) => Ok(Some(Manifest::read(&name, &String::from_utf8_lossy(&to_utf8(bytes)))?)),
+        Ok(bytes) => Ok(Some(Manifest::parse(&name, &String::from_utf8_lossy(&to_utf8(bytes)))?)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(io_error(name)(error)),
     }
@@ -228,7 +228,7 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if a file operation fails. The old runs are then still in at least one of the two files.
-    pub fn begin_again(&mut self, current: &Manifest) -> Result<PathBuf, FolderError> {
+    pub fn restart(&mut self, current: &Manifest) -> Result<PathBuf, FolderError> {
         let part_path = self.path.join(PARTIAL_RUNS);
         let engine = self.manifest.engine_names("-");
         let backup_path = |attempt: u32| match attempt {

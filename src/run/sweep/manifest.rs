@@ -91,15 +91,15 @@ impl Manifest {
     ///
     /// # Errors
     /// Returns the position and the reason if the manifest is invalid, damaged or too new.
-    pub fn read(name: &str, text: &str) -> Result<Manifest, ScenarioError> {
+    pub fn parse(name: &str, text: &str) -> Result<Manifest, ScenarioError> {
         let mut document = Document::parse(name, text)?;
         match document.get::<u32>("format") {
             Some(Ok(1..=FORMAT)) => {
                 if let Some(sum) = document.get::<String>("sum") {
-                    document.leave_out("sum");
+                    document.remove_key("sum");
                     if sum? != checksum(&document.root().json()) {
                         let text = "this manifest was changed or damaged; restore it, or start again with another --out DIR";
-                        return Err(document.find_place(ScenarioError::at("", text)));
+                        return Err(document.locate_error(ScenarioError::at("", text)));
                     }
                 }
                 let mut manifest: Manifest = document.get("").expect("the empty path always exists")?;
@@ -112,11 +112,11 @@ impl Manifest {
                 let text = format!(
                     "this program reads the formats 1 to {FORMAT}, not {other}; use a newer version of rumormill"
                 );
-                Err(document.find_place(ScenarioError::at("format", text)))
+                Err(document.locate_error(ScenarioError::at("format", text)))
             }
             Some(Err(_)) | None => {
                 let text = "this is not the manifest of a sweep; give a folder that `sweep --out` wrote";
-                Err(document.find_place(ScenarioError::at("", text)))
+                Err(document.locate_error(ScenarioError::at("", text)))
             }
         }
     }
@@ -132,7 +132,7 @@ impl Manifest {
     }
 
     /// Returns whether all runs were made by the current engine.
-    pub fn is_of_this_engine(&self) -> bool {
+    pub fn has_current_engine(&self) -> bool {
         self.engines == [ENGINE]
     }
 
@@ -155,7 +155,7 @@ impl Manifest {
     }
 
     /// Returns the differences to another manifest, one per line, ignoring the shards.
-    pub fn differences_of_the_whole(&self, current: &Manifest) -> Vec<String> {
+    pub fn differences_ignoring_shards(&self, current: &Manifest) -> Vec<String> {
         let mut lines = Vec::new();
         let mut add_if_different = |label: &str, stored: String, current: String| {
             if stored != current {
@@ -187,7 +187,7 @@ impl Manifest {
 
     /// Returns the differences to another manifest, one per line.
     pub fn differences(&self, current: &Manifest) -> Vec<String> {
-        let mut lines = self.differences_of_the_whole(current);
+        let mut lines = self.differences_ignoring_shards(current);
         if self.shard != current.shard {
             let format =
                 |shard: Option<Shard>| shard.map_or("the whole sweep".to_owned(), |shard| shard.to_string());
@@ -267,20 +267,20 @@ mod tests {
     fn a_manifest_round_trips_and_invalid_ones_are_rejected() {
         let original = manifest(r#"{ "nodes": 5 }"#);
         let text = original.text();
-        assert_eq!(Manifest::read("manifest.json", &text).unwrap(), original, "{text}");
+        assert_eq!(Manifest::parse("manifest.json", &text).unwrap(), original, "{text}");
         assert_eq!(original.share(), 25..50);
         let changed = text.replace("0..100", "0..101");
-        let error = Manifest::read("manifest.json", &changed).unwrap_err().to_string();
+        let error = Manifest::parse("manifest.json", &changed).unwrap_err().to_string();
         assert!(changed != text && error.contains("changed or damaged"), "{error}");
         let reformatted = text.replace('\n', "\n\n").replace(": ", ":");
-        assert_eq!(Manifest::read("manifest.json", &reformatted).unwrap(), original, "{reformatted}");
+        assert_eq!(Manifest::parse("manifest.json", &reformatted).unwrap(), original, "{reformatted}");
         let newer = text.replace("\"format\": 2", "\"format\": 3");
-        let error = Manifest::read("x/manifest.json", &newer).unwrap_err().to_string();
+        let error = Manifest::parse("x/manifest.json", &newer).unwrap_err().to_string();
         assert!(
             error.starts_with("x/manifest.json:2:") && error.contains("reads the formats 1 to 2, not 3"),
             "{error}"
         );
-        let error = Manifest::read("package.json", "{\"name\": \"left-pad\"}").unwrap_err().to_string();
+        let error = Manifest::parse("package.json", "{\"name\": \"left-pad\"}").unwrap_err().to_string();
         assert!(error.contains("not the manifest of a sweep"), "{error}");
     }
 

@@ -91,7 +91,7 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
     sort::by_key(&mut parts, |part| (part.manifest.share().start, part.manifest.share().end));
     let first = parts.first().expect("at least one folder is given");
     for other in &parts[1..] {
-        let differences = first.manifest.differences_of_the_whole(&other.manifest);
+        let differences = first.manifest.differences_ignoring_shards(&other.manifest);
         if !differences.is_empty() {
             return Err(MergeError::Foreign { one: first.name(), other: other.name(), differences });
         }

@@ -30,7 +30,7 @@ enum CellAlignment {
 
 impl Cell {
     /// Creates a left-aligned cell.
-    pub fn word(text: String) -> Cell {
+    pub fn left_aligned(text: String) -> Cell {
         Cell { text, alignment: CellAlignment::Left }
     }
 

@@ -63,7 +63,7 @@ impl SeedOutcome {
 
 /// Statistics over all seeds.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Tally {
+pub struct SeedStats {
     /// Number of seeds.
     pub runs: u64,
     /// Number of failing seeds.
@@ -84,7 +84,7 @@ pub struct Tally {
     pub values: Vec<Vec<f64>>,
 }
 
-impl Tally {
+impl SeedStats {
     /// Adds the result of a seed. Must be called in the order of the seeds.
     pub fn add(&mut self, outcome: &SeedOutcome) {
         self.runs += 1;

@@ -196,7 +196,7 @@ impl Point {
     }
 
     /// Returns the environment of this point: all settings except `protocol` and `topology`, which an operator can choose.
-    pub fn given(&self) -> Point {
+    pub fn environment(&self) -> Point {
         let is_environment =
             |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
         Point(self.0.iter().filter(|(key, _)| is_environment(key)).cloned().collect())

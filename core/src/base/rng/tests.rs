@@ -8,7 +8,7 @@ fn golden_vectors_pin_the_key_scheme() {
     let key = Key::new(17, "net").with(1 << 32 | 2).with(5_000_000).with(0);
     let mut stream = key.stream();
     expect!["[e7418e4deb7a4239, 5496befb8ad93c0f, 20d9fbf79bec4e30]"]
-        .assert_eq(&format!("{:016x?}", [stream.word(), stream.word(), stream.word()]));
+        .assert_eq(&format!("{:016x?}", [stream.next_word(), stream.next_word(), stream.next_word()]));
     let mut stream = Key::new(0, "node").stream();
     expect!["[7, 96, 10784276650080142953]"]
         .assert_eq(&format!("{:?}", [10, 1_000, u64::MAX].map(|bound| stream.below(bound))));
@@ -32,7 +32,8 @@ fn first_draws_of_neighbouring_keys_are_independent() {
     for src in 0..64_u64 {
         for dst in 0..64_u64 {
             for now in 0..256_u64 {
-                let word = base.with(src << 32 | dst).with(now * 1_000_000).with(0).stream().word() >> 56;
+                let word =
+                    base.with(src << 32 | dst).with(now * 1_000_000).with(0).stream().next_word() >> 56;
                 counts[previous as usize * CELLS + word as usize] += 1;
                 previous = word;
                 draws += 1;
@@ -80,8 +81,8 @@ fn occurrence_counts_reset_at_each_instant() {
         assert_eq!(counter.next(now, (count, 7)), 0);
     }
     assert_eq!(counter.next(later, (1, 2)), 0);
-    counter.compare(later, MayRepeat::No);
+    counter.begin_batch(later, MayRepeat::No);
     assert_eq!((counter.next(later, (3, 4)), counter.next(later, (3, 4))), (0, 1));
-    counter.compare(later, MayRepeat::Possibly);
+    counter.begin_batch(later, MayRepeat::Possibly);
     assert_eq!((counter.next(later, (1, 2)), counter.next(later, (3, 4))), (1, 2));
 }

@@ -116,7 +116,7 @@ impl Index {
     /// ascending), and the fingerprints that only the peer has.
     ///
     /// If two values have the same fingerprint, one of them may be returned although the peer has it.
-    pub(super) fn differ<T>(
+    pub(super) fn diff_buckets<T>(
         &mut self,
         modulus: u64,
         buckets: &[u64],
@@ -287,7 +287,7 @@ mod tests {
             let in_sample: Vec<u32> =
                 entries().filter(|(_, hash)| sample.contains(hash)).map(|(pos, _)| pos).collect();
             prop_assert_eq!(index.find_by_fingerprints(&sample, |pos| pos), in_sample.clone());
-            let (local_only, missing) = index.differ(modulus, &buckets, &sample, |pos| pos);
+            let (local_only, missing) = index.diff_buckets(modulus, &buckets, &sample, |pos| pos);
             prop_assert_eq!(local_only, Vec::from_iter(in_buckets.into_iter().filter(|pos| !in_sample.contains(pos))));
             prop_assert!(missing.iter().all(|hash| !hashes.contains(hash)) && missing.contains(&3));
         }

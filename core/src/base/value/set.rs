@@ -116,12 +116,12 @@ pub const FINGERPRINTS: u64 = 1 << 53;
 impl ValueSet {
     /// Adds the value. Returns `false` if it was already in the set.
     pub fn insert(&mut self, value: Value) -> bool {
-        self.learn(&value).1
+        self.insert_cloned(&value).1
     }
 
     /// Adds a copy of the value if it is not in the set. Returns its position, and whether it is new.
     #[inline]
-    pub fn learn(&mut self, value: &Value) -> (u32, bool) {
+    pub fn insert_cloned(&mut self, value: &Value) -> (u32, bool) {
         match &mut self.0 {
             SetRepr::Empty => {
                 self.0 = SetRepr::One(value.clone());
@@ -222,7 +222,7 @@ impl ValueSet {
     ///
     /// # Panics
     /// If `modulus` is 0.
-    pub fn differ(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
+    pub fn diff_buckets(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
         let SetRepr::Many(set) = &mut self.0 else {
             let local = self.within(modulus, buckets);
             let missing = remote.iter().copied().filter(|hash| local.iter().all(|(own, _)| own != hash));
@@ -231,11 +231,11 @@ impl ValueSet {
             return (local_only.map(|(_, value)| value.clone()).collect(), missing);
         };
         let (index, values) = set.update_index();
-        index.differ(modulus, buckets, remote, |pos| values.get(pos as usize).clone())
+        index.diff_buckets(modulus, buckets, remote, |pos| values.get(pos as usize).clone())
     }
 
     /// Returns the values with these fingerprints, in order of arrival.
-    pub fn with_prints(&mut self, hashes: &[u64]) -> Vec<Value> {
+    pub fn values_with_fingerprints(&mut self, hashes: &[u64]) -> Vec<Value> {
         match &mut self.0 {
             SetRepr::Empty => Vec::new(),
             SetRepr::One(only) if hashes.contains(&fingerprint(only)) => vec![only.clone()],

@@ -39,13 +39,15 @@ fn values_are_equal_when_every_library_reads_the_same() {
     ] {
         let (a, b) = (value(a), value(b));
         assert!(a == b && a.cmp(&b).is_eq() && stable_hash(&a) == stable_hash(&b), "{a} {b}");
-        assert!(!a.looks_like(&b), "{a} {b}");
+        assert!(!a.is_confusable_with(&b), "{a} {b}");
         assert_eq!([&a, &b].into_iter().cloned().collect::<ValueSet>().len(), 1);
     }
     for (a, b) in [("1", "1.0"), ("\"1\"", "1"), ("0", "0.0")] {
-        assert!(value(a) != value(b) && value(a).looks_like(&value(b)), "{a} {b}");
+        assert!(value(a) != value(b) && value(a).is_confusable_with(&value(b)), "{a} {b}");
     }
-    assert!(!value("1").looks_like(&value("2")) && !value("\"a\"").looks_like(&value("\"b\"")));
+    assert!(
+        !value("1").is_confusable_with(&value("2")) && !value("\"a\"").is_confusable_with(&value("\"b\""))
+    );
 }
 
 #[test]
@@ -54,15 +56,15 @@ fn invalid_or_too_deep_json_is_rejected() {
         assert!(matches!(Value::parse(text), Err(ValueError::NotJson(_))), "{text}");
     }
     let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
-    assert!(Value::parse(&nested(DEEPEST)).is_ok());
-    assert_eq!(Value::parse(&nested(DEEPEST + 1)), Err(ValueError::TooDeep));
+    assert!(Value::parse(&nested(MAX_DEPTH)).is_ok());
+    assert_eq!(Value::parse(&nested(MAX_DEPTH + 1)), Err(ValueError::TooDeep));
 }
 
 #[test]
 fn a_value_too_long_for_a_line_is_refused() {
     let text = |length: usize| format!("\"{}\"", "x".repeat(length - 2));
-    assert!(Value::parse(&text(LONGEST)).is_ok());
-    assert_eq!(Value::parse(&text(LONGEST + 1)), Err(ValueError::TooLong));
+    assert!(Value::parse(&text(MAX_TEXT_BYTES)).is_ok());
+    assert_eq!(Value::parse(&text(MAX_TEXT_BYTES + 1)), Err(ValueError::TooLong));
 }
 
 #[test]

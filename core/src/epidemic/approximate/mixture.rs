@@ -89,7 +89,7 @@ impl Mixture {
     }
 
     /// Returns this mixture's contribution to the expected number of uninformed nodes.
-    pub(super) fn missed(&self) -> f64 {
+    pub(super) fn mean_uninformed(&self) -> f64 {
         self.normals().map(|normal| normal.mass * (self.nodes - normal.mean)).sum::<f64>() + 0.0
     }
 
@@ -123,7 +123,7 @@ mod tests {
         mixture.add(5_002.0, 30.0, 0.75);
         assert_eq!(mixture.normals().count(), 1);
         assert!((mixture.mass() - 1.0).abs() < 1e-15);
-        assert!((mixture.missed() - (1e6 - 5_001.5)).abs() < 1e-9);
+        assert!((mixture.mean_uninformed() - (1e6 - 5_001.5)).abs() < 1e-9);
         // 0.25 x 10 + 0.75 x 30, and 0.25 x 0.75 x 2^2.
         assert!((mixture.second_moment(5_001.5) - 25.75).abs() < 1e-9);
         assert!((mixture.informed() - 5_001.5).abs() < 1e-9);

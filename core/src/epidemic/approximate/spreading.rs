@@ -91,7 +91,7 @@ impl EpidemicState {
     /// Returns the expected node counts and the probability that all nodes are informed, summed over the three phases.
     pub(super) fn state(&self) -> SpreadState {
         let (mut mass, mut informed, mut missed) =
-            (self.middle.mass(), self.middle.informed(), self.middle.missed());
+            (self.middle.mass(), self.middle.informed(), self.middle.mean_uninformed());
         for (count, p) in self.early.iter().flat_map(EarlyPhase::masses) {
             (mass, informed, missed) = (mass + p, informed + p * count, missed + p * (self.nodes - count));
         }

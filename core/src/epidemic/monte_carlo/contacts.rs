@@ -53,7 +53,7 @@ impl SplitChance {
     /// Returns `true` with this probability, using the 32 random `bits`. Draws 21 more bits only if `bits` equals the high part.
     fn happens(self, bits: u32, stream: &mut Stream) -> bool {
         let bits = u64::from(bits);
-        bits < self.high || (bits == self.high && stream.word() >> 43 < self.low)
+        bits < self.high || (bits == self.high && stream.next_word() >> 43 < self.low)
     }
 
     fn is_zero(self) -> bool {
@@ -91,7 +91,7 @@ impl Contacts {
     #[cold]
     fn redraw(&self, stream: &mut Stream) -> u32 {
         loop {
-            if let Some(index) = self.index_from_bits((stream.word() >> 32) as u32) {
+            if let Some(index) = self.index_from_bits((stream.next_word() >> 32) as u32) {
                 return index;
             }
         }
@@ -157,14 +157,14 @@ impl ContactSampler {
     fn draw_by_rejection(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
         if contacts.loss.is_zero() {
             for pair in self.targets.chunks_mut(2) {
-                let word = stream.word();
+                let word = stream.next_word();
                 for (index, bits) in pair.iter_mut().zip([word as u32, (word >> 32) as u32]) {
                     *index = contacts.index_from_bits(bits).unwrap_or_else(|| contacts.redraw(stream));
                 }
             }
         } else {
             for (index, lost) in self.targets.iter_mut().zip(&mut self.lost) {
-                let word = stream.word();
+                let word = stream.next_word();
                 *index =
                     contacts.index_from_bits((word >> 32) as u32).unwrap_or_else(|| contacts.redraw(stream));
                 *lost = contacts.loss.happens(word as u32, stream);
@@ -196,7 +196,7 @@ impl ContactSampler {
         }
         for i in 0..contacts.fanout {
             let remaining = u64::from(contacts.candidates) - i as u64;
-            let word = stream.word();
+            let word = stream.next_word();
             let chosen = i + uniform_below(remaining, (word >> 32) as u32, stream);
             self.permutation.swap(i, chosen);
             let lost = contacts.loss.happens(word as u32, stream);
@@ -248,7 +248,7 @@ fn uniform_below(bound: u64, bits: u32, stream: &mut Stream) -> usize {
     if u64::from(product as u32) < bound {
         let threshold = (1_u64 << 32) % bound;
         while u64::from(product as u32) < threshold {
-            product = (stream.word() >> 32) * bound;
+            product = (stream.next_word() >> 32) * bound;
         }
     }
     (product >> 32) as usize
@@ -334,7 +334,7 @@ mod tests {
         for _ in 0..30_000 {
             let index = sampler.draw(&contacts, &[bound], None, &mut stream)[0];
             thirds[(index % 3) as usize] += 1;
-            let other = uniform_below(bound.into(), (stream.word() >> 32) as u32, &mut stream);
+            let other = uniform_below(bound.into(), (stream.next_word() >> 32) as u32, &mut stream);
             thirds[other % 3] += 1;
         }
         assert!(thirds.iter().all(|third| third.abs_diff(20_000) < 600), "{thirds:?}");

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::Refusal;
+use super::TrialsError;
 use super::contacts::{CONTACTS_PER_BLOCK, ContactSampler, Contacts};
 use super::on_links::Links;
 use super::results::{TrialSums, Wave};
@@ -93,9 +93,9 @@ impl TrialRunner {
     ///
     /// # Errors
     /// If there are too many nodes or not enough memory.
-    pub(super) fn new(setting: &Setting) -> Result<TrialRunner, Refusal> {
-        let nodes = u32::try_from(setting.nodes).map_err(|_| Refusal::Nodes { nodes: setting.nodes })?;
-        TrialRunner::try_allocate(setting, nodes).map_err(|_| Refusal::Memory { nodes: setting.nodes })
+    pub(super) fn new(setting: &Setting) -> Result<TrialRunner, TrialsError> {
+        let nodes = u32::try_from(setting.nodes).map_err(|_| TrialsError::Nodes { nodes: setting.nodes })?;
+        TrialRunner::try_allocate(setting, nodes).map_err(|_| TrialsError::Memory { nodes: setting.nodes })
     }
 
     fn try_allocate(setting: &Setting, nodes: u32) -> Result<TrialRunner, TryReserveError> {

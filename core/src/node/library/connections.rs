@@ -129,7 +129,8 @@ impl<M: Clone> Connections<M> {
     /// Sends a message, and opens a connection if there is none.
     pub fn send<N: Node<Message = Frame<M>>>(&mut self, ctx: &mut Context<'_, N>, to: NodeId, content: M) {
         let now = ctx.now();
-        let connection = self.peers.entry(to).or_insert_with(|| Connection::new(ctx.rng().word(), None, now));
+        let connection =
+            self.peers.entry(to).or_insert_with(|| Connection::new(ctx.rng().next_word(), None, now));
         let number = connection.acked + connection.unacked.len() as u64;
         connection.unacked.push_back(Outgoing { content: content.clone(), first_sent: now, last_sent: now });
         connection.sent_at = now;
@@ -174,7 +175,7 @@ impl<M: Clone> Connections<M> {
                 if self.remove(from).is_some() {
                     arrivals.push(Arrival::Broken);
                 }
-                let connection = Connection::new(ctx.rng().word(), Some(ends.sender), ctx.now());
+                let connection = Connection::new(ctx.rng().next_word(), Some(ends.sender), ctx.now());
                 self.peers.insert(from, connection);
             }
             // The frame belongs to a connection that this node no longer has.

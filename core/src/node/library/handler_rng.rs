@@ -27,7 +27,7 @@ impl HandlerRng {
     /// Outside of [`Context::lend_rng`].
     #[track_caller]
     pub fn next_u64(&mut self) -> u64 {
-        draw(Stream::word)
+        draw(Stream::next_word)
     }
 }
 
@@ -77,7 +77,7 @@ impl<'a, N: Node> Context<'a, N> {
             }
         }
         // Derive a separate stream, because `action` may also draw from `ctx.rng()`.
-        let stream = Key::new(self.rng().word(), "library").stream();
+        let stream = Key::new(self.rng().next_word(), "library").stream();
         let _restore = Restore(CURRENT_RNG.replace(Some(stream)));
         action(self)
     }

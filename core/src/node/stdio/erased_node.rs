@@ -112,7 +112,8 @@ impl<N: Node> HostedNode<N> {
 
     /// Calls the node's handler for an input, and returns its effects.
     fn run_handler(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
-        let earlier = EarlierInputs::Known(self.inputs.next(now, (u64::from(self.me.0), source.word())));
+        let earlier =
+            EarlierInputs::Known(self.inputs.next(now, (u64::from(self.me.0), source.to_seed_word())));
         let rng = RngScope { run: &self.keys, incarnation: 0, source, earlier };
         let env = HandlerEnv {
             me: self.me,

@@ -61,7 +61,7 @@ pub fn serve(
                 true
             }
             LoopEvent::Reader(ReaderEvent::TooLong) => {
-                host.too_long();
+                host.skip_long_line();
                 true
             }
             LoopEvent::Reader(ReaderEvent::Failed(error)) => return Err(error.into()),
@@ -79,7 +79,7 @@ pub fn serve(
             Err(error) => return Err(error.into()),
             Ok(()) => {}
         }
-        if let Some(error) = host.stranded() {
+        if let Some(error) = host.serialization_error() {
             return Err(error.clone().into());
         }
         if !is_input_open {

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 use super::{DecodeError, Envelope, LONGEST_LINE, Line, decode, encoded, write_line};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 use crate::node::Data;
 
 /// The error for a payload that cannot be sent as JSON: the payload's type and variant, the reason, and a hint for the fix.
@@ -117,7 +117,7 @@ const RESERVED_FIELD_HINT: &str =
 const MAX_PAYLOAD_CHARS: usize = 200;
 
 fn abbreviate(text: &str) -> String {
-    cut_short(&printable(text), MAX_PAYLOAD_CHARS).into_owned()
+    truncate_chars(&printable(text), MAX_PAYLOAD_CHARS).into_owned()
 }
 
 /// Returns a path such as `my_crate::Message::Ping`, from the type's path and the payload's `Debug` output.

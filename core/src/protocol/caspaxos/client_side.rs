@@ -113,7 +113,7 @@ const LEADER_TIMEOUT_IN_RETRIES: u64 = 3;
 
 /// Returns the leader of a key. The hash of the key selects the first leader, and each timeout moves on to the next node.
 fn leader(key: &Value, timeouts: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
-    let node_count = u64::from(ctx.nodes().present());
+    let node_count = u64::from(ctx.nodes().present_count());
     let position = (hash_of(key) % node_count + timeouts) % node_count;
     ctx.nodes().iter().nth(position as usize).unwrap_or(ctx.me())
 }

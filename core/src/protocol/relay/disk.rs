@@ -117,7 +117,7 @@ impl Durable {
     /// Appends a value to a stream.
     pub(super) fn append(&mut self, id: StreamId, value: &Value) -> Novelty {
         self.lengths.raise(id, self.lengths.len_of(id) + 1);
-        let (index, is_new) = self.values.learn(value);
+        let (index, is_new) = self.values.insert_cloned(value);
         let novelty = if is_new { Novelty::New } else { Novelty::Known };
         self.chains.append(id, index, novelty);
         novelty

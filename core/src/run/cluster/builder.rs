@@ -189,7 +189,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If a setting is invalid. The message names it.
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
-        let text = self.scenario.concise();
+        let text = self.scenario.to_concise_json();
         let validated = or_panic(read(of::<N>(), "the cluster", &text));
         let scenario = explicit(of::<N>(), &validated);
         let mut sim = build_sim::<N>(&scenario);
@@ -213,7 +213,7 @@ pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) ->
     setup.operations.retain(|operation| operation.phase == Phase::Storm);
     setup.when_busy = WhenBusy::StandIn;
     let collector = N::Workload::witness(&setup.members);
-    Sim::new(setup, collector).on_the_wire()
+    Sim::new(setup, collector).check_serialization()
 }
 
 #[track_caller]

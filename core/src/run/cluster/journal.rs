@@ -61,7 +61,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub(super) fn assert_deterministic(&self) {
         let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
         let is_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
-        let node_has_panicked = self.sim.handling().is_some();
+        let node_has_panicked = self.sim.running_handler().is_some();
         if *checks_determinism && !is_checked && !node_has_panicked && self.replay(None) != self.digest() {
             panic!("{}", describe_difference(&|observer| _ = self.replay(Some(observer))));
         }
@@ -71,7 +71,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     fn replay(&self, observer: Option<&mut dyn Observer>) -> Digest {
         let mut sim = build_sim::<N>(&self.scenario);
         if let Some(observer) = observer {
-            sim = sim.watched_by(observer);
+            sim = sim.with_observer(observer);
         }
         let mut commands = self.journal.commands.iter().peekable();
         // A run that has diverged may panic. Its digest then differs.

@@ -90,7 +90,7 @@ fn failure_report(
     let smallest = match run_failed.then(|| Reason::of(protocol, &original)).flatten() {
         Some((reason, _)) => {
             let mut shrinker = Shrinker::new(original);
-            let still_fails = |candidate: &Scenario| reason.holds(protocol, candidate);
+            let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
             // With one thread, `shrink` asks whether to continue before each candidate.
             let mut budget = 0..max_candidates;
             shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
@@ -106,7 +106,7 @@ fn failure_report(
             scenario.clone()
         }
     };
-    report + &smallest.concise()
+    report + &smallest.to_concise_json()
 }
 
 #[cfg(test)]

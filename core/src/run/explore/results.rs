@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::text::grouped;
+use crate::base::text::format_thousands;
 use crate::run::determinism::replay_hint;
 use crate::sim::deviations::Deviation;
 
@@ -69,11 +69,11 @@ pub type Level = Part;
 
 impl Part {
     /// Returns whether all runs were made.
-    pub fn is_whole(&self) -> bool {
+    pub fn is_complete(&self) -> bool {
         !self.cut_off
     }
 
-    pub(super) fn cut_off(&mut self) {
+    pub(super) fn mark_incomplete(&mut self) {
         self.cut_off = true;
     }
 
@@ -124,20 +124,20 @@ impl Part {
 
 /// Why an exploration without failures proves nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Empty {
+pub enum VacuousReason {
     /// Even the run without deviations has an unknown verdict.
     NothingToJudge,
     /// No deviation is possible within the bounds.
     NothingCanGoWrong,
 }
 
-impl fmt::Display for Empty {
+impl fmt::Display for VacuousReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Empty::NothingToJudge => {
+            VacuousReason::NothingToJudge => {
                 "this proves nothing: even without deviations there was nothing to judge; let clients send more requests"
             }
-            Empty::NothingCanGoWrong => {
+            VacuousReason::NothingCanGoWrong => {
                 "this proves nothing: no deviation is possible within these bounds; allow a longer time, more nodes or other kinds"
             }
         })
@@ -155,25 +155,25 @@ impl Found {
     }
 
     /// Notes that some runs with this number of deviations were not made.
-    pub fn cut_off(&mut self, deviations: u32) {
-        self.0.entry(deviations).or_default().cut_off();
+    pub fn mark_incomplete(&mut self, deviations: u32) {
+        self.0.entry(deviations).or_default().mark_incomplete();
     }
 
     /// Returns the highest number of deviations that the protocol has survived in all possible runs. Returns `None` if the run without deviations
     /// failed or was not made.
-    pub fn closed(&self) -> Option<u32> {
+    pub fn survived_depth(&self) -> Option<u32> {
         let passed_levels =
-            self.0.iter().take_while(|(_, level)| level.is_whole() && level.failing(Class::Broken) == 0);
+            self.0.iter().take_while(|(_, level)| level.is_complete() && level.failing(Class::Broken) == 0);
         passed_levels.last().map(|(deviations, _)| *deviations)
     }
 
     /// Removes the levels beyond the first one at which the exploration is over. A shard may have continued past that level, because it does not
     /// see the failures of other shards.
     #[must_use]
-    pub fn as_if_whole(self) -> Found {
+    pub fn without_excess_levels(self) -> Found {
         let mut results = Found::default();
         for (deviations, level) in self.0 {
-            if results.is_over() {
+            if results.is_finished() {
                 break;
             }
             results.0.insert(deviations, level);
@@ -183,40 +183,40 @@ impl Found {
 
     /// Returns whether the minimum number of deviations that break the protocol is known.
     pub fn is_answered(&self) -> bool {
-        self.fewest(Class::Broken).is_some()
+        self.minimal_failure(Class::Broken).is_some()
     }
 
     /// Returns the lowest number of deviations with a failure of this class, and the first such failure.
-    pub fn fewest(&self, class: Class) -> Option<(u32, &FailureKind)> {
+    pub fn minimal_failure(&self, class: Class) -> Option<(u32, &FailureKind)> {
         self.0.iter().find_map(|(deviations, level)| Some((*deviations, level.first(class)?)))
     }
 
     /// Returns whether the exploration is finished: some run broke the protocol, or no run can have more deviations.
-    pub fn is_over(&self) -> bool {
+    pub fn is_finished(&self) -> bool {
         self.is_answered()
-            || self.0.values().next_back().is_some_and(|level| level.runs == 0 && level.is_whole())
+            || self.0.values().next_back().is_some_and(|level| level.runs == 0 && level.is_complete())
     }
 
     /// Returns why the exploration proves nothing, or `None` if its result is meaningful.
-    pub fn empty(&self) -> Option<Empty> {
+    pub fn empty(&self) -> Option<VacuousReason> {
         let level = |deviations: u32| self.0.get(&deviations);
         if level(0).is_some_and(|level| level.failing(Class::Unknown) > 0) {
-            Some(Empty::NothingToJudge)
-        } else if level(1).is_some_and(|level| level.runs == 0 && level.is_whole()) {
-            Some(Empty::NothingCanGoWrong)
+            Some(VacuousReason::NothingToJudge)
+        } else if level(1).is_some_and(|level| level.runs == 0 && level.is_complete()) {
+            Some(VacuousReason::NothingCanGoWrong)
         } else {
             None
         }
     }
 
     /// Returns whether all runs were made.
-    pub fn is_whole(&self) -> bool {
-        self.0.values().all(Part::is_whole)
+    pub fn is_complete(&self) -> bool {
+        self.0.values().all(Part::is_complete)
     }
 
     /// Returns whether the protocol survived: all runs were made, none broke the protocol, and the result is not [empty](Found::empty).
     pub fn survived(&self) -> bool {
-        !self.is_answered() && self.is_whole() && self.empty().is_none()
+        !self.is_answered() && self.is_complete() && self.empty().is_none()
     }
 
     /// Asserts in a test that the protocol [survived](Found::survived).
@@ -226,7 +226,7 @@ impl Found {
     #[track_caller]
     pub fn assert_survived(&self) {
         let empty = self.empty().map_or(String::new(), |empty| format!("{empty}\n"));
-        let scenario = self.fewest(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
+        let scenario = self.minimal_failure(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
         let hint = replay_hint("YourNode", "explored.json");
         let replay = scenario.map_or(String::new(), |file| format!("The first failing run:\n{file}\n{hint}"));
         assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{empty}{replay}");
@@ -261,7 +261,7 @@ impl Found {
             writeln!(f, "{label:<15} {}", describe_level(level, no_runs_text))?;
         }
         for (class, label) in [(Class::Broken, "fewest"), (Class::NoDiskLeft, "no disk left")] {
-            if let Some((deviations, kind)) = self.fewest(class) {
+            if let Some((deviations, kind)) = self.minimal_failure(class) {
                 writeln!(f, "{label:<15} {deviations}: {}", kind.fingerprint)?;
                 for deviation in &kind.first {
                     writeln!(f, "{:<15}   {deviation}", "")?;
@@ -277,14 +277,14 @@ fn describe_level(level: &Level, no_runs_text: &str) -> String {
     let runs = match (level.runs, level.cut_off) {
         (0, false) => return no_runs_text.to_owned(),
         (1, _) => "1 run".to_owned(),
-        (runs, _) => format!("{} runs", grouped(runs)),
+        (runs, _) => format!("{} runs", format_thousands(runs)),
     };
     let kinds = level.failures.iter().map(|kind| {
         let class = match kind.class {
             Class::NoDiskLeft => " (no disk left)",
             Class::Broken | Class::Unknown => "",
         };
-        format!("{} x {}{class}", grouped(kind.count), kind.fingerprint)
+        format!("{} x {}{class}", format_thousands(kind.count), kind.fingerprint)
     });
     let kinds: Vec<String> = kinds.collect();
     if kinds.is_empty() { format!("{runs}, none fails") } else { format!("{runs}; {}", kinds.join("; ")) }

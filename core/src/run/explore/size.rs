@@ -8,7 +8,7 @@ use std::fmt;
 
 use super::{Candidate, Explorer};
 use crate::base::rng::Key;
-use crate::base::text::grouped;
+use crate::base::text::format_thousands;
 use crate::run::RepeatedRuns;
 use crate::sim::deviations::Deviation;
 
@@ -32,11 +32,11 @@ impl fmt::Display for Size {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Size::Exactly(1) => f.write_str("1 run"),
-            Size::Exactly(runs) => write!(f, "{} runs", grouped(*runs)),
+            Size::Exactly(runs) => write!(f, "{} runs", format_thousands(*runs)),
             // Round to two digits, because the estimate is not more precise.
             Size::About(runs) => {
                 let unit = 10_u64.pow(runs.checked_ilog10().unwrap_or(0).saturating_sub(1));
-                write!(f, "about {} runs (an estimate)", grouped((runs + unit / 2) / unit * unit))
+                write!(f, "about {} runs (an estimate)", format_thousands((runs + unit / 2) / unit * unit))
             }
         }
     }
@@ -52,7 +52,7 @@ impl Explorer<'_> {
     pub fn size(&self, deviations: u32, parent_runs: u64, keep_going: &dyn Fn() -> bool) -> Option<Size> {
         let Some(depth) = deviations.checked_sub(1) else { return Some(Size::Exactly(1)) };
         if depth == 0 || self.roots.is_empty() {
-            return Some(Size::Exactly(self.ways() as u64));
+            return Some(Size::Exactly(self.single_deviation_count() as u64));
         }
         let mut reruns = self.protocol.trials(self.scenario);
         if parent_runs <= MAX_COUNTED_SETS {
@@ -108,7 +108,7 @@ impl Explorer<'_> {
         for step in 1..=depth {
             let next = self.candidates(reruns, &set);
             level_sizes = [level_sizes[1], level_sizes[1] * next.len() as f64];
-            match next.get(pick_index(next.len(), rng.word())) {
+            match next.get(pick_index(next.len(), rng.next_word())) {
                 Some(candidate) => set.push(candidate.deviation),
                 // The path ends above `depth`, so it contributes to neither level.
                 None if step < depth => return [0.0; 2],

@@ -37,7 +37,7 @@ impl List {
             List::Faults => scenario.faults.len(),
             List::Deviations => scenario.deviations.len(),
             List::Operations => scenario.operations.as_ref().map_or(0, Vec::len),
-            List::Nodes => scenario.members().present() as usize,
+            List::Nodes => scenario.members().present_count() as usize,
         }
     }
 

@@ -1,7 +1,7 @@
 //! Checks whether a candidate fails for the same reason as the original scenario.
 
-use super::calm;
 use super::solvable::{dead_links, is_connected};
+use super::without_faults;
 use crate::base::value::Value;
 use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
@@ -55,7 +55,7 @@ impl Reason {
     /// - It acknowledges a request.
     /// - Its topology is connected. This is checked only if the original fails even without faults, or if `candidate` has dead links.
     ///   In all other cases, a split topology already violates the first property.
-    pub fn holds(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
+    pub fn is_reproduced_by(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
         let must_check_topology = self.keeps_connected() || dead_links(candidate).next().is_some();
         if self.is_connected && must_check_topology && !is_connected(candidate) {
             return false;
@@ -78,7 +78,7 @@ impl Reason {
     }
 
     fn passes_without_faults(&self, protocol: &dyn Protocol, scenario: &Scenario) -> bool {
-        let calm = calm(scenario);
+        let calm = without_faults(scenario);
         self.run(protocol, &calm).fingerprint(&calm).is_none()
     }
 

@@ -93,7 +93,7 @@ impl Setting {
             }
             Setting::Shift => shift_earlier(scenario),
             Setting::FaultDuration(i) => match scenario.faults[i].lasts {
-                None | Some(Span::EVER) => Vec::new(),
+                None | Some(Span::FOREVER) => Vec::new(),
                 Some(lasts) => shorter_spans(lasts, Span::from_millis(1))
                     .map(|lasts| edit_fault(i, &|copy| copy.lasts = Some(lasts)))
                     .collect(),
@@ -242,7 +242,7 @@ fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
     for fault in &mut copy.faults {
         fault.at = round(fault.at);
         fault.lasts = fault.lasts.map(|lasts| {
-            if lasts == Span::EVER {
+            if lasts == Span::FOREVER {
                 return lasts;
             }
             let rounded = Span::from_nanos(lasts.as_nanos() / unit * unit);
@@ -255,7 +255,7 @@ fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
 /// Returns the times of all operations, faults and deviations.
 fn event_times(scenario: &Scenario) -> impl Iterator<Item = Time> {
     let operations = scenario.operations.iter().flatten().map(|operation| operation.at);
-    let deviations = scenario.deviations.iter().map(|deviation| deviation.decided().at);
+    let deviations = scenario.deviations.iter().map(|deviation| deviation.injection_point().at);
     operations.chain(scenario.faults.iter().map(|fault| fault.at)).chain(deviations)
 }
 
@@ -267,7 +267,7 @@ fn shift_earlier(scenario: &Scenario) -> Vec<Scenario> {
         let mut copy = scenario.clone();
         copy.operations.iter_mut().flatten().for_each(|operation| operation.at = shift(operation.at));
         copy.faults.iter_mut().for_each(|fault| fault.at = shift(fault.at));
-        copy.deviations.iter_mut().for_each(|deviation| *deviation = deviation.moved(shift));
+        copy.deviations.iter_mut().for_each(|deviation| *deviation = deviation.map_times(shift));
         copy
     };
     let spans = [first, Span::from_nanos(first.as_nanos() / 2)];
@@ -296,7 +296,7 @@ fn shrink_time_limit(scenario: &Scenario) -> Vec<Scenario> {
     let Some(limit) = time_limit(&scenario.workload) else { return Vec::new() };
     let last = event_times(scenario).max().unwrap_or_default() - Time::ZERO;
     let end = |fault: &Fault| match fault.lasts {
-        None | Some(Span::EVER) => Span::ZERO,
+        None | Some(Span::FOREVER) => Span::ZERO,
         Some(lasts) => fault.at + lasts - Time::ZERO,
     };
     let faults_end = scenario.faults.iter().map(end).max().unwrap_or_default();

@@ -27,7 +27,7 @@ impl<'a> Reference<'a> {
     pub fn new(protocol: &'a dyn Protocol, name: &str, failing: &Scenario) -> Option<Reference<'a>> {
         let choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
         let scenario = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };
-        let choice = read(protocol, "the reference", &scenario.concise()).ok()?.protocol;
+        let choice = read(protocol, "the reference", &scenario.to_concise_json()).ok()?.protocol;
         Some(Reference { protocol, choice }).filter(|reference| reference.passes(failing))
     }
 
@@ -47,7 +47,7 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
     let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
     let mut reached = vec![false; members.id_count() as usize];
     let mut stack: Vec<NodeId> = members.iter().take(1).collect();
-    let mut unreached_count = members.present();
+    let mut unreached_count = members.present_count();
     while let Some(node) = stack.pop() {
         if std::mem::replace(&mut reached[node.index()], true) {
             continue;
@@ -72,7 +72,8 @@ fn unreached<'a>(members: &'a Members, reached: &'a [bool]) -> impl Iterator<Ite
 
 /// Returns the link overrides with 100% loss that never end.
 pub(super) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
-    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(crate::base::time::Span::EVER));
+    let permanent =
+        scenario.faults.iter().filter(|fault| fault.lasts == Some(crate::base::time::Span::FOREVER));
     let permanent = permanent.filter_map(|fault| match &fault.fault {
         FaultKind::Link(change) => Some(change),
         _ => None,

@@ -44,7 +44,7 @@ impl ScenarioError {
     }
 
     /// Returns an error for an unknown word. Suggests the most similar allowed word.
-    pub fn word(kind: &str, word: &str, allowed: &[&str]) -> ScenarioError {
+    pub fn unknown_name(kind: &str, word: &str, allowed: &[&str]) -> ScenarioError {
         let hint = nearest(word, allowed).map_or(String::new(), |hint| format!("; did you mean `{hint}`?"));
         let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
         ScenarioError { allowed, ..ScenarioError::new(format!("unknown {kind} `{word}`{hint}")) }
@@ -52,14 +52,14 @@ impl ScenarioError {
 
     /// Adds a key in front of the path.
     #[must_use]
-    pub fn below(mut self, key: &str) -> ScenarioError {
+    pub fn under_key(mut self, key: &str) -> ScenarioError {
         self.path = if self.path.is_empty() { key.to_owned() } else { format!("{key}.{}", self.path) };
         self
     }
 
     /// Sets the text of the position, for an invalid value that is not in the document.
     #[must_use]
-    pub fn standing(mut self, place: impl Into<String>) -> ScenarioError {
+    pub fn with_position(mut self, place: impl Into<String>) -> ScenarioError {
         self.place = place.into();
         self
     }
@@ -85,10 +85,10 @@ impl de::Error for ScenarioError {
         ScenarioError::new(text.to_string())
     }
     fn unknown_field(key: &str, allowed: &'static [&'static str]) -> ScenarioError {
-        ScenarioError::word("key", key, allowed)
+        ScenarioError::unknown_name("key", key, allowed)
     }
     fn unknown_variant(word: &str, allowed: &'static [&'static str]) -> ScenarioError {
-        ScenarioError::word("word", word, allowed)
+        ScenarioError::unknown_name("word", word, allowed)
     }
     fn invalid_type(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
         let expected = describe_expected(&expected.to_string());

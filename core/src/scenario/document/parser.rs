@@ -44,7 +44,7 @@ impl<'a> ItemParser<'a> {
                     if !keys.insert(key.clone()) {
                         return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
                     }
-                    let mut item = self.parse_item(raw, depth + 1).map_err(|error| error.below(&key))?;
+                    let mut item = self.parse_item(raw, depth + 1).map_err(|error| error.under_key(&key))?;
                     // Errors should point to the key, not to the value.
                     item.origin = origin;
                     object.push((key, item));
@@ -55,7 +55,7 @@ impl<'a> ItemParser<'a> {
                 let parts: Vec<&'a RawValue> = serde_json::from_str(json).map_err(to_error)?;
                 let items = parts.into_iter().enumerate();
                 let items = items.map(|(index, raw)| {
-                    self.parse_item(raw, depth + 1).map_err(|error| error.below(&index.to_string()))
+                    self.parse_item(raw, depth + 1).map_err(|error| error.under_key(&index.to_string()))
                 });
                 ItemKind::List(items.collect::<Result<_, _>>()?)
             }

@@ -91,7 +91,7 @@ impl<'de> Deserializer<'de> for &Item {
             ItemKind::Object(fields) if fields.is_empty() => visitor.visit_unit(),
             ItemKind::Object(fields) => {
                 let (key, item) = &fields[0];
-                Err(ScenarioError::word("key", key, &[]).below(key).or_origin(&item.origin))
+                Err(ScenarioError::unknown_name("key", key, &[]).under_key(key).or_origin(&item.origin))
             }
             ItemKind::Null
             | ItemKind::Bool(_)
@@ -228,7 +228,7 @@ impl<'de> de::SeqAccess<'de> for ListAccess<'_> {
         let Some(item) = self.items.get(self.next) else { return Ok(None) };
         let key = self.next.to_string();
         self.next += 1;
-        seed.deserialize(item).map(Some).map_err(|error| error.or_origin(&item.origin).below(&key))
+        seed.deserialize(item).map(Some).map_err(|error| error.or_origin(&item.origin).under_key(&key))
     }
 }
 
@@ -243,13 +243,13 @@ impl<'de> de::MapAccess<'de> for ObjectAccess<'_> {
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, ScenarioError> {
         let Some((key, item)) = self.fields.get(self.next) else { return Ok(None) };
         let name: StrDeserializer<'_, ScenarioError> = key.as_str().into_deserializer();
-        seed.deserialize(name).map(Some).map_err(|error| error.or_origin(&item.origin).below(key))
+        seed.deserialize(name).map(Some).map_err(|error| error.or_origin(&item.origin).under_key(key))
     }
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ScenarioError> {
         let (key, item) = &self.fields[self.next];
         self.next += 1;
-        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).below(key))
+        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).under_key(key))
     }
 }
 
@@ -271,7 +271,7 @@ impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
         let tag: StrDeserializer<'_, ScenarioError> = self.tag.into_deserializer();
         let variant = seed.deserialize(tag).map_err(|error| {
             let error = error.or_origin(self.origin);
-            if self.content.is_some() { error.below(self.tag) } else { error }
+            if self.content.is_some() { error.under_key(self.tag) } else { error }
         })?;
         Ok((variant, self))
     }
@@ -297,12 +297,12 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ScenarioError> {
         let item = self.content()?;
-        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).below(self.tag))
+        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).under_key(self.tag))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, ScenarioError> {
         let item = self.content()?;
-        item.deserialize_any(visitor).map_err(|error| error.or_origin(&item.origin).below(self.tag))
+        item.deserialize_any(visitor).map_err(|error| error.or_origin(&item.origin).under_key(self.tag))
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -312,6 +312,6 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
     ) -> Result<V::Value, ScenarioError> {
         let item = self.content()?;
         item.deserialize_struct("", fields, visitor)
-            .map_err(|error| error.or_origin(&item.origin).below(self.tag))
+            .map_err(|error| error.or_origin(&item.origin).under_key(self.tag))
     }
 }

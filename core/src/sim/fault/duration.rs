@@ -9,7 +9,7 @@ const EVER: &str = "ever";
 
 pub(super) fn serialize<S: Serializer>(duration: &Option<Span>, serializer: S) -> Result<S::Ok, S::Error> {
     match duration {
-        Some(Span::EVER) => serializer.serialize_str(EVER),
+        Some(Span::FOREVER) => serializer.serialize_str(EVER),
         duration => duration.serialize(serializer),
     }
 }
@@ -17,7 +17,7 @@ pub(super) fn serialize<S: Serializer>(duration: &Option<Span>, serializer: S) -
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
     match Option::<String>::deserialize(deserializer)?.as_deref() {
         None => Ok(None),
-        Some(EVER) => Ok(Some(Span::EVER)),
+        Some(EVER) => Ok(Some(Span::FOREVER)),
         Some(text) => text.parse().map(Some).map_err(de::Error::custom),
     }
 }

@@ -37,7 +37,8 @@ impl FaultLog for FaultHistory<'_> {
     }
 
     fn gone(&self) -> Vec<(NodeId, Time)> {
-        let permanent_outages = self.faults.iter().filter_map(|fault| Some((fault.gone()?, fault.at)));
+        let permanent_outages =
+            self.faults.iter().filter_map(|fault| Some((fault.permanently_down()?, fault.at)));
         permanent_outages.flat_map(|(nodes, time)| nodes.iter().map(move |node| (node, time))).collect()
     }
 }

@@ -44,7 +44,7 @@ pub struct Churn {
 
 impl Default for Churn {
     fn default() -> Churn {
-        Churn { session: Span::from_secs(60), absence: Span::from_secs(10), shape: Rate::TRUE }
+        Churn { session: Span::from_secs(60), absence: Span::from_secs(10), shape: Rate::ONE }
     }
 }
 

@@ -167,7 +167,7 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
 impl Fault {
     /// Returns the fault with all random choices made. The draws are keyed by the kind and the start of the fault, so removing another
     /// fault does not change them. `ordinal` is the number of earlier faults with the same start.
-    pub fn drawn(&self, seed: u64, members: &Members, ordinal: u64) -> Fault {
+    pub fn resolve(&self, seed: u64, members: &Members, ordinal: u64) -> Fault {
         let FaultKind::Partition(Partition::Drawn(kind)) = &self.fault else { return self.clone() };
         let mut stream =
             Key::new(seed, "fault").with(self.at.as_nanos()).with(*kind as u64).with(ordinal).stream();

@@ -21,7 +21,7 @@ impl Fault {
         reject_if(self.lasts == Some(Span::ZERO), "for", no_effect)?;
         let disk_fails = matches!(self.fault, FaultKind::Disk(DiskFault { fails: true, .. }));
         let never_returns = "a disk cannot fail for ever; for a node that never returns, write a `crash`";
-        reject_if(disk_fails && self.lasts == Some(Span::EVER), "for", never_returns)?;
+        reject_if(disk_fails && self.lasts == Some(Span::FOREVER), "for", never_returns)?;
         let prefix_path = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
         validate_kind(&self.fault, members).map_err(prefix_path)
     }
@@ -30,7 +30,7 @@ impl Fault {
 /// Checks the settings of a fault. The path of an error is relative to the fault's kind, such as ".nodes".
 fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
     let check_nodes = |path: &str, nodes: &NodeSet| {
-        let Some(node) = nodes.greatest() else { return reject_if(true, path, "no node is named") };
+        let Some(node) = nodes.max_node() else { return reject_if(true, path, "no node is named") };
         let last = members.id_count() - 1;
         reject_if(node.0 > last, path, &format!("there is no {node}; the nodes are n0 to n{last}"))
     };
@@ -88,7 +88,7 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         }
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
             check_nodes(".nodes", nodes)?;
-            let is_correct = *offset == Offset::ZERO && *rate == Rate::TRUE;
+            let is_correct = *offset == Offset::ZERO && *rate == Rate::ONE;
             reject_if(is_correct, "", "the fault changes nothing; add an offset or a rate")
         }
     }

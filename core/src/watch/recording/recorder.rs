@@ -138,7 +138,7 @@ impl Recorder {
         if let Some((_, kind)) = self.kind_cache.iter().find(|(cached, _)| std::ptr::eq(*cached, name)) {
             return *kind;
         }
-        let kind = self.recording.kinds.place(name);
+        let kind = self.recording.kinds.intern(name);
         self.kind_cache.push((name, kind));
         kind
     }
@@ -156,7 +156,7 @@ impl Recorder {
         let body = std::cell::LazyCell::new(|| message.body());
         let kind = match message.type_name() {
             Some(name) => self.intern_kind(name),
-            None => self.recording.kinds.place(&texts::tag(&body)),
+            None => self.recording.kinds.intern(&texts::tag(&body)),
         };
         if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
             self.recording.bodies.push(index, &body);
@@ -204,8 +204,11 @@ impl Recorder {
     /// Records an event that a node emitted: as a value update, as a membership change, or as text if its format is unknown.
     fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
         let Some(decoded) = read_event(event) else {
-            let text =
-                self.recording.event_texts.place_among(MAX_EVENT_TEXTS, &brief(event, 60), &kind_of(event));
+            let text = self.recording.event_texts.intern_bounded(
+                MAX_EVENT_TEXTS,
+                &brief(event, 60),
+                &kind_of(event),
+            );
             return self.recording.events.push((now, node, text));
         };
         if let NodeEvent::Membership(event) = decoded {
@@ -269,7 +272,7 @@ impl Recorder {
             asked: now,
             client,
             node,
-            function: self.recording.functions.place(&texts::tag(body)),
+            function: self.recording.functions.intern(&texts::tag(body)),
             effects,
             value: if may_add_value { self.values.intern_request(body) } else { None },
             ended: None,
@@ -398,7 +401,7 @@ impl Observer for Recorder {
                 if self.recording.firings.len() < self.max_timers {
                     self.timer_name.clear();
                     _ = write!(self.timer_name, "{timer:?}");
-                    let name = self.recording.timers.place(&self.timer_name);
+                    let name = self.recording.timers.intern(&self.timer_name);
                     self.recording.firings.push((now, *node, name));
                 }
                 self.current_input = (*node, CurrentInput::Other);

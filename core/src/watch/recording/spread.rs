@@ -81,7 +81,7 @@ impl Spread {
 
 /// Returns twice the median time until 90 % of the nodes have a value, but at least [`MIN_GRACE_PERIOD`].
 fn grace_period(run: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
-    let threshold = members.present() - members.present() / 10;
+    let threshold = members.present_count() - members.present_count() / 10;
     let (mut counts, mut times) = (vec![0; values.len()], Vec::new());
     for update in run.news.iter().filter(|update| update.how.is_new()) {
         let index = update.value as usize;
@@ -106,19 +106,19 @@ fn set_times_to_all(run: &Recording, members: &Members, values: &mut [ValueSprea
         .peekable();
     for update in run.news.iter().filter(|update| update.how.is_new()) {
         while let Some((time, node, _)) = recoveries.next_if(|(time, ..)| *time <= update.at) {
-            uptimes.rise(*time, *node);
+            uptimes.record_up(*time, *node);
         }
         let (arrivals, holders) = &mut reached[update.value as usize];
         if holders.insert(update.node) {
             arrivals
                 .get_or_insert_with(|| Arrivals::from(update.at))
-                .reach(update.at, uptimes.of(update.node));
+                .record_arrival(update.at, uptimes.of(update.node));
         }
     }
     for (spread, (arrivals, _)) in values.iter_mut().zip(reached) {
         spread.to_all = arrivals
             .zip(spread.acknowledged)
-            .and_then(|(arrivals, time)| arrivals.to_all(time, members.present()));
+            .and_then(|(arrivals, time)| arrivals.time_to_all(time, members.present_count()));
     }
 }
 

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use serde::Deserialize;
 
 use crate::base::hash::BuildWordHasher;
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 
 /// A string interner: maps each distinct name to a small index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,11 +18,11 @@ const MAX_NAME_CHARS: usize = 40;
 
 impl Names {
     /// Interns a name and returns its index. Once the table is full, all new names share the entry "other".
-    pub fn place(&mut self, name: &str) -> u16 {
+    pub fn intern(&mut self, name: &str) -> u16 {
         let index = match self.0.get_index_of(name) {
             Some(index) => index,
             None if self.0.len() < MAX_INTERNED_NAMES => {
-                self.0.insert_full(cut_short(&printable(name), MAX_NAME_CHARS).into_owned()).0
+                self.0.insert_full(truncate_chars(&printable(name), MAX_NAME_CHARS).into_owned()).0
             }
             None => self.0.get_index_of("other").unwrap_or_else(|| self.0.insert_full("other".into()).0),
         };
@@ -30,8 +30,8 @@ impl Names {
     }
 
     /// Interns a name and returns its index. If the name is new and the table has `max_names` entries, interns `fallback` instead.
-    pub fn place_among(&mut self, max_names: usize, name: &str, fallback: &str) -> u16 {
-        let name = cut_short(&printable(name), MAX_NAME_CHARS).into_owned();
+    pub fn intern_bounded(&mut self, max_names: usize, name: &str, fallback: &str) -> u16 {
+        let name = truncate_chars(&printable(name), MAX_NAME_CHARS).into_owned();
         let is_full = self.0.len() >= max_names && !self.0.contains(&name);
         self.0.insert_full(if is_full { printable(fallback) } else { name }).0 as u16
     }
@@ -132,9 +132,9 @@ mod tests {
     #[test]
     fn names_above_the_limit_share_an_index() {
         let mut names = Names::default();
-        let indices: Vec<u16> = (0..1_000).map(|number| names.place(&number.to_string())).collect();
+        let indices: Vec<u16> = (0..1_000).map(|number| names.intern(&number.to_string())).collect();
         let expected = (7, MAX_INTERNED_NAMES as u16, MAX_INTERNED_NAMES + 1);
         assert_eq!((indices[7], indices[999], names.iter().count()), expected);
-        assert_eq!(names.place("7"), 7);
+        assert_eq!(names.intern("7"), 7);
     }
 }

@@ -8,7 +8,7 @@ use super::texts::tag;
 use super::value_paths::RESERVED_KEYS;
 use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::{Payload, decode};
@@ -20,7 +20,7 @@ const MAX_VALUE_LABEL_CHARS: usize = 60;
 
 /// Returns the label of a value for reports and pictures.
 pub fn label_of(value: &str) -> String {
-    cut_short(&printable(value), MAX_VALUE_LABEL_CHARS).into_owned()
+    truncate_chars(&printable(value), MAX_VALUE_LABEL_CHARS).into_owned()
 }
 
 /// An event of a node about its values.

@@ -1,7 +1,7 @@
 //! The label and the relevance of each message and response in a sequence diagram. Both depend on the values that the diagram follows.
 
 use super::{MAX_LABEL_CHARS, Relevance, SequenceDiagram};
-use crate::base::text::{cut_short, printable};
+use crate::base::text::{printable, truncate_chars};
 use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::sim::Envelope;
@@ -92,5 +92,5 @@ impl SequenceDiagram<'_> {
 /// Formats values as a comma-separated list that fits into a label.
 fn format_values<'a>(values: impl IntoIterator<Item = &'a Value>) -> String {
     let values: Vec<String> = values.into_iter().map(|value| printable(&value.text())).collect();
-    cut_short(&values.join(", "), MAX_LABEL_CHARS).into_owned()
+    truncate_chars(&values.join(", "), MAX_LABEL_CHARS).into_owned()
 }

@@ -11,7 +11,7 @@ fn check(protocol: &dyn Protocol, text: &str, values: &[Value], expected: &Expec
     let scenario = read(protocol, "tiny", text).unwrap_or_else(|error| panic!("{error}"));
     let mut diagram = SequenceDiagram::new(values);
     protocol.run(&scenario, None, Some(&mut diagram));
-    let output = diagram.tell(&scenario.members());
+    let output = diagram.render(&scenario.members());
     assert!(output.lines().count() <= MAX_DIAGRAM_LINES + 3, "{output}");
     assert!(output.lines().all(|line| line.chars().count() <= 140), "{output}");
     // `expect!` removes the common indentation of all lines. A first line without indentation prevents that.
@@ -165,7 +165,7 @@ fn a_self_addressed_message_has_no_arrow() {
     let envelope = crate::sim::Envelope { src: NodeId(0), dst: NodeId(0), sent: Time::ZERO };
     let mut diagram = SequenceDiagram::new(&[]);
     diagram.see(Time::ZERO, &TraceEvent::Deliver(envelope, &vec![3]));
-    assert!(diagram.tell(&members).contains("n0 to n0"));
+    assert!(diagram.render(&members).contains("n0 to n0"));
 }
 
 #[test]
@@ -179,7 +179,7 @@ fn a_long_diagram_can_keep_its_last_messages() {
         if keeps_last {
             diagram.keep_last_messages();
         }
-        diagram.tell(&scenario.members()).contains('▶')
+        diagram.render(&scenario.members()).contains('▶')
     };
     assert!(shows_messages(true) && !shows_messages(false));
 }

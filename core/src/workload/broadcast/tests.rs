@@ -18,7 +18,7 @@ use crate::workload::load::Load as Config;
 use crate::workload::set_figures::{HoldingEvidence, build_report};
 use crate::workload::set_full::tests::{SetStory, story};
 use crate::workload::set_full::{SetFull, Strict};
-use crate::workload::time_to_all::ToAll;
+use crate::workload::time_to_all::PropagationTimes;
 
 mod drawn;
 mod faulty_run;

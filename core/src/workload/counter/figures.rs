@@ -13,16 +13,16 @@ use serde::Serialize;
 use super::ledger::Ledger;
 use super::sums::Sums;
 use super::{Request, Response};
-use crate::base::figure::joined;
+use crate::base::figure::concat;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::time::Span;
-use crate::workload::time_to_all::{self, ToAll, head};
+use crate::workload::time_to_all::{self, PropagationTimes, header_line};
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Verdict};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
-    &joined::<{ time_to_all::FIGURES.len() + COUNTER_METRICS.len() }>(time_to_all::FIGURES, COUNTER_METRICS);
+    &concat::<{ time_to_all::FIGURES.len() + COUNTER_METRICS.len() }>(time_to_all::FIGURES, COUNTER_METRICS);
 
 /// Prefixes of the figures in [`METRICS`] that depend on events of nodes.
 pub(super) const ANNOUNCED: &[&str] = &["time_to_all", "asked_to_all", "elapsed_to_all", "idle_"];
@@ -127,7 +127,7 @@ impl Adds {
                     {
                         adds.forgiven.push(ForgivenAdd { delta, node: entry.node });
                     } else if delta != 0 {
-                        adds.to_all.extend(ledger.to_all(entry.node, delta, interval));
+                        adds.to_all.extend(ledger.time_to_all(entry.node, delta, interval));
                         adds.elapsed.extend(ledger.elapsed_to_all(entry.node, delta, interval));
                     }
                 }
@@ -207,9 +207,9 @@ pub(super) fn judge(
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
     let problems = problems(&adds, &finals, &strict_errors, &strict_sums);
-    let to_all = ToAll::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
+    let to_all = PropagationTimes::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
     let latency_rows = to_all.rows("add");
-    let header = (!latency_rows.is_empty()).then(head);
+    let header = (!latency_rows.is_empty()).then(header_line);
     let count_rows = rows(&adds, &finals, &strict_sums, run_context);
     Judged {
         strict: strict_verdict(problems.len(), adds.acknowledged),
@@ -283,8 +283,11 @@ fn rows(
     let mut summary =
         format!("{} sent, {} acknowledged, {unanswered} without an answer", adds.attempts, adds.acknowledged);
     if !adds.forgiven.is_empty() {
-        summary +=
-            &format!(", {} forgiven ({})", adds.forgiven.len(), run_context.why_forgiven("knew of them"));
+        summary += &format!(
+            ", {} forgiven ({})",
+            adds.forgiven.len(),
+            run_context.forgiveness_reason("knew of them")
+        );
     }
     let values = if finals.by_value.is_empty() { "none".to_owned() } else { finals.describe_values() };
     let (sum, ranges) = (adds.sum, format_ranges(acceptable));

@@ -73,12 +73,12 @@ impl EventCollector<Event> for Ledger {
     }
 
     fn leave_out(&mut self, gone: &NodeSet) {
-        self.survivor_count = self.members.clone().without(gone).present();
+        self.survivor_count = self.members.clone().without(gone).present_count();
         self.gone = gone.clone();
     }
 
     fn rise(&mut self, time: Time, node: NodeId) {
-        self.uptimes.rise(time, node);
+        self.uptimes.record_up(time, node);
     }
 }
 
@@ -87,7 +87,7 @@ impl Ledger {
     pub fn new(members: &Members) -> Ledger {
         Ledger {
             members: members.clone(),
-            survivor_count: members.present(),
+            survivor_count: members.present_count(),
             gone: NodeSet::default(),
             uptimes: Uptimes::default(),
             slots: IndexMap::default(),
@@ -99,7 +99,7 @@ impl Ledger {
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
         let mut arrivals = Arrivals::from(time);
         if !self.gone.contains(slot.node) {
-            arrivals.reach(time, self.uptimes.of(slot.node));
+            arrivals.record_arrival(time, self.uptimes.of(slot.node));
         }
         self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
     }
@@ -118,7 +118,7 @@ impl Ledger {
         }
         let learned = learned_counts.entry(node).or_default();
         for add in adds[*learned..].iter_mut().take_while(|add| add.extent <= extent) {
-            add.arrivals.reach(time, self.uptimes.of(node));
+            add.arrivals.record_arrival(time, self.uptimes.of(node));
             *learned += 1;
         }
     }
@@ -127,14 +127,14 @@ impl Ledger {
     ///
     /// Both durations are `None` if the add never reached all nodes. Returns `None` if `node` reported no add of `delta` between the two
     /// times.
-    pub fn to_all(
+    pub fn time_to_all(
         &self,
         node: NodeId,
         delta: i64,
         (invoked, acknowledged): (Time, Time),
     ) -> Option<(Option<Span>, Option<Span>)> {
         let arrivals = self.arrivals(node, delta, (invoked, acknowledged))?;
-        let time_since = |start| arrivals.to_all(start, self.survivor_count);
+        let time_since = |start| arrivals.time_to_all(start, self.survivor_count);
         Some((time_since(acknowledged), time_since(invoked)))
     }
 
@@ -163,7 +163,7 @@ impl Ledger {
     ///
     /// If the node accepted the same number twice in that time, it is enough that one of the two was lost. A wipe comes before all
     /// other events of the same time, so an add that was accepted at the time of the wipe is not lost.
-    pub fn fell_alone(
+    pub fn was_wiped_before_replication(
         &self,
         node: NodeId,
         delta: i64,
@@ -208,10 +208,13 @@ mod tests {
         ledger.add(at("11ms"), slot, 3, 3);
         ledger.add(at("12ms"), slot, 3, 6);
         ledger.learn(at("15ms"), NodeId(1), slot, 3);
-        assert!(ledger.fell_alone(NodeId(0), 3, interval, &wipes), "n1 never knew the second add of 3");
+        assert!(
+            ledger.was_wiped_before_replication(NodeId(0), 3, interval, &wipes),
+            "n1 never knew the second add of 3"
+        );
         ledger.learn(at("16ms"), NodeId(1), slot, 6);
-        assert!(!ledger.fell_alone(NodeId(0), 3, interval, &wipes), "neither did");
-        assert!(!ledger.fell_alone(NodeId(0), 4, interval, &wipes), "no node accepted a 4");
+        assert!(!ledger.was_wiped_before_replication(NodeId(0), 3, interval, &wipes), "neither did");
+        assert!(!ledger.was_wiped_before_replication(NodeId(0), 4, interval, &wipes), "no node accepted a 4");
     }
 
     #[test]
@@ -221,7 +224,7 @@ mod tests {
         ledger.leave_out(&NodeSet::of([NodeId(2)]));
         ledger.add(at("11ms"), slot, 3, 3);
         ledger.learn(at("12ms"), NodeId(2), slot, 3);
-        let to_all = |ledger: &Ledger| ledger.to_all(NodeId(0), 3, (at("10ms"), at("11ms"))).unwrap().0;
+        let to_all = |ledger: &Ledger| ledger.time_to_all(NodeId(0), 3, (at("10ms"), at("11ms"))).unwrap().0;
         assert_eq!(to_all(&ledger), None, "n1 does not know it");
         ledger.learn(at("20ms"), NodeId(1), slot, 3);
         assert_eq!(to_all(&ledger), Some(Span::from_millis(9)));
@@ -235,13 +238,14 @@ mod tests {
         ledger.add(at("15ms"), slot, -2, 5);
         ledger.learn(at("20ms"), NodeId(1), slot, 5);
         ledger.learn(at("30ms"), NodeId(2), slot, 3);
-        let latency =
-            |delta, invoked, acknowledged| ledger.to_all(NodeId(0), delta, (at(invoked), at(acknowledged)));
+        let latency = |delta, invoked, acknowledged| {
+            ledger.time_to_all(NodeId(0), delta, (at(invoked), at(acknowledged)))
+        };
         let ms = |ms| Some(Span::from_millis(ms));
         assert_eq!(latency(3, "10ms", "12ms"), Some((ms(18), ms(20))));
         assert_eq!(latency(-2, "14ms", "16ms"), Some((None, None)), "one node knows only the first");
         assert_eq!(latency(4, "10ms", "12ms"), None);
-        let to_all = ledger.to_all(NodeId(1), 3, (at("10ms"), at("12ms")));
+        let to_all = ledger.time_to_all(NodeId(1), 3, (at("10ms"), at("12ms")));
         assert_eq!(to_all, None, "another node accepted the add");
     }
 }

@@ -27,7 +27,7 @@ const MAX_ACTIVE_LOGS: u32 = 32;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(from = "Written", into = "Written")]
 #[schemars(with = "Written")]
-pub struct Knobs {
+pub struct KafkaConfig {
     load: Load,
     key_count: u32,
     max_writes_per_key: u32,
@@ -56,39 +56,48 @@ struct Written {
 
 impl Default for Written {
     fn default() -> Written {
-        Knobs::default().into()
+        KafkaConfig::default().into()
     }
 }
 
-impl Default for Knobs {
-    fn default() -> Knobs {
+impl Default for KafkaConfig {
+    fn default() -> KafkaConfig {
         let assign = Chance::new(1.0 / 64.0).expect("1/64 is between 0 and 1");
-        Knobs { load: Load::default(), key_count: 10, max_writes_per_key: 16, assign }
+        KafkaConfig { load: Load::default(), key_count: 10, max_writes_per_key: 16, assign }
     }
 }
 
-impl From<Written> for Knobs {
-    fn from(flat: Written) -> Knobs {
+impl From<Written> for KafkaConfig {
+    fn from(flat: Written) -> KafkaConfig {
         let Written { rate, time_limit, workers, key_count, max_writes_per_key, assign } = flat;
-        Knobs { load: Load { rate, time_limit, workers, size: None }, key_count, max_writes_per_key, assign }
+        KafkaConfig {
+            load: Load { rate, time_limit, workers, size: None },
+            key_count,
+            max_writes_per_key,
+            assign,
+        }
     }
 }
 
-impl From<Knobs> for Written {
-    fn from(config: Knobs) -> Written {
-        let Knobs { load: Load { rate, time_limit, workers, .. }, key_count, max_writes_per_key, assign } =
-            config;
+impl From<KafkaConfig> for Written {
+    fn from(config: KafkaConfig) -> Written {
+        let KafkaConfig {
+            load: Load { rate, time_limit, workers, .. },
+            key_count,
+            max_writes_per_key,
+            assign,
+        } = config;
         Written { rate, time_limit, workers, key_count, max_writes_per_key, assign }
     }
 }
 
-impl AsRef<Load> for Knobs {
+impl AsRef<Load> for KafkaConfig {
     fn as_ref(&self) -> &Load {
         &self.load
     }
 }
 
-impl Knobs {
+impl KafkaConfig {
     /// Returns the first invalid setting, as its key and a description.
     pub(super) fn problem(&self) -> Option<(&'static str, String)> {
         let count = self.key_count;
@@ -105,7 +114,12 @@ impl Knobs {
 }
 
 /// Draws the operations of a run, including the new client ids after crashes.
-pub(super) fn draw(config: &Knobs, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+pub(super) fn draw(
+    config: &KafkaConfig,
+    members: &Members,
+    clients: u32,
+    key: Key,
+) -> Vec<Operation<Request>> {
     let mut keys = LogKeyPool::new(config);
     let mut operations = config.load.draw(members, clients, key, |stream| {
         let request = keys.draw_request(config.assign, stream);
@@ -148,7 +162,7 @@ struct ActiveLog {
 }
 
 impl LogKeyPool {
-    fn new(config: &Knobs) -> LogKeyPool {
+    fn new(config: &KafkaConfig) -> LogKeyPool {
         let next_key = config.key_count;
         let slots = (0..next_key).map(|key| ActiveLog { key, message_count: 0 }).collect();
         LogKeyPool { slots, next_key, max_writes: config.max_writes_per_key, recent_keys: Vec::new() }

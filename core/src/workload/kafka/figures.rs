@@ -225,7 +225,8 @@ fn rows(
     let lost = violations.count(&[LogAnomaly::Unseen]);
     let mut summary = format!("{attempts} sent, {acknowledged} acknowledged, {lost} lost");
     if violations.forgiven > 0 {
-        summary += &format!(", {} forgiven ({})", violations.forgiven, run_context.why_forgiven("had them"));
+        summary +=
+            &format!(", {} forgiven ({})", violations.forgiven, run_context.forgiveness_reason("had them"));
     }
     let [p50, p99, max] = [500, 990, 1_000].map(|permille| lag_times.quantile(permille));
     let lag = match lag_times.count() {

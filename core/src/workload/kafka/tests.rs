@@ -387,7 +387,7 @@ fn figures_use_maelstroms_names() {
 }
 
 fn draw_operations(json: &str) -> Vec<Operation<Request>> {
-    let config: Knobs = serde_json::from_str(json).unwrap();
+    let config: KafkaConfig = serde_json::from_str(json).unwrap();
     Kafka::draw(&config, &Members::all(5), 5, Key::new(1, "load"))
 }
 
@@ -446,7 +446,7 @@ fn invalid_settings_are_rejected() {
     assert_eq!(problem(r#"{ "max_writes_per_key": 0 }"#), Some("max_writes_per_key"));
     assert_eq!(problem(r#"{ "rate": 0 }"#), None, "a rate of 0 is valid");
     assert_eq!(problem(r#"{ "rate": -1 }"#), Some("rate"));
-    assert_eq!(Knobs::default().as_ref(), &Load::default());
+    assert_eq!(KafkaConfig::default().as_ref(), &Load::default());
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::beliefs::{BeliefChange, Beliefs, Log, ReadTimes};
 use super::listing::Observers;
 use super::liveness::{Absence, NodeLiveness};
-use crate::base::figure::{Figure, Metric, Times, joined};
+use crate::base::figure::{Figure, Metric, Times, concat};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::workload::fault_period::FaultPeriod;
@@ -79,7 +79,7 @@ pub(super) const FIGURES: &[Figure] = &{
     let mut delays = DELAY_FIGURES;
     delays[all_know_p50] = delays[all_know_p50].headline();
     delays[all_know_max] = delays[all_know_max].headline();
-    joined::<{ DELAY_FIGURES.len() + OTHER_FIGURES.len() }>(&delays, &OTHER_FIGURES)
+    concat::<{ DELAY_FIGURES.len() + OTHER_FIGURES.len() }>(&delays, &OTHER_FIGURES)
 };
 
 /// How well the nodes of a run detected failures, leaves and joins.
@@ -222,7 +222,7 @@ impl Detection {
             Verdict::Unknown => Metric::None,
         };
         let node_seconds =
-            f64::from(context.members.present()) * context.ended.since(Time::ZERO).as_secs_f64();
+            f64::from(context.members.present_count()) * context.ended.since(Time::ZERO).as_secs_f64();
         let per_node_second = context.messages as f64 / node_seconds;
         let message_rate = if node_seconds > 0.0 { Metric::Number(per_node_second) } else { Metric::None };
         let quantiles = [500, 950, 990, 1_000];
@@ -251,12 +251,12 @@ impl Detection {
 
 /// Returns the report lines as `(label, text)`: a table of delays, then false alarms, agreement and traffic.
 fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Vec<(&'static str, String)> {
-    use crate::workload::time_to_all::{columns, format_millis, head};
+    use crate::workload::time_to_all::{columns, format_millis, header_line};
     let mut rows = Vec::new();
     let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
     for (title, times) in titles.into_iter().zip(&detection.times).filter(|(_, times)| times.count() > 0) {
         if rows.is_empty() {
-            rows.push(head());
+            rows.push(header_line());
         }
         let cells = [500, 950, 990, 999, 1_000].map(|permille| format_millis(times.quantile(permille)));
         let note = match title {

@@ -20,7 +20,7 @@ pub struct Strict {
     /// Acknowledged values that are missing but forgiven: the node that acknowledged them lost its disk before any other node had
     /// them.
     pub forgiven: Vec<(Value, Vec<NodeId>)>,
-    /// Acknowledged values that survived a crash only because a disk kept them (see [`SetHistory::kept`]). They are not a problem.
+    /// Acknowledged values that survived a crash only because a disk kept them (see [`SetHistory::survived_only_on_disk`]). They are not a problem.
     pub kept: Vec<Value>,
     /// Nodes that did not answer their final read.
     pub silent: Vec<NodeId>,
@@ -92,7 +92,7 @@ impl SetHistory<'_> {
     /// Returns the acknowledged values that survived a crash only on a disk.
     ///
     /// The node that acknowledged such a value crashed before any other node had it, yet every final read shows the value.
-    pub fn kept(
+    pub fn survived_only_on_disk(
         &self,
         strict: &Strict,
         crashes: &[(NodeId, Time)],

@@ -59,7 +59,7 @@ fn a_value_that_survives_the_crash_of_its_sole_holder_is_kept() {
         let members = Members::all(2);
         let run_context = RunContext { wipes: &[], ..story.run_context(&members) };
         let strict = set.strict(&run_context, |value| story.first_two(value));
-        set.kept(&strict, &story.wipes, |value| story.first_two(value)).len()
+        set.survived_only_on_disk(&strict, &story.wipes, |value| story.first_two(value)).len()
     };
     let prefix = "10ms add 1 n0 ok 10ms\n10ms has 1 n0\n15ms wipe n0\n20ms has 1 n1\n";
     let read = "30s read n0 ok 30s [1] final\n30s read n1 ok 30s [1] final";
@@ -83,7 +83,7 @@ fn a_forgiven_value_does_not_count_as_kept() {
     let strict = set.strict(&story.run_context(&Members::all(1)), first_two);
     assert_eq!((strict.lost.len(), strict.forgiven.len()), (0, 1));
     let crashed_before_that = [(NodeId(0), time("12ms"))];
-    assert_eq!(set.kept(&strict, &crashed_before_that, first_two), [] as [Value; 0]);
+    assert_eq!(set.survived_only_on_disk(&strict, &crashed_before_that, first_two), [] as [Value; 0]);
 }
 
 #[test]

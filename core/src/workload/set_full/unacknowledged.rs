@@ -130,7 +130,7 @@ fn describe_rejected(
         "a read of {reader} at {} shows value {}, but {node} had rejected it with error {}, which means that the value was not and will \
          not be added; answer with error 13 if that is unknown",
         read.invoked.at,
-        value.brief(),
+        value.to_short_text(),
         error.code.number(),
     )
 }
@@ -140,7 +140,7 @@ fn describe_vanished(value: &Value, state: &Unacknowledged<'_>) -> String {
     format!(
         "value {} is not in the final read of {}, but a read of {reader} at {} had shown it; a value that was shown must not vanish, even \
          if it was never acknowledged",
-        value.brief(),
+        value.to_short_text(),
         abbreviate_nodes(&state.lacking),
         read.invoked.at
     )

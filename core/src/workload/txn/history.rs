@@ -137,7 +137,7 @@ impl<'a, S: Store> Transaction<'a, S> {
             Outcome::Info(_) | Outcome::Open => (TxnStatus::Info, requested),
         };
         let matches_request = steps.len() == requested.len()
-            && steps.iter().zip(requested).all(|(step, requested)| step.asks_as(requested));
+            && steps.iter().zip(requested).all(|(step, requested)| step.is_same_request(requested));
         let (client, node, invoked, completed) = (entry.client, entry.node, entry.invoked, entry.completed);
         Transaction { client, node, invoked, completed, status, steps, has_wrong_steps: !matches_request }
     }

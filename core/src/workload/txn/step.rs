@@ -95,7 +95,7 @@ impl<S: Store> Step<S> {
     }
 
     /// Returns whether both steps request the same operation on the same key. Results of reads are ignored.
-    pub fn asks_as(&self, other: &Step<S>) -> bool {
+    pub fn is_same_request(&self, other: &Step<S>) -> bool {
         match (self, other) {
             (Step::Read { key, .. }, Step::Read { key: other, .. }) => key == other,
             (Step::Write { .. }, Step::Write { .. }) => self == other,

@@ -11,7 +11,7 @@ use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
 use crate::process::open_requests::RequestKind;
 use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::stderr::format_stderr_tail;
-use crate::process::virtual_time::Unfit;
+use crate::process::virtual_time::UnsupportedProgram;
 use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput, StepOutput, TimerUpdates};
 use crate::process::{guard, open_file_limit};
 use crate::watch::descriptions::seconds;
@@ -29,7 +29,7 @@ impl ExternalNode {
             let shared = &mut *state.lock();
             match shared.next_process(me) {
                 Ok(process) => self.process = Some((process, shared.pool)),
-                Err(Unfit::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
+                Err(UnsupportedProgram::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
                     return shared.report_spawn_failure(me, ctx.host_time(), error);
                 }
                 Err(error) => {
@@ -92,7 +92,7 @@ impl ExternalNode {
     pub(in crate::process) fn step(&mut self, src: &str, body: &str, ctx: &mut Context<'_, ExternalNode>) {
         let Some((process, _)) = &mut self.process else { return };
         // The seed is below 2^53, so that no JSON parser rounds it.
-        let (me, now, seed) = (ctx.me(), ctx.now(), ctx.rng().word() >> 11);
+        let (me, now, seed) = (ctx.me(), ctx.now(), ctx.rng().next_word() >> 11);
         let mut shared = ctx.config().lock();
         let is_lockstep = process.is_lockstep();
         let line = match is_lockstep {

@@ -121,7 +121,7 @@ impl Generators {
 }
 
 pub(super) fn random_bytes(length: u64, rng: &mut Stream) -> Vec<u8> {
-    let words = (0..length.div_ceil(8)).flat_map(|_| rng.word().to_le_bytes());
+    let words = (0..length.div_ceil(8)).flat_map(|_| rng.next_word().to_le_bytes());
     words.take(length as usize).collect()
 }
 

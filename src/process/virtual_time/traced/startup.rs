@@ -17,7 +17,7 @@ use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::stepped_process::{
     POLL_INTERVAL, Process, ProcessFailure, STARTUP_TIMEOUT,
 };
-use crate::process::virtual_time::{Incarnation, Unfit};
+use crate::process::virtual_time::{Incarnation, UnsupportedProgram};
 
 /// Maximum number of sleeps before a program is given its first line.
 const MAX_STARTUP_SLEEPS: u32 = 1_000;
@@ -53,18 +53,18 @@ impl TracedProcess {
         program: &Program,
         launch: Launch,
         incarnation: Incarnation,
-    ) -> Result<TracedProcess, Unfit> {
+    ) -> Result<TracedProcess, UnsupportedProgram> {
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
         let (name, address) = (incarnation.node.to_string(), address_of(incarnation.node).to_string());
         if launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
         let process = Process::start(&program_stopped_at_start(program, launch), &variables)
-            .map_err(Unfit::NotStarted)?;
+            .map_err(UnsupportedProgram::NotStarted)?;
         let mut traced = TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
         if launch == Launch::WithSockets {
             if let Err(error) = duplicate_file(traced.tracer.root_environment().pid, 0) {
-                return Err(Unfit::Unready(format!("{SOCKETS_DENIED} ({error})")));
+                return Err(UnsupportedProgram::Unready(format!("{SOCKETS_DENIED} ({error})")));
             }
             traced.tracer.root_environment().hides_pid = true;
             traced.tracer.sockets = Some(SocketTable::new(incarnation));
@@ -76,7 +76,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the process cannot be traced.
-    pub(super) fn from_fork(fork: ForkedProcess) -> Result<TracedProcess, Unfit> {
+    pub(super) fn from_fork(fork: ForkedProcess) -> Result<TracedProcess, UnsupportedProgram> {
         let mut traced = TracedProcess::attach(fork.process, |_| Ok(fork.environment))?;
         traced.keep_alive = Some(fork.keep_alive);
         traced.tracer.check_sandbox();
@@ -87,26 +87,29 @@ impl TracedProcess {
     fn attach(
         mut process: Process,
         environment: impl FnOnce(i32) -> io::Result<VirtualEnvironment>,
-    ) -> Result<TracedProcess, Unfit> {
+    ) -> Result<TracedProcess, UnsupportedProgram> {
         let mut timeout = ProcessTimeout::start(STARTUP_TIMEOUT);
         let pid = loop {
             match process.handle.pid().filter(|pid| state_of(*pid) == 'T') {
                 Some(pid) => break pid,
                 None if process.handle.exit_status().is_some() || timeout.is_expired(&process.handle) => {
                     _ = process.read_output();
-                    let error = process.spawn_error().map(Unfit::NotStarted);
-                    return Err(error
-                        .unwrap_or_else(|| Unfit::Unready(process.describe_failure(ProcessFailure::Ended))));
+                    let error = process.spawn_error().map(UnsupportedProgram::NotStarted);
+                    return Err(error.unwrap_or_else(|| {
+                        UnsupportedProgram::Unready(process.describe_failure(ProcessFailure::Ended))
+                    }));
                 }
                 None => std::thread::sleep(POLL_INTERVAL),
             }
         };
         let tracer = environment(pid).and_then(Ptracer::attach).map_err(|error| match error.kind() {
             io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => {
-                Unfit::Unready(PTRACE_DENIED.to_owned())
+                UnsupportedProgram::Unready(PTRACE_DENIED.to_owned())
             }
-            io::ErrorKind::Other => Unfit::Unready(format!("cannot run in virtual time: {error}")),
-            _ => Unfit::NotStarted(error),
+            io::ErrorKind::Other => {
+                UnsupportedProgram::Unready(format!("cannot run in virtual time: {error}"))
+            }
+            _ => UnsupportedProgram::NotStarted(error),
         })?;
         tracer.pin_to(sched_getcpu());
         Ok(TracedProcess {
@@ -124,7 +127,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
-    pub(in crate::process::virtual_time) fn run_until_reading(&mut self) -> Result<(), Unfit> {
+    pub(in crate::process::virtual_time) fn run_until_reading(&mut self) -> Result<(), UnsupportedProgram> {
         let timeout = &mut ProcessTimeout::start(STARTUP_TIMEOUT);
         self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
         for _ in 0..MAX_STARTUP_SLEEPS {
@@ -140,9 +143,9 @@ impl TracedProcess {
     }
 
     /// Explains why the program failed before it read its first line.
-    fn startup_error(&mut self, failure: ProcessFailure) -> Unfit {
+    fn startup_error(&mut self, failure: ProcessFailure) -> UnsupportedProgram {
         if let Some(error) = self.process.spawn_error() {
-            return Unfit::NotStarted(error);
+            return UnsupportedProgram::NotStarted(error);
         }
         let text = match (self.tracer.error.take(), failure) {
             (Some(error), _) => format!("cannot run in virtual time: {error}"),
@@ -154,6 +157,6 @@ impl TracedProcess {
             (None, failure) => self.describe_failure(failure),
         };
         let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
-        Unfit::Unready(tail.map_or(text.clone(), |tail| format!("{text}\n{tail}")))
+        UnsupportedProgram::Unready(tail.map_or(text.clone(), |tail| format!("{text}\n{tail}")))
     }
 }

@@ -51,8 +51,8 @@ fn malformed_messages_do_no_harm() {
         Relayed { want: Some(max), answer: Some(max), flush: Some(Span::ZERO), ..report(1, 2) },
         Relayed {
             clock: Some(Time::MAX),
-            echo: Some((Time::MAX, Span::LONGEST)),
-            flush: Some(Span::LONGEST),
+            echo: Some((Time::MAX, Span::MAX_PARSED)),
+            flush: Some(Span::MAX_PARSED),
             ..report(0, 0)
         },
         disk_report(max, 3, 3),
