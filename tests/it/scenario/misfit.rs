@@ -65,7 +65,12 @@ fn values_of_the_wrong_shape_are_reported_with_their_position() {
         (r#""name": "good""#, r#""name": 7"#, "2:3: name: ", &["7", "a string"]),
         (r#""fanout": 2"#, r#""fanout": -1"#, "4:29: protocol.gossip.fanout: ", &["-1", "a whole number"]),
         (r#""rate": 10.0"#, r#""rate": "x""#, "5:32: workload.broadcast.rate: ", &["\"x\"", "a number"]),
-        (r#"{ "constant": "5ms" }"#, r#"5"#, "6:16: network.latency: ", &["allowed: constant, uniform, "]),
+        (
+            r#"{ "constant": "5ms" }"#,
+            r#"5"#,
+            "6:16: network.latency: ",
+            &["a duration such as", "a distribution"],
+        ),
         (r#"["crash", "pause"]"#, r#""crash""#, "14:16: nemesis.kinds: ", &["\"crash\"", "a list"]),
         (r#"["crash", "pause"]"#, r#"[3]"#, "14:26: nemesis.kinds.0: ", &["allowed: partition, crash, "]),
         (r#"{ "fanout": 2 }"#, r#"3"#, "4:17: protocol.gossip: ", &["3", "an object"]),
