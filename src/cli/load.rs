@@ -149,7 +149,7 @@ pub(super) fn stored_columns(
     let stored_figures = folders.iter().filter_map(|folder| kept_figures(folder));
     match stored_figures.reduce(|a, b| a.intersection(&b).cloned().collect()) {
         Some(stored_figures) if requested.is_empty() => {
-            Ok(columns::default_columns_of_stored(&loaded.scenario, loaded.named.figures, &stored_figures))
+            Ok(columns::default_columns_among(&loaded.scenario, loaded.named.figures, &stored_figures))
         }
         Some(_) | None => columns(requested, loaded),
     }

@@ -269,7 +269,7 @@ fn save_first_failure(
 ) -> Result<PathBuf, Failure> {
     let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
     let protocol = loaded.named.protocol;
-    // Under `merge`, only the base scenario has the name of the external program.
+    // The command `merge` runs no program, so it stores the program's name only in the base scenario.
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(protocol, &scenario)?;

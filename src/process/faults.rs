@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use super::Runner;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
-use crate::sim::fault::{FaultKind, TransitionKind, end_pulses, insert_transition, next_pulse};
+use crate::sim::fault::{FaultKind, TransitionKind, cancel_next_pulse, insert_transition, next_pulse};
 use crate::sim::network::Override;
 use crate::sim::{Cause, Observer as _, TraceEvent};
 
@@ -81,7 +81,7 @@ impl Runner<'_> {
     fn end_fault(&mut self, index: usize, now: Time) -> io::Result<()> {
         self.observer.see(now, &TraceEvent::FaultEnds(index, &self.faults[index]));
         self.network.end_fault(index);
-        let is_between_time_slices = end_pulses(&mut self.fault_transitions, index);
+        let is_between_time_slices = cancel_next_pulse(&mut self.fault_transitions, index);
         for node in self.targets(index) {
             match self.faults[index].fault {
                 // A busy node is already running during its time slice.

@@ -288,7 +288,7 @@ impl OccurrenceCounter {
 /// An open-addressing hash table of pair counts, filled lazily at instants with many pairs.
 #[derive(Clone, Debug, Default)]
 struct PairCounts {
-    /// Number of pairs of the current instant that have been inserted into the table.
+    /// Number of occurrences at the current instant that have been inserted into the table.
     inserted: usize,
     /// Generation counter. A slot with a different epoch is empty.
     epoch: u32,

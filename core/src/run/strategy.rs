@@ -152,7 +152,8 @@ impl fmt::Debug for StormTree {
 }
 
 impl StormTree {
-    /// Starts shrinking. A storm that the judge rejects is shrunk to the end here, because that needs no calls of the test's property.
+    /// Runs the storm, and starts shrinking. If the workload's judge rejects the run, the storm is shrunk completely here. Otherwise only the
+    /// test's own assertions fail, so proptest must drive the search.
     fn start_search(&self) -> StormSearch {
         if self.checks_determinism {
             or_panic(check_scenario(self.protocol, &self.original));

@@ -68,7 +68,7 @@ const MAX_PACKET_BYTES: u64 = 1_500;
 #[derive(Clone, Debug)]
 pub(super) struct SendQueues {
     limits: Bandwidth,
-    longest: Option<ByteSize>,
+    max_message_size: Option<ByteSize>,
     order: Order,
     regions: Option<Arc<RegionLinks>>,
     /// Indexed by node. Empty if all nodes are alike.
@@ -119,6 +119,7 @@ pub(super) struct Transit {
     region_link: Option<(Link, Span)>,
     /// The transmission time on the receiver's downlink, if the message still has to enter it.
     downlink_time: Option<Span>,
+    /// Whether the message does not wait at the uplink and the downlink, because they are shared and it fits into one packet.
     skips_queues: bool,
 }
 
@@ -139,7 +140,7 @@ impl SendQueues {
         network.has_send_limits().then(|| {
             Box::new(SendQueues {
                 limits: network.bandwidth.clone().unwrap_or_default(),
-                longest: network.longest,
+                max_message_size: network.longest,
                 order: network.order,
                 regions: network.regions.clone(),
                 rates: network.node_rates.clone().unwrap_or_default(),
@@ -159,7 +160,7 @@ impl SendQueues {
         Some((slot, delivery.first_due()?))
     }
 
-    /// Queues a message at its sender. Returns its transit, and the delay that is known now.
+    /// Queues a message at its sender. Returns its transit, and its transmission delay as far as known. Later queues may add to the delay.
     pub(super) fn send(
         &mut self,
         envelope: Envelope,
@@ -168,7 +169,7 @@ impl SendQueues {
         let Envelope { src, dst, sent: now } = envelope;
         let bytes =
             line_length(&mut self.line_buffer, src, dst, message) + value_bytes(message, &self.value_sizes);
-        if self.longest.is_some_and(|longest| bytes > longest.as_bytes()) {
+        if self.max_message_size.is_some_and(|limit| bytes > limit.as_bytes()) {
             return Err(SendFailure::TooLong);
         }
         let rates = |node: NodeId| self.rates.get(node.index()).copied().unwrap_or_default();

@@ -26,7 +26,7 @@ pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
 
 pub use schedule::{
-    FaultTransition, TransitionKind, end_pulses, insert_transition, next_pulse, schedule_transitions,
+    FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse, schedule_transitions,
 };
 
 /// A fault in a scenario file.

@@ -5,7 +5,7 @@
 use super::digest::hash_of_fault;
 use super::disk::DataLoss;
 use super::fault::{
-    Fault, FaultKind, FaultTransition, TransitionKind, end_pulses, insert_transition, next_pulse,
+    Fault, FaultKind, FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse,
     schedule_transitions,
 };
 use super::host::{NodeState, QueuedInput};
@@ -134,7 +134,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::FaultEnds(index, &fault), &());
         }
         if matches!(fault.fault, FaultKind::Busy(_)) {
-            end_pulses(&mut self.faults.transitions, index);
+            cancel_next_pulse(&mut self.faults.transitions, index);
         }
         self.network.end_fault(index);
         self.clocks.end(index);

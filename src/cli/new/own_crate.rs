@@ -134,7 +134,7 @@ const PUBLISHED_SOURCE: &str = r#"version = "0.1""#;
 /// - or else the published version.
 fn dependency_source() -> String {
     let source = Path::new(env!("CARGO_MANIFEST_DIR"));
-    if let Some(repository) = git_repository(source) {
+    if let Some(repository) = git_dependency(source) {
         return repository;
     }
     // Cargo adds the file `Cargo.toml.orig` to every published package.
@@ -145,9 +145,9 @@ fn dependency_source() -> String {
     PUBLISHED_SOURCE.to_owned()
 }
 
-/// Returns the repository and the commit if `source` is a checkout in cargo's cache. Its path there is
+/// Returns the keys `git` and `rev` of a Cargo dependency, if `source` is a checkout in cargo's cache. Its path there is
 /// `git/checkouts/NAME-HASH/COMMIT`, and `git/db/NAME-HASH` holds the repository.
-fn git_repository(source: &Path) -> Option<String> {
+fn git_dependency(source: &Path) -> Option<String> {
     let checkout = source.ancestors().find(|folder| {
         folder.parent().and_then(Path::parent).is_some_and(|path| path.ends_with("git/checkouts"))
     })?;
@@ -172,14 +172,14 @@ mod tests {
         for folder in [&checkout, &database] {
             std::fs::create_dir_all(folder).unwrap();
         }
-        assert_eq!(git_repository(&checkout), None, "without the file FETCH_HEAD the repository is unknown");
+        assert_eq!(git_dependency(&checkout), None, "without the file FETCH_HEAD the repository is unknown");
         for fetch_head in
             ["4f5e\t\thttps://host/mill\n", "4f5e\tnot-for-merge\tbranch 'of' of https://host/mill\n"]
         {
             std::fs::write(database.join("FETCH_HEAD"), fetch_head).unwrap();
             let expected = r#"git = "https://host/mill", rev = "4f5e""#;
-            assert_eq!(git_repository(&checkout).as_deref(), Some(expected));
+            assert_eq!(git_dependency(&checkout).as_deref(), Some(expected));
         }
-        assert_eq!(git_repository(cache.path()), None);
+        assert_eq!(git_dependency(cache.path()), None);
     }
 }

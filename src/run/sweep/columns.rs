@@ -89,8 +89,10 @@ pub fn columns(
 /// Headline figures of earlier versions. Tables use them for stored runs that lack the current ones.
 const FORMER_HEADLINES: [&str; 3] = ["spread_to_95", "spread_to_100", "msgs_per_op"];
 
-/// Returns the default columns whose JSON keys are in `keys`. If any is missing, adds the former headline figures that are in `keys`.
-pub fn default_columns_of_stored(
+/// Returns the default columns that stored runs can fill. `keys` are the JSON keys of their figures.
+///
+/// Runs of an earlier version may lack a default column. The table then also gets the default columns of that version.
+pub fn default_columns_among(
     scenario: &Scenario,
     workload: &[Figure],
     keys: &BTreeSet<String>,

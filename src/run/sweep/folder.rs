@@ -150,7 +150,7 @@ impl Folder {
     ) -> Result<FolderState, FolderError> {
         let name = path.display().to_string();
         if is_complete(path, expected)? {
-            read_all(path, &stored_manifest(path, expected)?, points, visit)?;
+            read_all(path, &stored_manifest_or(path, expected)?, points, visit)?;
             return Ok(FolderState::Complete);
         }
         std::fs::create_dir_all(path).map_err(io_error(format!("{name}: cannot create this folder")))?;
@@ -173,7 +173,7 @@ impl Folder {
             _ = std::fs::remove_file(&part_path);
         }
         if finished_meanwhile? {
-            read_all(path, &stored_manifest(path, expected)?, points, visit)?;
+            read_all(path, &stored_manifest_or(path, expected)?, points, visit)?;
             return Ok(FolderState::Complete);
         }
         if has_lock {
@@ -193,7 +193,7 @@ impl Folder {
     ) -> Result<FolderState, FolderError> {
         let part_path = path.join(PARTIAL_RUNS);
         let part_name = part_path.display().to_string();
-        let manifest = Box::new(stored_manifest(path, expected)?);
+        let manifest = Box::new(stored_manifest_or(path, expected)?);
         if self::manifest(path)?.is_none() {
             if file.metadata().map_err(io_error(&*part_name))?.len() > 0 {
                 return Err(FolderError::Unnamed(path.display().to_string()));
@@ -323,7 +323,7 @@ fn convert_to_utf8(path: &Path) -> std::io::Result<()> {
 }
 
 /// Returns the stored manifest, or the given one if there is none yet.
-fn stored_manifest(path: &Path, expected: &Manifest) -> Result<Manifest, FolderError> {
+fn stored_manifest_or(path: &Path, expected: &Manifest) -> Result<Manifest, FolderError> {
     Ok(manifest(path)?.unwrap_or_else(|| expected.clone()))
 }
 

@@ -35,7 +35,7 @@ pub(in crate::epidemic) struct Kernel {
 }
 
 impl Kernel {
-    /// Creates the kernel for `min_uninformed` to `candidates` uninformed nodes. Index 0 of a mass stands for `min_uninformed` uninformed nodes.
+    /// Creates the kernel for states with `min_uninformed..=candidates` uninformed nodes. Its probability vectors begin at `min_uninformed`.
     pub(in crate::epidemic) fn new(
         candidates: u64,
         fanout: u64,

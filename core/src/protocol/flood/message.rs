@@ -28,7 +28,7 @@ pub enum Message {
     },
     /// Acknowledges a Hello.
     Welcome {
-        /// The nonce from the Hello.
+        /// The field `disk` of the Hello that this message answers.
         disk: u64,
     },
 }

@@ -36,8 +36,8 @@ pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) ->
     Some(FaultTransition { at: transition.at + delay, side, fault: transition.fault })
 }
 
-/// Removes the pending `Stop` or `Run` transition of a fault that ends. Returns whether its nodes are stopped.
-pub fn end_pulses(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool {
+/// Removes the pending `Stop` or `Run` transition of a [`Busy`](FaultKind::Busy) fault that ends. Returns whether its nodes are stopped.
+pub fn cancel_next_pulse(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool {
     let is_pulse = |transition: &FaultTransition| {
         transition.fault == fault && matches!(transition.side, TransitionKind::Stop | TransitionKind::Run)
     };

@@ -58,7 +58,7 @@ impl Nemesis {
         let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
         let shortest_gap = (fault_window.as_nanos() / MAX_FAULTS_OF_A_KIND).clamp(1, longest_gap);
         let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
-        // Even a very short crash has its full effect. Other faults need time, so they are drawn less often and last longer.
+        // Crashes may be drawn more often than other faults: a short crash still loses state, but a short partition or pause does little.
         let is_crash = matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe);
         let halvings = stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });
         let mean_gap = longest_gap >> halvings;

@@ -1,4 +1,4 @@
-//! Observations from a recording that a judge uses if nodes emit no events about their values.
+//! When values reached nodes, as a recording shows it. Judges use this for external programs, which cannot report deliveries.
 
 use super::{Lifecycle, Recording};
 use crate::base::id::NodeId;

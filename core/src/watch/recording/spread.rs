@@ -173,6 +173,7 @@ impl HolderTracker<'_> {
         }
     }
 
+    /// Replays all arrivals and losses of values, to count the holders of each value over time, and to find the periods in which nodes are stale.
     fn replay(&mut self, run: &Recording) {
         for update in run.news.iter().filter(|update| update.how.is_new() || update.how == UpdateKind::Gone) {
             self.apply_changes_until(update.at);

@@ -47,6 +47,7 @@ impl Ptracer {
     pub(super) fn attempt(&mut self, id: ThreadId) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
+        // With an interrupt pending, the call completes or returns at once instead of blocking.
         tracee.interrupt();
         tracee.resume(0);
         let stop = self.watchdog.wait(tracee);
