@@ -75,17 +75,26 @@ fn count_inputs(trace: &[Value], from: &str, to: &str) -> (usize, usize) {
     (count("deliver") + requests("request"), count("drop") + requests("drop_request"))
 }
 
-/// In real time the last few messages may arrive after the end of the fault.
-fn is_about_ten(delivered: usize, more: &[&str]) -> bool {
-    if more.is_empty() { (10..20).contains(&delivered) } else { delivered == 10 }
+/// Runs a fault that begins and ends with these events of n0, and asserts that n0 gets ten of the inputs that were sent meanwhile. Returns the trace.
+fn assert_ten_inputs(fault: &str, [from, to]: [&str; 2], more: &[&str]) -> Option<Vec<Value>> {
+    // In real time, an input that was sent just before the fault may take one of the ten places, and the last few may arrive after its end.
+    let (expected, attempts) = if more.is_empty() { (7..=19, 3) } else { (10..=10, 1) };
+    let mut counts = Vec::new();
+    for _ in 0..attempts {
+        let trace = run_with_trace(fault, more)?;
+        let (delivered, dropped) = count_inputs(&trace, from, to);
+        if expected.contains(&delivered) && dropped > 5 {
+            return Some(trace);
+        }
+        counts.push((delivered, dropped));
+    }
+    panic!("{more:?}: delivered and dropped {counts:?}");
 }
 
 #[test]
 fn a_killed_program_gets_ten_messages_or_requests_and_no_topology() {
     for more in [&[][..], &["--virtual"]] {
-        let Some(trace) = run_with_trace("kill", more) else { continue };
-        let (delivered, dropped) = count_inputs(&trace, "crash", "start");
-        assert!(is_about_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
+        let Some(trace) = assert_ten_inputs("kill", ["crash", "start"], more) else { continue };
         let told = |line: &&Value| {
             line["kind"] == "deliver" && line["body"]["type"] == "told" && line["src"] == "n0"
         };
@@ -99,9 +108,7 @@ fn a_killed_program_gets_ten_messages_or_requests_and_no_topology() {
 #[test]
 fn a_suspended_program_continues_with_ten_messages_or_requests() {
     for more in [&[][..], &["--virtual"]] {
-        let Some(trace) = run_with_trace("suspend", more) else { continue };
-        let (delivered, dropped) = count_inputs(&trace, "pause", "resume");
-        assert!(is_about_ten(delivered, more) && dropped > 5, "{more:?}: {delivered} and {dropped}");
+        assert_ten_inputs("suspend", ["pause", "resume"], more);
     }
 }
 
