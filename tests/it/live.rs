@@ -61,6 +61,9 @@ impl Server {
         let (saved, folder) = (self.call("save", changes), tempfile::tempdir().unwrap());
         let [name, text, command] = ["name", "text", "command"].map(|key| saved[key].as_str().unwrap());
         std::fs::write(folder.path().join(name), text).unwrap();
+        // The command names a program by its path from the root.
+        #[cfg(unix)]
+        std::os::unix::fs::symlink(root().join("examples"), folder.path().join("examples")).unwrap();
         let arguments = command.split_once(" run ").unwrap().1;
         let output = rumormill(&format!("run --json {arguments}")).current_dir(&folder).output().unwrap();
         serde_json::from_slice::<Json>(&output.stdout).unwrap()["digest"].as_str().unwrap().into()
@@ -191,11 +194,12 @@ fn a_long_run_ends_with_a_newer_change_or_a_timeout() {
 #[cfg(unix)]
 #[test]
 fn a_program_runs_live_and_survives_a_cancelled_run() {
-    let program = root().join("examples/broadcast.py");
-    let server = Server::start(&format!(
-        "quickstart --set nodes=2 --set faults=[] --set workload.broadcast.time_limit=3s --set settle=1s --bin {} --virtual",
-        program.display()
-    ));
+    if crate::program::skip_without(&["python3"]) {
+        return;
+    }
+    let server = Server::start(
+        "quickstart --set nodes=2 --set faults=[] --set workload.broadcast.time_limit=3s --set settle=1s --bin examples/broadcast.py --virtual",
+    );
     let changes = json!({ "settings": { "seed": "2" } });
     let long = server.post("run", &json!({ "settings": { "nodes": "4", "workload.broadcast.rate": "100" } }));
     std::thread::sleep(std::time::Duration::from_millis(300));
