@@ -162,6 +162,9 @@ fn too_low_availability_fails_the_test() {
 /// If all nodes were down for most of a run, there would be too few responses for a verdict, and the exit code would be 2.
 #[test]
 fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
+    if crate::program::skip_without(&["python3"]) {
+        return;
+    }
     let test =
         "$RUMORMILL test -w unique-ids --nemesis kill --nemesis-interval 2 --time-limit 10 --seeds 0..10";
     let program = root().join("contrib/nodes/python/unique_ids.py");

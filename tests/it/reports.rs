@@ -218,6 +218,9 @@ const RING: &str = r#"{ "name": "ring", "nodes": 4, "protocol": { "gossip": {} }
 
 #[test]
 fn endless_forwarding_is_a_warning_but_heartbeats_are_not() {
+    if skip_without(&["python3"]) {
+        return;
+    }
     let topology =
         ("topology", "near.extend(body['topology'][node.id]); node.reply(msg, type='topology_ok')");
     let told = |learns: &str, every: &str| {

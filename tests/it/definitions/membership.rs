@@ -303,6 +303,9 @@ fn false_alarms_count_only_between_live_nodes() {
 #[cfg(unix)]
 #[test]
 fn lists_that_clients_read_too_late_give_no_times() {
+    if crate::program::skip_without(&["python3"]) {
+        return;
+    }
     let scenario = json!({
         "name": "late", "nodes": 3, "protocol": { "swim": {} }, "settle": "10s",
         "workload": { "membership": { "time_limit": "10s", "rate": 0.0 } },
