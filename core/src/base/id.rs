@@ -378,7 +378,7 @@ impl Members {
 
     /// Returns 1 more than the highest id that is present. That is the number of nodes only if no lower id is absent.
     #[deprecated(
-        note = "ids can have gaps: use `majority` or `present` for quorums, and `id_count` for tables by id"
+        note = "ids can have gaps: use `majority` or `present_count` for quorums, and `id_count` for tables by id"
     )]
     pub const fn count(&self) -> u32 {
         self.end_of_present
