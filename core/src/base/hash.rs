@@ -33,6 +33,13 @@ pub type WordHasher = Words<u64>;
 /// Builds [`WordHasher`]s for index maps.
 pub type BuildWordHasher = BuildHasherDefault<WordHasher>;
 
+/// A hash map that iterates in the order of insertion. Prefer it where the order of keys does not matter: it needs a fifth of the code
+/// of a `BTreeMap`.
+pub type IndexMap<K, V> = indexmap::IndexMap<K, V, BuildWordHasher>;
+
+/// A hash set that iterates in the order of insertion.
+pub type IndexSet<T> = indexmap::IndexSet<T, BuildWordHasher>;
+
 /// Two hashers that absorb the same input in one pass. The two hashes do not depend on each other, so the CPU computes them in parallel.
 pub type DualHasher = Words<(u64, u64)>;
 
