@@ -29,7 +29,7 @@ impl Runner<'_> {
             if let Some(next) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
                 insert_transition(&mut self.fault_transitions, next);
             }
-            match transition.side {
+            match transition.kind {
                 TransitionKind::Begin => self.begin_fault(index, now),
                 TransitionKind::End => self.end_fault(index, now)?,
                 TransitionKind::Stop => self.targets(index).iter().for_each(|node| self.pause(*node, now)),

@@ -159,7 +159,7 @@ pub(crate) fn run_with_errors<'a>(
     let mut runner = Runner {
         judge,
         topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
-        network: Network::new(&setup),
+        network: Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed),
         deliverers: Deliverers::for_profile(setup.profile, node_count),
         // With n nodes, the first 2n client ids are reserved for the clients that send `init` and `topology`.
         clients: Clients::new(setup.operations, setup.workers, when_busy, setup.seed)

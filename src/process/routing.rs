@@ -201,8 +201,9 @@ impl Runner<'_> {
             InFlight::Input(input) => Some(input),
             InFlight::ServiceRequest(_) | InFlight::ServiceResponse(_) => None,
         });
-        let mut messages = Vec::new();
-        for input in in_flight.chain(self.backlogs.queues().flat_map(|(_, queue)| queue)) {
+        let (mut inputs, mut messages): (Vec<_>, _) = (in_flight.collect(), Vec::new());
+        self.backlogs.for_each(&mut |_, input| inputs.push(input));
+        for input in inputs {
             if let NodeInput::Message(message) = input {
                 messages.push((message.envelope, &message.body));
             }

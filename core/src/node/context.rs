@@ -48,7 +48,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// Returns the host's time, which does not depend on the node's clock.
     #[cfg(all(unix, feature = "cli"))]
     pub fn host_time(&self) -> Time {
-        self.env.at
+        self.env.host_time
     }
 
     /// Returns the source of the current input.

@@ -87,7 +87,7 @@ pub struct HandlerEnv<'a> {
     /// The node whose handler is called.
     pub me: NodeId,
     /// The host's time, which does not depend on the node's clock. It is part of the seed for random numbers.
-    pub at: Time,
+    pub host_time: Time,
     /// The time on the node's clock, which may be wrong.
     pub now: Time,
     /// All nodes of the cluster.
@@ -104,7 +104,7 @@ impl HandlerEnv<'_> {
     /// Creates the handler's random number generator.
     #[inline]
     pub(super) fn stream(&mut self) -> Stream {
-        let HandlerEnv { me, at: host_time, rng, .. } = self;
+        let HandlerEnv { me, host_time, rng, .. } = self;
         let key = rng.run.at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
         key.with(host_time.as_nanos()).with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
     }
@@ -204,15 +204,17 @@ impl<N: Node> Outbox<N> {
     /// Returns all effects, with one [`Effect::Send`] for each receiver of a message. Syncs count as finished at once, so their timers are set
     /// without delay.
     pub fn effects(self) -> Vec<EffectOf<N>> {
-        let (mut receivers, mut effects) = (self.receivers.into_iter(), Vec::new());
+        let (mut receivers, mut effects) = (&self.receivers[..], Vec::new());
         for effect in self.effects {
             match effect {
                 QueuedEffect::SendToMany(count, message) => {
-                    let receivers = receivers.by_ref().take(count as usize);
-                    effects.extend(receivers.map(|to| Effect::Send(to, message.clone())));
+                    for to in receivers.split_off(..count as usize).expect("each message has its receivers") {
+                        effects.push(Effect::Send(*to, message.clone()));
+                    }
                 }
                 QueuedEffect::Emit(event) => effects.push(Effect::Emit(event)),
-                QueuedEffect::Effect(effect) => effects.extend(effect),
+                QueuedEffect::Effect(Some(effect)) => effects.push(effect),
+                QueuedEffect::Effect(None) => {}
             }
         }
         if const { N::DURABILITY.needs_sync() } {

@@ -209,16 +209,22 @@ impl<N> Invariants<N> {
 
     /// Checks the cluster at the end of a run. Returns the first [`eventually`](Invariants::eventually) condition that does not hold.
     pub(crate) fn check_end(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
-        let mut eventual = self.0.iter_mut().filter(|invariant| invariant.kind == InvariantKind::Eventually);
-        eventual.find_map(|invariant| {
-            let reason = (invariant.holds)(View(state)).err()?;
-            Some(Violation::new(invariant.name, "at the end of the run,", state.time(), &reason))
-        })
+        for invariant in &mut self.0 {
+            if invariant.kind == InvariantKind::Eventually
+                && let Err(reason) = (invariant.holds)(View(state))
+            {
+                return Some(Violation::new(invariant.name, "at the end of the run,", state.time(), &reason));
+            }
+        }
+        None
     }
 
     /// Returns the [`sometimes`](Invariants::sometimes) conditions, and whether each of them has held.
     pub fn reached(&self) -> Vec<(&'static str, bool)> {
-        let sometimes = self.0.iter().filter(|invariant| invariant.kind == InvariantKind::Sometimes);
-        sometimes.map(|invariant| (invariant.name, invariant.has_held)).collect()
+        let mut reached = Vec::new();
+        for Invariant { name, kind, has_held, .. } in &self.0 {
+            reached.extend((*kind == InvariantKind::Sometimes).then_some((*name, *has_held)));
+        }
+        reached
     }
 }

@@ -48,7 +48,15 @@ impl SoloHost {
         let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);
         let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
-        HandlerEnv { me: *me, at: *now, now: *now, members, adjacency, value_sizes: &ValueSizes::NONE, rng }
+        HandlerEnv {
+            me: *me,
+            host_time: *now,
+            now: *now,
+            members,
+            adjacency,
+            value_sizes: &ValueSizes::NONE,
+            rng,
+        }
     }
 }
 

@@ -365,11 +365,12 @@ impl<'de> de::VariantAccess<'de> for BodyDeserializer<'de> {
 
     fn struct_variant<V: Visitor<'de>>(
         self,
-        fields: &'static [&'static str],
+        _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, DecodeError> {
+        // The body is an object. `deserialize_struct` would also compile the visitor's code for arrays.
         let mut body = serde_json::Deserializer::from_str(self.body);
-        Ok(de::Deserializer::deserialize_struct(&mut body, "", fields, visitor)?)
+        Ok(de::Deserializer::deserialize_map(&mut body, visitor)?)
     }
 }
 

@@ -18,9 +18,9 @@ mod figures;
 mod panics;
 mod protocol;
 mod repeated_runs;
-mod shared_start;
 #[doc(hidden)]
 pub mod shrink;
+mod snapshot_cache;
 mod stats;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;

@@ -15,7 +15,7 @@ pub(super) const PANIC: &str = "panic: ";
 /// The state of a simulator that has stopped: the outcome, the running handler, the time, and the limit on events.
 pub(super) struct RunEnd {
     pub(super) outcome: Result<RunOutcome, Box<dyn Any + Send>>,
-    pub(super) handling: Option<(NodeId, &'static str)>,
+    pub(super) running_handler: Option<(NodeId, &'static str)>,
     pub(super) now: Time,
     pub(super) max_events: u64,
 }
@@ -42,7 +42,7 @@ impl RunEnd {
             Ok(RunOutcome::Stranded(error)) => Some(Problem::new("wire", error.to_string())),
             Err(panic) => {
                 let handling = self
-                    .handling
+                    .running_handler
                     .map_or_else(String::new, |(node, input)| format!("{node} handling {input}, "));
                 let message = panic_message(&*panic);
                 let kind = format!("{PANIC}{}", without_numbers(&message));

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::panics::{PANIC, RunEnd, catch_node_panic};
-use super::shared_start::SharedStarts;
+use super::snapshot_cache::SnapshotCache;
 use super::summary::passes;
 use super::{Drawn, Judgement, METRICS, NotCopied, Protocol, RepeatedRuns, Summary, summarize};
 use crate::base::id::Members;
@@ -62,7 +62,7 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
             setup: scenario.setup::<N>(),
             load: scenario.workload_config::<N::Workload>(),
             serialization_check: SerializationCheck::check_all(),
-            starts: SharedStarts::default(),
+            snapshots: SnapshotCache::default(),
         })
     }
 }
@@ -243,7 +243,7 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
     load: <N::Workload as Workload>::Config,
     /// Payload variants that were checked for serialization in earlier runs.
     serialization_check: SerializationCheck,
-    starts: SharedStarts<N, CollectorOf<N>>,
+    snapshots: SnapshotCache<N, CollectorOf<N>>,
 }
 
 impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
@@ -294,8 +294,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(NotCopied);
         }
-        let TypedRuns { scenario, setup, load, starts, .. } = self;
-        let mut sim = starts.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
+        let TypedRuns { scenario, setup, load, snapshots, .. } = self;
+        let mut sim = snapshots.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
         sim.reseed(reseed);
         let run = run_to_end(sim, scenario.max_events, None);
         let log = run.sim.fault_history();
@@ -364,7 +364,7 @@ pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
     });
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
-    let run_end = RunEnd { outcome, handling: sim.running_handler(), now: sim.now(), max_events };
+    let run_end = RunEnd { outcome, running_handler: sim.running_handler(), now: sim.now(), max_events };
     let problem = broken_invariant(broken.or(unmet)).or(aborted).or_else(|| run_end.into_problem());
     if problem.is_none() {
         sim.report_in_flight();

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 
 /// Maximum number of messages that wait for one node, as in Maelstrom.
@@ -18,7 +19,7 @@ pub struct Backlogs<T> {
     queues: Vec<Vec<T>>,
     free_queues: Vec<usize>,
     /// Nodes that are suspended. Their messages wait in other queues, and are only counted here.
-    suspended: BTreeMap<NodeId, Suspended>,
+    suspended: IndexMap<NodeId, Suspended>,
 }
 
 /// The counters of one suspended node.
@@ -36,7 +37,7 @@ impl<T> Default for Backlogs<T> {
             killed: BTreeMap::new(),
             queues: Vec::new(),
             free_queues: Vec::new(),
-            suspended: BTreeMap::new(),
+            suspended: IndexMap::default(),
         }
     }
 }
@@ -72,9 +73,13 @@ impl<T> Backlogs<T> {
         std::mem::take(&mut self.queues[queue])
     }
 
-    /// Iterates over the killed nodes, each with its queue.
-    pub fn queues(&self) -> impl Iterator<Item = (NodeId, &[T])> {
-        self.killed.iter().map(|(&node, queue)| (node, &self.queues[*queue][..]))
+    /// Visits the messages that wait for killed nodes, ordered by node and then by arrival.
+    pub fn for_each<'a>(&'a self, visit: &mut dyn FnMut(NodeId, &'a T)) {
+        for (&node, &queue) in &self.killed {
+            for message in &self.queues[queue] {
+                visit(node, message);
+            }
+        }
     }
 
     /// Begins a suspension of a node. The number of waiting messages is limited until all suspensions of the node have ended.
@@ -87,7 +92,7 @@ impl<T> Backlogs<T> {
         if let Some(suspension) = self.suspended.get_mut(&node) {
             suspension.faults -= 1;
             if suspension.faults == 0 {
-                self.suspended.remove(&node);
+                self.suspended.swap_remove(&node);
             }
         }
     }

@@ -18,7 +18,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> ClusterState<N> for Sim<'_, N, W> {
     }
 
     fn members(&self) -> &Members {
-        &self.members
+        &self.env.members
     }
 
     fn running(&self, node: NodeId) -> Option<&N> {
@@ -99,7 +99,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let index = self.faults.push(Fault { at, lasts: None, fault });
         insert_transition(
             &mut self.faults.transitions,
-            FaultTransition { at, side: TransitionKind::Begin, fault: index },
+            FaultTransition { at, kind: TransitionKind::Begin, fault: index },
         );
         index
     }
@@ -110,13 +110,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         entry.lasts = Some(at.since(entry.at));
         insert_transition(
             &mut self.faults.transitions,
-            FaultTransition { at, side: TransitionKind::End, fault },
+            FaultTransition { at, kind: TransitionKind::End, fault },
         );
     }
 
     /// Returns the faults in the form that judges use.
     pub fn fault_history(&self) -> FaultHistory<'_> {
-        FaultHistory { faults: &self.faults.all, members: &self.members, storm_end: self.faults.storm_end }
+        FaultHistory {
+            faults: &self.faults.all,
+            members: &self.env.members,
+            storm_end: self.faults.storm_end,
+        }
     }
 
     /// Returns all faults, including those that are over.

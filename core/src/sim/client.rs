@@ -87,8 +87,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Switches to a closed loop, in which each client has at most one open request. `load` is the time range of the load phase.
     pub fn in_closed_loop(self, load: Range<Time>) -> Clients<Q, A> {
-        let times = self.schedule.iter().map(|operation| (operation.at, operation.phase));
-        let pacing = Pacing::closed_loop(times, self.workers.len(), load);
+        let mut times = self.schedule.iter().map(|operation| (operation.at, operation.phase));
+        let pacing = Pacing::closed_loop(&mut times, self.workers.len(), load);
         Clients { pacing, ..self }
     }
 
@@ -300,20 +300,13 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Picks an idle worker to replace worker `scheduled`, according to the `when_busy` policy.
     fn pick_idle_worker(&self, operation: usize, scheduled: u32, members: &Members) -> Option<u32> {
-        let mut idle = (0..self.workers.len() as u32).filter(|worker| self.is_worker_idle(*worker, members));
-        match self.when_busy {
-            WhenBusy::StandIn | WhenBusy::Waits => None,
-            WhenBusy::NextFree => {
-                let lowest = idle.next()?;
-                let next_higher = std::iter::once(lowest).chain(idle).find(|worker| *worker > scheduled);
-                Some(next_higher.unwrap_or(lowest))
-            }
-            WhenBusy::AnyFree => {
-                let idle: Vec<u32> = idle.collect();
-                let draw_index = || self.key.with(operation as u64).stream().below(idle.len() as u64);
-                (!idle.is_empty()).then(|| idle[draw_index() as usize])
-            }
-        }
+        let is_idle = |worker| self.is_worker_idle(worker, members);
+        self.when_busy.pick_idle_worker(
+            self.workers.len() as u32,
+            &is_idle,
+            scheduled,
+            self.key.with(operation as u64),
+        )
     }
 
     /// Processes a response. Returns `false` if it arrived after the timeout and is ignored.

@@ -22,10 +22,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         (entry.client, entry.node)
     }
 
+    /// Records an event that has only an operation, its client and its node.
+    pub(super) fn record_operation(
+        &mut self,
+        event: fn(usize, ClientId, NodeId) -> TraceEvent<'static>,
+        operation: usize,
+    ) {
+        let (client, node) = self.endpoints_of(operation);
+        self.record_rare(event(operation, client, node), &self.clients.ordinal(operation));
+    }
+
     /// Begins an operation, and sends its request.
     pub(super) fn invoke(&mut self, operation: usize) {
         self.counters.invocations += 1;
-        self.clients.invoke(operation, &self.members, self.now);
+        self.clients.invoke(operation, &self.env.members, self.now);
         self.send_request(operation);
     }
 
@@ -37,7 +47,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.serialization_check.requests.is_first(&request) {
             self.check_payload(&request);
         }
-        self.record(TraceEvent::Invoke(operation, client, node, &request, effect), &request);
+        self.record_rare(TraceEvent::Invoke(operation, client, node, &request, effect), &request);
         let due = self.network.client_due(client.0, node, RpcDirection::Request, self.now);
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::Request(operation as u32).into()),
@@ -48,42 +58,37 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
-        let (client, node) = self.endpoints_of(operation);
+        let (_, node) = self.endpoints_of(operation);
         if self.fault_injector.is_some() {
             self.inject_input_fault(node, InputSource::Request);
         }
-        let host = &mut self.hosts[node.index()];
+        let host = &self.hosts[node.index()];
         if host.queues_inputs() {
             if !self.backlogs.try_admit(node) {
                 self.counters.requests_dropped += 1;
-                return self.record_rare(
-                    TraceEvent::RequestUnread(operation, client, node),
-                    &self.clients.ordinal(operation),
-                );
+                return self.record_operation(TraceEvent::RequestUnread, operation);
             }
-            host.cold_state_mut().inbox.push_back(QueuedInput::Request { operation });
-            self.counters.held += u64::from(host.pause_faults > 0);
-            return;
+            return self.queue_input(node, QueuedInput::Request { operation });
         }
         match host.state {
             NodeState::Up(_) => self.pass_request_to_node(operation),
             NodeState::Down(_) => match self.backlogs.queue(node, CAPACITY) {
                 Some(queue) => queue.push(QueuedInput::Request { operation }),
-                None => {
-                    self.counters.requests_dropped += 1;
-                    self.record_rare(
-                        TraceEvent::RequestDropped(operation, client, node),
-                        &self.clients.ordinal(operation),
-                    );
-                }
+                None => self.drop_request(operation),
             },
         }
+    }
+
+    /// Drops a request because its node is down.
+    pub(super) fn drop_request(&mut self, operation: usize) {
+        self.counters.requests_dropped += 1;
+        self.record_operation(TraceEvent::RequestDropped, operation);
     }
 
     /// Records the arrival of a request, and calls the node's handler.
     fn pass_request_to_node(&mut self, operation: usize) {
         let (client, node) = self.endpoints_of(operation);
-        self.record(TraceEvent::Request(operation, client, node), &self.clients.ordinal(operation));
+        self.record_rare(TraceEvent::Request(operation, client, node), &self.clients.ordinal(operation));
         let request = self.clients.schedule()[operation].request.clone();
         self.dispatch_input(
             node,
@@ -112,7 +117,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn receive_response(&mut self, operation: usize, answer: ClientResponse<ResponseOf<N>>) {
         let (client, node) = self.endpoints_of(operation);
         if !self.clients.is_open(operation) {
-            self.record_rare(TraceEvent::Late(operation, client, node), &self.clients.ordinal(operation));
+            self.record_operation(TraceEvent::Late, operation);
             self.clients.answer(operation, answer, self.now);
             return;
         }
@@ -122,9 +127,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         // stateful clients, because one entry may have several responses.
         let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
-        if !self.digest.is_skipped && (answer.is_err() || has_sessions) {
-            let hash = event.hash(self.now, &answer.as_ref().map_err(rejection_parts));
-            self.digest.events = fold_digest(self.digest.events, hash);
+        if answer.is_err() || has_sessions {
+            self.digest.add_rare(&event, &answer.as_ref().map_err(rejection_parts));
         }
         self.notify_observer(event);
         self.clients.answer(operation, answer, self.now);

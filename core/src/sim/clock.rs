@@ -3,10 +3,9 @@
 //! A skewed clock shows `since + offset + rate x (now - since)`, where `since` is the start of the fault. So a rate without an offset
 //! causes no jump when the fault begins. When the fault ends, the clock shows the virtual time again, which may be a jump back.
 
-use std::collections::BTreeMap;
-
 use super::fault::Skew;
 use super::network::{FaultIndex, NodeBits};
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::ratio::Rate;
 use crate::base::time::{Offset, Span, Time};
@@ -15,7 +14,7 @@ use crate::base::time::{Offset, Span, Time};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clocks {
     /// Sorted by the index of the fault. If several faults skew the clock of a node, the last one applies.
-    skews: BTreeMap<FaultIndex, ActiveSkew>,
+    skews: IndexMap<FaultIndex, ActiveSkew>,
 }
 
 #[derive(Clone, Debug)]
@@ -29,15 +28,13 @@ struct ActiveSkew {
 impl Clocks {
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
-        self.skews.insert(
-            fault,
-            ActiveSkew { nodes: NodeBits::of(skew.nodes.iter(), node_count), since, offset, rate },
-        );
+        let nodes = NodeBits::of(skew.nodes.iter(), node_count);
+        self.skews.insert_sorted(fault, ActiveSkew { nodes, since, offset, rate });
     }
 
     /// Ends the skew that this fault caused, if any.
     pub(crate) fn end(&mut self, fault: FaultIndex) {
-        self.skews.remove(&fault);
+        self.skews.shift_remove(&fault);
     }
 
     /// Returns the time that the node's clock shows.

@@ -49,7 +49,19 @@ impl RunningDigest {
     #[inline(always)]
     pub(super) fn add(&mut self, event: &TraceEvent<'_>, payload: &impl Serialize) {
         if !self.is_skipped {
-            self.events = fold_digest(self.events, event.hash_from(&self.time_hash, payload));
+            let mut hasher = event.hash_header(&self.time_hash);
+            absorb(payload, &mut hasher);
+            self.events = fold_digest(self.events, hasher.finish());
+        }
+    }
+
+    /// Like [`add`](RunningDigest::add), but compiled only once for each type of payload.
+    #[inline(never)]
+    pub(super) fn add_rare(&mut self, event: &TraceEvent<'_>, payload: &impl Serialize) {
+        if !self.is_skipped {
+            let mut hasher = event.hash_header_rare(&self.time_hash);
+            absorb(payload, &mut hasher);
+            self.events = fold_digest(self.events, hasher.finish());
         }
     }
 }
@@ -77,17 +89,15 @@ pub(super) fn hash_time(now: Time) -> WordHasher {
 }
 
 impl TraceEvent<'_> {
-    /// Hashes the event's time, kind, two identifiers (such as client and node) and payload.
-    ///
-    /// The payload has its concrete type to avoid dynamic dispatch. Inlining reduces the `match` to one arm at each call site.
-    #[inline(always)]
-    pub(super) fn hash(&self, now: Time, payload: &impl Serialize) -> u64 {
-        self.hash_from(&hash_time(now), payload)
+    #[inline(never)]
+    fn hash_header_rare(&self, time_hash: &WordHasher) -> WordHasher {
+        self.hash_header(time_hash)
     }
 
-    /// Like [`hash`](TraceEvent::hash), but starts from the cached result of [`hash_time`].
+    /// Returns a hasher that has absorbed the event's time, kind and two identifiers (such as client and node), but not its payload.
+    /// Inlining reduces the `match` to one arm at each call site.
     #[inline(always)]
-    pub(super) fn hash_from(&self, time_hash: &WordHasher, payload: &impl Serialize) -> u64 {
+    fn hash_header(&self, time_hash: &WordHasher) -> WordHasher {
         let (kind, first_id, second_id) = match self {
             TraceEvent::FaultBegins(fault, _) => (1, 0, *fault as u32),
             TraceEvent::FaultEnds(fault, _) => (2, 0, *fault as u32),
@@ -123,8 +133,7 @@ impl TraceEvent<'_> {
         let mut hasher = time_hash.clone();
         hasher.write_u64(kind);
         hasher.write_u64(u64::from(first_id) << 32 | u64::from(second_id));
-        absorb(payload, &mut hasher);
-        hasher.finish()
+        hasher
     }
 }
 
@@ -244,8 +253,10 @@ mod tests {
                 messages: messages.into_iter().map(crate::base::value::Value::from).collect(),
             };
             let answer = Ok::<_, Rejection>(response.clone());
-            let event_hash = TraceEvent::Response(6, client, node, Ok(&response))
-                .hash(now, &answer.as_ref().map_err(rejection_parts));
+            let mut hasher =
+                TraceEvent::Response(6, client, node, Ok(&response)).hash_header(&hash_time(now));
+            absorb(&answer.as_ref().map_err(rejection_parts), &mut hasher);
+            let event_hash = hasher.finish();
             let entry = entry(Outcome::Ok(response));
             assert_eq!(response_hashes(now, &entry), Some((event_hash, hash_of_entry(&entry))));
         }

@@ -24,7 +24,7 @@ pub(super) struct FaultSchedule {
     pub(super) transitions: Vec<FaultTransition>,
     pub(super) storm_end: Time,
     /// For each fault, the number of messages that were dropped because it cut their links.
-    pub(super) cut_by: Vec<u64>,
+    pub(super) drops_by_fault: Vec<u64>,
     /// Messages that wait for the end of a `hold`, as (fault, slot), in the order of their arrival.
     pub(super) held: Vec<(usize, u32)>,
     /// Indices of the faults that deviations have added. Such a crash loses all unsynced writes, so that `explore` tries the worst case.
@@ -51,13 +51,19 @@ impl FaultSchedule {
     /// Appends a fault without scheduling its transitions. Returns its index.
     pub(super) fn push(&mut self, fault: Fault) -> usize {
         self.all.push(fault);
-        self.cut_by.push(0);
+        self.drops_by_fault.push(0);
         self.all.len() - 1
     }
 
     pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
         let transitions = schedule_transitions(&all, storm_end);
-        FaultSchedule { cut_by: vec![0; all.len()], all, transitions, storm_end, ..FaultSchedule::default() }
+        FaultSchedule {
+            drops_by_fault: vec![0; all.len()],
+            all,
+            transitions,
+            storm_end,
+            ..FaultSchedule::default()
+        }
     }
 }
 
@@ -66,7 +72,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn apply_fault_transitions(&mut self, now: Time) {
         let mut ended_faults = Vec::new();
         while let Some(transition) = self.faults.transitions.pop_if(|transition| transition.at == now) {
-            match transition.side {
+            match transition.kind {
                 TransitionKind::Begin => self.begin_fault(transition.fault),
                 TransitionKind::Run => {
                     self.for_each_affected_host(transition.fault, &|sim, id, _| sim.handle_one_input(id))
@@ -102,12 +108,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash_of_fault(&fault.fault));
         }
         if let FaultKind::Link(change) = &fault.fault {
-            self.network.begin_override(index, Override::new(change, &self.members));
+            self.network.begin_override(index, Override::new(change, &self.env.members));
         } else if let FaultKind::Skew(skew) = &fault.fault {
-            self.clocks.begin_skew(index, skew, self.members.id_count(), self.now);
+            self.env.clocks.begin_skew(index, skew, self.env.members.id_count(), self.now);
         } else if let FaultKind::Disk(disks) = &fault.fault {
             self.disks.begin_fault(index, disks);
-        } else if let Some(cut) = fault.cut(&self.members) {
+        } else if let Some(cut) = fault.cut(&self.env.members) {
             self.network.begin_cut(index, cut);
         }
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
@@ -137,7 +143,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             cancel_next_pulse(&mut self.faults.transitions, index);
         }
         self.network.end_fault(index);
-        self.clocks.end(index);
+        self.env.clocks.end(index);
         self.disks.end_fault(index);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
@@ -154,7 +160,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     fn for_each_affected_host(&mut self, fault_index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
         let fault = self.faults.all[fault_index].clone();
-        for id in fault.hosts_among(&self.members) {
+        for id in fault.hosts_among(&self.env.members) {
             action(self, id, &fault.fault);
         }
     }
@@ -169,7 +175,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let goes_down =
             host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
-        let inbox = host.crash();
+        let mut inbox = host.crash();
         self.counters.crashes += u64::from(goes_down);
         if loss == DataLoss::WholeDisk {
             self.hosts[id.index()].wipe();
@@ -187,19 +193,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 self.record_rare(TraceEvent::WritesLost(id), &());
             }
         }
-        for input in inbox {
+        while let Some(input) = inbox.pop_front() {
             match input {
                 QueuedInput::Message { src, sent, message } => {
                     self.drop_message(Envelope { src, dst: id, sent }, Cause::CrashedWhilePaused, &message);
                 }
-                QueuedInput::Request { operation } => {
-                    self.counters.requests_dropped += 1;
-                    let (client, node) = self.endpoints_of(operation);
-                    self.record_rare(
-                        TraceEvent::RequestDropped(operation, client, node),
-                        &self.clients.ordinal(operation),
-                    );
-                }
+                QueuedInput::Request { operation } => self.drop_request(operation),
                 QueuedInput::ServiceResponse(slot) => self.drop_service_response(slot),
                 QueuedInput::Start | QueuedInput::Timer { .. } => {}
             }
@@ -223,6 +222,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Puts an input into the inbox of a node that is paused or waits for a sync.
+    pub(super) fn queue_input(&mut self, id: NodeId, input: QueuedInput<N>) {
+        let host = &mut self.hosts[id.index()];
+        host.cold_state_mut().inbox.push_back(input);
+        self.counters.held += u64::from(host.pause_faults > 0);
+    }
+
     /// Lets a busy node handle one queued input. Timers go first, as in many real programs, so a slow node can time out on a response that has
     /// already arrived.
     fn handle_one_input(&mut self, id: NodeId) {
@@ -235,11 +241,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return self.unblock(id);
         }
         let is_down = matches!(host.state, NodeState::Down(_));
-        let inbox = &mut host.cold_state_mut().inbox;
-        let start_index = inbox.iter().position(|input| matches!(input, QueuedInput::Start));
-        let timer_index = || inbox.iter().position(|input| matches!(input, QueuedInput::Timer { .. }));
-        let index = if is_down { start_index } else { Some(timer_index().unwrap_or(0)) };
-        let Some(input) = index.and_then(|index| inbox.remove(index)) else { return };
+        let index = if is_down {
+            host.find_queued(QueuedInput::is_start)
+        } else {
+            host.find_queued(QueuedInput::is_timer).or(Some(0))
+        };
+        let Some(input) = index.and_then(|index| host.cold_state_mut().inbox.remove(index)) else { return };
         // Lift the pause for this one input.
         host.pause_faults = 0;
         self.handle_queued(id, input);
@@ -263,11 +270,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             return;
         }
-        let is_start_queued =
-            host.cold_state_mut().inbox.iter().any(|input| matches!(input, QueuedInput::Start));
-        if matches!(host.state, NodeState::Down(_)) && !is_start_queued {
+        if matches!(host.state, NodeState::Down(_)) && host.find_queued(QueuedInput::is_start).is_none() {
             self.start_or_defer(id);
-            self.backlogs.close_queue(id).into_iter().for_each(|input| self.handle_queued(id, input));
+            for input in self.backlogs.close_queue(id) {
+                self.handle_queued(id, input);
+            }
         }
         if resume_pending {
             self.resume_host(id);
@@ -285,13 +292,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Resumes a paused host, and handles the inputs that were queued during the pause.
     pub(super) fn resume_host(&mut self, id: NodeId) {
-        let inbox = std::mem::take(&mut self.hosts[id.index()].cold_state_mut().inbox);
+        let mut inbox = std::mem::take(&mut self.hosts[id.index()].cold_state_mut().inbox);
         self.record_rare(TraceEvent::Resume(id), &());
         self.collector.rise(self.now, id);
         if const { N::DURABILITY.needs_sync() } {
             self.unblock(id);
         }
-        inbox.into_iter().for_each(|input| self.handle_queued(id, input));
+        while let Some(input) = inbox.pop_front() {
+            self.handle_queued(id, input);
+        }
     }
 
     /// Delivers an input that has waited in an inbox or a backlog.

@@ -1,30 +1,65 @@
 //! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the handler requested.
 
+use super::clock::Clocks;
 use super::disk::Disk;
 use super::host::NodeState;
 use super::{Sim, TraceEvent};
-use crate::base::id::NodeId;
+use crate::base::id::{Members, NodeId};
+use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
+use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
 use crate::node::{
     self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
     QueuedEffect, RngScope, Source,
 };
 use crate::workload::EventCollector;
 
-/// An input for a node: a peer's message that is read from the slot in which it is stored, or any other input.
-pub(super) enum InputRef<N: Node> {
-    InSlot(NodeId, u32),
-    Input(InputOf<N>),
+/// What handlers can read besides the state of their node.
+#[derive(Clone)]
+pub(super) struct NodeEnvironment {
+    pub(super) members: Members,
+    pub(super) adjacency: Adjacency,
+    pub(super) value_sizes: ValueSizes,
+    /// Keys of the nodes' random draws.
+    pub(super) keys: DomainKeys,
+    /// Counts equal inputs of one instant, so that each gets other random numbers.
+    pub(super) inputs: OccurrenceCounter,
+    pub(super) clocks: Clocks,
+}
+
+impl NodeEnvironment {
+    #[inline(always)]
+    fn for_handler(&mut self, me: NodeId, incarnation: u32, source: Source, now: Time) -> HandlerEnv<'_> {
+        let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks } = self;
+        let rng = RngScope { run: keys, incarnation, source, earlier: EarlierInputs::Lazy(inputs) };
+        HandlerEnv {
+            me,
+            host_time: now,
+            now: clocks.local_time(me, now),
+            members,
+            adjacency,
+            value_sizes,
+            rng,
+        }
+    }
 }
 
 /// Panic message for a missing outbox, which the running handler has taken.
 const ONE_HANDLER: &str = "one handler runs at a time";
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Gives a node an input that is not a message in a slot of `in_flight`. Not inlined, because such inputs are less frequent.
+    /// Gives a node an input. Not inlined, because most inputs are messages that take [`dispatch_message`](Sim::dispatch_message).
     #[inline(never)]
     pub(super) fn dispatch_input(&mut self, id: NodeId, input: InputOf<N>, source: Source) {
-        self.run_handler(id, InputRef::Input(input), source);
+        self.begin_input(id, source);
+        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let host = &mut self.hosts[id.index()];
+        let env = self.env.for_handler(id, host.incarnation, source, self.now);
+        self.active_handler = Some((id, describe_input(&input)));
+        node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
+        self.active_handler = None;
+        self.apply_effects_rare(id, outbox);
     }
 
     /// Registers an input with the per-instant occurrence counters, so that identical inputs and sends get distinct random keys.
@@ -32,40 +67,21 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn begin_input(&mut self, id: NodeId, source: Source) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
         self.network.begin_sends(self.now, may_repeat);
-        self.inputs.begin_batch(self.now, may_repeat);
-        self.inputs.record((u64::from(id.0), source.to_seed_word()));
+        self.env.inputs.begin_batch(self.now, may_repeat);
+        self.env.inputs.record((u64::from(id.0), source.to_seed_word()));
     }
 
+    /// Gives a node the message in `slot` of `in_flight`. The message is moved only once, from there to the handler.
     #[inline(always)]
-    pub(super) fn run_handler(&mut self, id: NodeId, input: InputRef<N>, source: Source) {
-        self.begin_input(id, source);
+    pub(super) fn dispatch_message(&mut self, id: NodeId, from: NodeId, slot: u32) {
+        self.begin_input(id, Source::Peer(from));
         let host = &mut self.hosts[id.index()];
-        let earlier = EarlierInputs::Lazy(&mut self.inputs);
-        let rng = RngScope { run: &self.node_keys, incarnation: host.incarnation, source, earlier };
-        let env = HandlerEnv {
-            me: id,
-            at: self.now,
-            now: self.clocks.local_time(id, self.now),
-            members: &self.members,
-            adjacency: &self.adjacency,
-            value_sizes: &self.value_sizes,
-            rng,
-        };
-        let NodeState::Up(node) = &mut host.state else {
-            unreachable!("only a node that is up is given input")
-        };
+        let env = self.env.for_handler(id, host.incarnation, Source::Peer(from), self.now);
+        let node = host.running_node();
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        match input {
-            InputRef::InSlot(from, slot) => {
-                self.active_handler = Some((id, "a message"));
-                let ctx = &mut Context::new(&self.config, env, &mut outbox);
-                node.on_message(from, self.in_flight.remove(slot).1, ctx);
-            }
-            InputRef::Input(input) => {
-                self.active_handler = Some((id, describe_input(&input)));
-                node::dispatch(node, &self.config, input, env, &mut outbox);
-            }
-        }
+        self.active_handler = Some((id, "a message"));
+        let ctx = &mut Context::new(&self.config, env, &mut outbox);
+        node.on_message(from, self.in_flight.remove(slot).1, ctx);
         self.active_handler = None;
         self.apply_effects(id, outbox);
     }
@@ -78,7 +94,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         self.begin_input(id, Source::Start);
         let host = &mut self.hosts[id.index()];
-        let earlier = EarlierInputs::Lazy(&mut self.inputs);
         let NodeState::Down(disk) = &mut host.state else {
             unreachable!("only a node that is down is started")
         };
@@ -86,29 +101,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::DURABILITY.needs_sync() } {
             host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
         }
-        let rng = RngScope { run: &self.node_keys, incarnation, source: Source::Start, earlier };
-        let env = HandlerEnv {
-            me: id,
-            at: self.now,
-            now: self.clocks.local_time(id, self.now),
-            members: &self.members,
-            adjacency: &self.adjacency,
-            value_sizes: &self.value_sizes,
-            rng,
-        };
+        let env = self.env.for_handler(id, incarnation, Source::Start, self.now);
         self.active_handler = Some((id, "its start"));
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
         self.active_handler = None;
         self.counters.restarts += u64::from(incarnation > 0);
-        self.apply_effects(id, outbox);
+        self.apply_effects_rare(id, outbox);
     }
 
     /// Continues a handler whose blocking sync has finished.
     pub(super) fn apply_blocked_effects(&mut self, id: NodeId, effects: Box<Outbox<N>>) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
         self.network.begin_sends(self.now, may_repeat);
-        self.apply_effects(id, effects);
+        self.apply_effects_rare(id, effects);
+    }
+
+    /// The one copy of [`apply_effects`](Sim::apply_effects) for all callers outside the fast path.
+    #[inline(never)]
+    fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
+        self.apply_effects(id, outbox);
     }
 
     /// Applies the effects of a handler up to its first blocking sync.
@@ -140,7 +152,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 }
                 QueuedEffect::Emit(event) => self.emit_event(id, event),
                 QueuedEffect::Effect(effect) => {
-                    effect.take().into_iter().for_each(|effect| self.apply_effect(id, effect))
+                    if let Some(effect) = effect.take() {
+                        self.apply_effect(id, effect);
+                    }
                 }
             }
         }
@@ -162,7 +176,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Effect::Reject(call, rejection) => self.send_response(&call, Err(rejection)),
             Effect::SetTimer(timer, delay) => self.set_timer(id, timer, delay),
             Effect::CancelTimer(timer) => self.hosts[id.index()].cold_state_mut().timers.cancel(timer),
-            Effect::Emit(event) => self.emit_event(id, &event),
+            Effect::Emit(_) => unreachable!("an outbox stores events as `QueuedEffect::Emit`"),
             Effect::Ask(service, request_id, ask) => self.ask_service(id, service, request_id, ask),
         }
     }

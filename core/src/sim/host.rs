@@ -34,6 +34,16 @@ pub(crate) enum QueuedInput<N: Node> {
     ServiceResponse(u32),
 }
 
+impl<N: Node> QueuedInput<N> {
+    pub(crate) fn is_start(&self) -> bool {
+        matches!(self, QueuedInput::Start)
+    }
+
+    pub(crate) fn is_timer(&self) -> bool {
+        matches!(self, QueuedInput::Timer { .. })
+    }
+}
+
 /// Not derived, because a derived `Clone` would require that `N` is `Clone`.
 impl<N: Node> Clone for QueuedInput<N> {
     fn clone(&self) -> QueuedInput<N> {
@@ -109,11 +119,23 @@ impl<N: Node> Host<N> {
             Some(disk) if const { N::DURABILITY.needs_sync() } => Some(disk.snapshot()?),
             _ => None,
         };
-        let cold_state = self.cold_state().map(|cold| {
-            Box::new(HostColdState { timers: cold.timers.clone(), inbox: cold.inbox.clone(), disk })
-        });
+        let mut cold_state = None;
+        if let Some(HostColdState { timers, inbox: inputs, .. }) = self.cold_state() {
+            // `VecDeque::clone` would be several times as much code for each node type.
+            let mut inbox = VecDeque::new();
+            for input in inputs {
+                inbox.push_back(input.clone());
+            }
+            cold_state = Some(Box::new(HostColdState { timers: timers.clone(), inbox, disk }));
+        }
         let Host { incarnation, last_input, down_faults, pause_faults, resume_pending, .. } = *self;
         Some(Host { state, incarnation, last_input, down_faults, pause_faults, resume_pending, cold_state })
+    }
+
+    #[inline(always)]
+    pub(crate) fn running_node(&mut self) -> &mut N {
+        let NodeState::Up(node) = &mut self.state else { unreachable!("only a node that is up gets inputs") };
+        node
     }
 
     /// Records the time of an input. Returns whether the host may have received another input at the same instant.
@@ -161,6 +183,16 @@ impl<N: Node> Host<N> {
     /// Returns whether inputs go to the inbox: the node is paused or waits for a sync, but is not down.
     pub(crate) fn queues_inputs(&self) -> bool {
         (self.pause_faults > 0 || self.waits_for_sync()) && self.down_faults == 0
+    }
+
+    /// Returns the index of the first input in the inbox that matches.
+    pub(crate) fn find_queued(&self, matches: fn(&QueuedInput<N>) -> bool) -> Option<usize> {
+        let inbox = &self.cold_state()?.inbox;
+        let mut index = 0;
+        while !matches(inbox.get(index)?) {
+            index += 1;
+        }
+        Some(index)
     }
 
     /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
@@ -231,8 +263,16 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
     fn find(&self, timer: T) -> Result<usize, usize> {
         let hash = hash_of(&timer);
         let first = self.0.partition_point(|pending| pending.hash < hash);
-        let mut same_hash = self.0[first..].iter().take_while(|pending| pending.hash == hash);
-        same_hash.position(|pending| pending.timer == timer).map(|i| first + i).ok_or(first)
+        let mut index = first;
+        while let Some(pending) = self.0.get(index)
+            && pending.hash == hash
+        {
+            if pending.timer == timer {
+                return Ok(index);
+            }
+            index += 1;
+        }
+        Err(first)
     }
 }
 

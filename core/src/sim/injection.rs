@@ -186,7 +186,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         {
             InjectionResult::NotInjected | InjectionResult::Recorded(_) => delivery,
             InjectionResult::Injected(index, deviation) => {
-                self.record(TraceEvent::Deviates(index, &deviation), &deviation);
+                self.record_rare(TraceEvent::Deviates(index, &deviation), &deviation);
                 self.drop_finished_injector();
                 self.network.enforce_fifo(from, to, deviation.apply_to(delivery))
             }
@@ -230,7 +230,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the current input.
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
-        self.record(TraceEvent::Deviates(index, deviation), deviation);
+        self.record_rare(TraceEvent::Deviates(index, deviation), deviation);
         let Some((side, fault)) = deviation.to_node_fault() else { return };
         // No fault lasts longer than the storm.
         let end =
@@ -242,7 +242,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.faults.from_deviations.push(fault);
         fault::insert_transition(
             &mut self.faults.transitions,
-            FaultTransition { at: end, side: fault::TransitionKind::End, fault },
+            FaultTransition { at: end, kind: fault::TransitionKind::End, fault },
         );
         match side {
             Side::Before => self.begin_fault(fault),
@@ -250,7 +250,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Side::After => {
                 fault::insert_transition(
                     &mut self.faults.transitions,
-                    FaultTransition { at: self.now, side: fault::TransitionKind::Begin, fault },
+                    FaultTransition { at: self.now, kind: fault::TransitionKind::Begin, fault },
                 );
             }
         }

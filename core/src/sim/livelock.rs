@@ -68,7 +68,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.livelock.waves.events_at_boundary = self.livelock.instant_events;
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
-        let nodes = u64::from(self.members.present_count());
+        let nodes = u64::from(self.env.members.present_count());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
         let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * self.livelock.threshold;
         self.livelock.waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES

@@ -9,7 +9,6 @@ use super::backlog::CAPACITY;
 use super::bandwidth::Transit;
 use super::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::deviations::InputSource;
-use super::handlers::InputRef;
 use super::host::{NodeState, QueuedInput};
 use super::network::Delivery;
 use super::pending::{PackedEvent, ScheduledEvent};
@@ -227,8 +226,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if let Some(observer) = &mut self.observer {
                 call_observer(*observer, self.now, event);
             }
-            self.run_handler(dst, InputRef::InSlot(envelope.src, slot), Source::Peer(envelope.src));
-            return;
+            return self.dispatch_message(dst, envelope.src, slot);
         }
         self.deliver_slow_path(slot, dst);
     }
@@ -265,21 +263,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.fault_injector.is_some() {
             self.inject_input_fault(dst, InputSource::Peer(src));
         }
-        let host = &mut self.hosts[dst.index()];
+        let host = &self.hosts[dst.index()];
         if host.queues_inputs() {
             if !self.backlogs.try_admit(dst) {
                 return self.drop_message(envelope, Cause::Unread, &message);
             }
-            host.cold_state_mut().inbox.push_back(QueuedInput::Message { src, sent, message });
-            self.counters.held += u64::from(host.pause_faults > 0);
-            return;
+            return self.queue_input(dst, QueuedInput::Message { src, sent, message });
         }
         match host.state {
             NodeState::Up(_) => self.deliver(envelope, message),
             NodeState::Down(_) => match self.backlogs.queue(dst, CAPACITY) {
                 Some(queue) => queue.push(QueuedInput::Message { src, sent, message }),
                 None => {
-                    let cause = if self.members.contains(dst) { Cause::Down } else { Cause::Absent };
+                    let cause = if self.env.members.contains(dst) { Cause::Down } else { Cause::Absent };
                     self.drop_message(envelope, cause, &message);
                 }
             },
@@ -305,9 +301,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         } += 1;
         if let Cause::Cut(fault) = cause {
-            self.faults.cut_by[fault] += 1;
+            self.faults.drops_by_fault[fault] += 1;
         }
-        self.record(TraceEvent::Drop(envelope, cause, message), &(cause, message));
+        self.record_rare(TraceEvent::Drop(envelope, cause, message), &(cause, message));
     }
 
     /// Drops a message that is too long, or that would wait too long for bandwidth.
@@ -321,6 +317,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
         *counter += 1;
         self.counters.lost += 1;
-        self.record(TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message, failure)), &(code, message));
+        self.record_rare(
+            TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message, failure)),
+            &(code, message),
+        );
     }
 }

@@ -15,8 +15,7 @@ use serde::Serialize;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
-use crate::base::topology::Adjacency;
-use crate::base::value::ValueSizes;
+use crate::base::topology::{Adjacency, Topology};
 pub use crate::former_names::sim::*;
 use crate::node::{EventOf, Node, Outbox, RequestOf, ResponseOf};
 use crate::workload::EventCollector;
@@ -82,6 +81,7 @@ use deliverer::Deliverers;
 use digest::RunningDigest;
 use disk::Disks;
 use faults::FaultSchedule;
+use handlers::NodeEnvironment;
 use host::{Host, QueuedInput};
 use injection::FaultInjector;
 use livelock::LivelockCheck;
@@ -104,17 +104,12 @@ pub struct Sim<'a, N: Node, W = ()> {
     queue: Queue<PackedEvent>,
     bounds: RunBounds,
     livelock: LivelockCheck,
-    booted: bool,
+    has_started: bool,
 
     // The nodes, and what their handlers use.
     hosts: Vec<Host<N>>,
     config: N::Config,
-    members: Members,
-    adjacency: Adjacency,
-    value_sizes: ValueSizes,
-    node_keys: DomainKeys,
-    inputs: OccurrenceCounter,
-    clocks: Clocks,
+    env: NodeEnvironment,
     disks: Disks,
     alarms: Slab<Alarm<N::Timer>>,
     timer_generation: u64,
@@ -175,23 +170,16 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     pub fn new(setup: Setup<N>, collector: W) -> Sim<'a, N, W> {
         let count = setup.members.id_count();
         let is_closed_loop = setup.profile == Profile::Maelstrom && setup.when_busy != WhenBusy::StandIn;
-        assert!(
-            setup.operations.iter().all(|operation| operation.node.0 < count),
-            "every operation is for a node of the cluster"
-        );
-        let network = Network::new(&setup);
+        for operation in &setup.operations {
+            assert!(operation.node.0 < count, "every operation is for a node of the cluster");
+        }
+        let network = Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed);
         let clients = Clients::new(setup.operations, setup.workers, setup.when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers);
         Sim {
             now: Time::ZERO,
-            node_keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
-            adjacency: setup
-                .neighbours
-                .map_or_else(|| Adjacency::new(setup.topology, &setup.members), Arc::unwrap_or_clone),
             hosts: (0..count).map(|_| Host::new()).collect(),
-            inputs: OccurrenceCounter::default(),
             network,
-            clocks: Clocks::default(),
             disks: Disks::new(setup.seed, setup.reseed, setup.disk),
             deliverers: Deliverers::for_profile(setup.profile, count),
             pipes: Pipes::new(setup.profile, &setup.members, setup.seed, setup.reseed),
@@ -205,11 +193,17 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 clients
             },
             faults: FaultSchedule::new(setup.faults, setup.storm_end),
-            members: setup.members,
+            env: NodeEnvironment {
+                adjacency: adjacency(setup.neighbours, setup.topology, &setup.members),
+                members: setup.members,
+                value_sizes: setup.value_sizes,
+                keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
+                inputs: OccurrenceCounter::default(),
+                clocks: Clocks::default(),
+            },
             config: setup.config,
             adjusts_deliveries: setup.network.has_send_limits() || !setup.deviations.is_empty(),
             send_queues: SendQueues::new(&setup.network, setup.value_sizes),
-            value_sizes: setup.value_sizes,
             fault_injector: FaultInjector::for_deviations(setup.deviations),
             timeout: setup.timeout,
             timer_generation: 0,
@@ -225,7 +219,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             },
             livelock: LivelockCheck::new(),
             active_handler: None,
-            booted: false,
+            has_started: false,
             backlogs: Backlogs::default(),
             collector,
             observer: None,
@@ -284,7 +278,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Starts the nodes, unless they have started. Faults scheduled at time 0 begin first.
     pub fn start_nodes(&mut self) {
-        if std::mem::replace(&mut self.booted, true) {
+        if std::mem::replace(&mut self.has_started, true) {
             return;
         }
         if !self.clients.is_closed_loop() {
@@ -293,8 +287,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             }
         }
         self.apply_fault_transitions(Time::ZERO);
-        for id in (0..self.members.id_count()).map(NodeId) {
-            if self.members.contains(id) && self.hosts[id.index()].down_faults == 0 {
+        for id in (0..self.env.members.id_count()).map(NodeId) {
+            if self.env.members.contains(id) && self.hosts[id.index()].down_faults == 0 {
                 self.start_or_defer(id);
             }
         }
@@ -335,7 +329,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.advance_to(next);
         if next == transition {
             self.apply_fault_transitions(next);
-        } else if let Some(operation) = self.clients.take_due(&self.members, next) {
+        } else if let Some(operation) = self.clients.take_due(&self.env.members, next) {
             self.invoke(operation);
         }
         self.update_next_check();
@@ -377,11 +371,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             ScheduledEvent::Expire(operation) => {
                 let operation = operation as usize;
                 if self.clients.expire(operation, self.now) {
-                    let (client, node) = self.endpoints_of(operation);
-                    self.record_rare(
-                        TraceEvent::TimedOut(operation, client, node),
-                        &self.clients.ordinal(operation),
-                    );
+                    self.record_operation(TraceEvent::TimedOut, operation);
                     self.dispatch_next_client_op();
                 }
             }
@@ -396,10 +386,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.notify_observer(event);
     }
 
-    /// Non-inlined [`record`](Sim::record) for infrequent events, to reduce the code generated for each node type.
-    #[inline(never)]
+    /// Like [`record`](Sim::record), for infrequent events. Slower, but all node types share its code.
     fn record_rare(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
-        self.record(event, payload);
+        self.counters.events += 1;
+        self.digest.add_rare(&event, payload);
+        self.notify_observer(event);
     }
 
     /// Reports an event to the observer. Inlined, so that the event is never written to memory if there is no observer.
@@ -409,6 +400,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             call_observer(*observer, self.now, event);
         }
     }
+}
+
+/// Returns the given neighbours of all nodes, or else those of the topology.
+fn adjacency(neighbours: Option<Arc<Adjacency>>, topology: Topology, members: &Members) -> Adjacency {
+    neighbours.map_or_else(|| Adjacency::new(topology, members), Arc::unwrap_or_clone)
 }
 
 /// Calls the observer. Kept out of the hot path, because most runs have no observer.

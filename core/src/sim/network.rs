@@ -5,17 +5,15 @@
 //! it is due. Faults change the state of the network, and messages only read it. There is no state for links that no fault changes, so the cost
 //! of a message depends only on the number of active faults.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::base::id::NodeId;
+use crate::base::hash::IndexMap;
+use crate::base::id::{Members, NodeId};
 use crate::base::ratio::{Chance, ChanceThreshold};
 use crate::base::rng::{DomainKeys, Key, MayRepeat, OccurrenceCounter, Reseed, Stream};
 use crate::base::time::{Span, Time};
 pub use crate::former_names::network::*;
-use crate::node::Node;
 use crate::node::service::Service;
-use crate::sim::Setup;
 use crate::sim::regions::RegionLinks;
 
 mod changed_links;
@@ -71,13 +69,14 @@ pub struct Network {
     /// Whether all links have the same properties at present.
     is_uniform: bool,
     /// Sorted by the index of the fault, because the last one that matches a link applies.
-    overrides: BTreeMap<FaultIndex, Override>,
-    cuts: BTreeMap<FaultIndex, Cut>,
+    overrides: IndexMap<FaultIndex, Override>,
+    /// Sorted by the index of the fault.
+    cuts: IndexMap<FaultIndex, Cut>,
     is_direct: bool,
     sends: OccurrenceCounter,
     requests: OccurrenceCounter,
     /// Latest arrival time on each link, by (sender, receiver). `None` unless links are FIFO.
-    fifo: Option<BTreeMap<(NodeId, NodeId), Time>>,
+    fifo: Option<IndexMap<(NodeId, NodeId), Time>>,
     /// Whether messages may wait for bandwidth.
     has_bandwidth: bool,
     profile: Profile,
@@ -124,43 +123,48 @@ impl LinkModel {
 }
 
 impl Network {
-    pub fn new<N: Node>(setup: &Setup<N>) -> Network {
-        let Setup { seed, reseed, network: config, profile, members, .. } = setup;
+    pub fn new(
+        config: &NetworkConfig,
+        profile: Profile,
+        members: &Members,
+        seed: u64,
+        reseed: Option<Reseed>,
+    ) -> Network {
         Network {
-            keys: DomainKeys::new(*seed, *reseed, "net"),
-            client_keys: DomainKeys::new(*seed, *reseed, "client"),
+            keys: DomainKeys::new(seed, reseed, "net"),
+            client_keys: DomainKeys::new(seed, reseed, "client"),
             base: LinkModel::new(config.latency, config.loss.threshold(), config.duplicate.threshold()),
             pair_latency: config.pair_latency,
-            pair_key: Key::new(*seed, "pair"),
+            pair_key: Key::new(seed, "pair"),
             client_latency: config.client_latency,
             static_overrides: config.links.iter().map(|change| Override::new(change, members)).collect(),
             regions: config.regions.clone(),
             is_uniform: config.links.is_empty() && config.regions.is_none() && config.pair_latency.is_zero(),
-            overrides: BTreeMap::new(),
-            cuts: BTreeMap::new(),
-            is_direct: *profile == Profile::Ideal,
+            overrides: IndexMap::default(),
+            cuts: IndexMap::default(),
+            is_direct: profile == Profile::Ideal,
             sends: OccurrenceCounter::default(),
             requests: OccurrenceCounter::default(),
-            fifo: (config.order == Order::Fifo).then(BTreeMap::new),
+            fifo: (config.order == Order::Fifo).then(IndexMap::default),
             has_bandwidth: config.has_send_limits(),
-            profile: *profile,
+            profile,
         }
     }
 
     pub fn begin_cut(&mut self, fault: FaultIndex, cut: Cut) {
-        self.cuts.insert(fault, cut);
+        self.cuts.insert_sorted(fault, cut);
         self.is_direct = false;
     }
 
     pub fn begin_override(&mut self, fault: FaultIndex, change: Override) {
-        self.overrides.insert(fault, change);
+        self.overrides.insert_sorted(fault, change);
         self.is_uniform = false;
     }
 
     pub fn end_fault(&mut self, fault: FaultIndex) {
-        self.cuts.remove(&fault);
+        self.cuts.shift_remove(&fault);
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
-        self.overrides.remove(&fault);
+        self.overrides.shift_remove(&fault);
         self.is_uniform = self.static_overrides.is_empty()
             && self.overrides.is_empty()
             && self.regions.is_none()

@@ -89,7 +89,7 @@ impl Pacing {
     /// Creates closed-loop pacing from the (time, phase) of each operation and the time range of the load phase. If the load phase overruns, the
     /// final phase is postponed by the same amount.
     pub(super) fn closed_loop(
-        schedule: impl Iterator<Item = (Time, Phase)>,
+        schedule: &mut dyn Iterator<Item = (Time, Phase)>,
         workers: usize,
         Range { start, end: load_end }: Range<Time>,
     ) -> Pacing {
@@ -250,7 +250,7 @@ mod tests {
     /// Returns a load that ends after 100 ms, with one final operation after 110 ms.
     fn closed_loop(load: &[u64], workers: usize) -> Pacing {
         let load = load.iter().map(|time| (millis(*time), Phase::Storm));
-        Pacing::closed_loop(load.chain([(millis(110), Phase::Final)]), workers, Time::ZERO..millis(100))
+        Pacing::closed_loop(&mut load.chain([(millis(110), Phase::Final)]), workers, Time::ZERO..millis(100))
     }
 
     /// Begins the next operation, and returns it with its time.

@@ -140,10 +140,10 @@ impl<T> Slab<T> {
     #[inline(never)]
     fn grow(&mut self) -> u32 {
         let start = self.slots.len();
-        self.slots.resize_with(start + SLAB_GROWTH, || None);
-        let end = u32::try_from(self.slots.len()).expect("fewer than 2^32 slots are in use");
-        self.free.extend((start as u32 + 1..end).rev());
-        start as u32
+        for _ in 0..SLAB_GROWTH {
+            self.slots.push(None);
+        }
+        free_all_but_first(&mut self.free, start..self.slots.len())
     }
 
     #[inline(always)]
@@ -155,8 +155,12 @@ impl<T> Slab<T> {
         self.slots.len() - self.free.len()
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &T> {
-        self.slots.iter().flatten()
+    /// Calls `visit` with each item, in the order of the slots. Less code for each `T` than an iterator.
+    pub(super) fn for_each<'a>(&'a self, visit: &mut dyn FnMut(&'a T)) {
+        for slot in &self.slots {
+            let Some(item) = slot else { continue };
+            visit(item);
+        }
     }
 
     #[inline(always)]
@@ -188,4 +192,11 @@ mod tests {
         assert_eq!(PackedEvent::message(9, NodeId(u32::MAX)).unpack(), Ok((9, NodeId(u32::MAX))));
         assert_eq!(std::mem::size_of::<PackedEvent>(), 8);
     }
+}
+
+/// Returns the first of the new `slots`, and adds the others to `free`, so that the lowest is used next.
+fn free_all_but_first(free: &mut Vec<u32>, slots: std::ops::Range<usize>) -> u32 {
+    let end = u32::try_from(slots.end).expect("fewer than 2^32 slots are in use");
+    free.extend((slots.start as u32 + 1..end).rev());
+    slots.start as u32
 }

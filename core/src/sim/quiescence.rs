@@ -14,12 +14,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {
         self.observer = None;
         // More hops than any chain in which each node forwards a message once.
-        let max_hops = 2 * self.members.present_count() + 20;
+        let max_hops = 2 * self.env.members.present_count() + 20;
         for _ in 0..max_hops {
             // One hop: deliver every message that was sent up to now.
             let cutoff = self.now;
             loop {
-                let remaining = self.in_flight.iter().filter(|(envelope, _)| envelope.sent <= cutoff).count();
+                let mut remaining = 0;
+                self.in_flight.for_each(&mut |(envelope, _)| remaining += u32::from(envelope.sent <= cutoff));
                 if remaining == 0 {
                     break;
                 }

@@ -86,7 +86,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns for each fault, in the order of the schedule, the number of messages that were dropped because the fault cut their links.
     pub fn drops_by_fault(&self) -> &[u64] {
-        &self.faults.cut_by
+        &self.faults.drops_by_fault
     }
 
     /// Returns the event collector of the run.

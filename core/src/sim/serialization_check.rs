@@ -119,7 +119,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn check_message(&mut self, message: &N::Message) {
-        if self.serialization_check.check_message(message, self.counters.sent, self.members.id_count())
+        if self.serialization_check.check_message(message, self.counters.sent, self.env.members.id_count())
             == IsSerializable::No
         {
             self.bounds.max_events = 0;

@@ -56,9 +56,10 @@ impl ServiceQueue {
     /// Returns the hash of the requests and responses in flight.
     pub(super) fn hash_of_in_flight(&self) -> u64 {
         let key = |origin: &RequestOrigin| (origin.node.0, origin.service as u32, origin.request_id);
-        let requests: Vec<_> = self.requests.iter().map(|(origin, request)| (key(origin), request)).collect();
-        let responses: Vec<_> =
-            self.responses.iter().map(|(origin, answer)| (key(origin), Reply::from(&**answer))).collect();
+        let (mut requests, mut responses) = (Vec::new(), Vec::new());
+        self.requests.for_each(&mut |(origin, request)| requests.push((key(origin), request)));
+        self.responses
+            .for_each(&mut |(origin, answer)| responses.push((key(origin), Reply::from(&**answer))));
         stable_hash(&(requests, responses))
     }
 
@@ -135,15 +136,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.fault_injector.is_some() && self.hosts[node.index()].incarnation == incarnation {
             self.inject_input_fault(node, InputSource::Answer);
         }
-        let host = &mut self.hosts[node.index()];
+        let host = &self.hosts[node.index()];
         // A crash increases the incarnation at once, so this also drops responses to nodes that are down.
         if host.incarnation != incarnation {
             return self.drop_service_response(slot);
         }
         if host.queues_inputs() {
-            host.cold_state_mut().inbox.push_back(QueuedInput::ServiceResponse(slot));
-            self.counters.held += u64::from(host.pause_faults > 0);
-            return;
+            return self.queue_input(node, QueuedInput::ServiceResponse(slot));
         }
         let (_, answer) = self.service_queue.responses.remove(slot);
         let reply = Reply::from(&*answer);

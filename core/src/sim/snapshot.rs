@@ -1,6 +1,5 @@
 //! Snapshots of a running cluster, from which searches resume runs that share a prefix.
 
-use super::host::Host;
 use super::{RunOutcome, Sim};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
@@ -17,9 +16,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns a copy of the cluster, which continues in the same way. Observers of this run do not see the copy. Returns `None` if the nodes,
     /// the clients or the event collector cannot be copied.
     pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
-        let Sim { now, node_keys, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
-        let Sim { timer_generation, counters, active_handler, booted, .. } = *self;
-        let hosts = self.hosts.iter().map(Host::snapshot).collect::<Option<_>>()?;
+        let Sim { now, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
+        let Sim { timer_generation, counters, active_handler, has_started, .. } = *self;
+        let mut hosts = Vec::with_capacity(self.hosts.len());
+        for host in &self.hosts {
+            hosts.push(host.snapshot()?);
+        }
         let (clients, collector) = (self.clients.snapshot()?, self.collector.snapshot()?);
         Some(Sim {
             now,
@@ -27,15 +29,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             livelock,
             digest: copy(&self.digest),
             faults: copy(&self.faults),
-            node_keys,
-            value_sizes: self.value_sizes,
             config: copy(&self.config),
-            members: copy(&self.members),
-            adjacency: copy(&self.adjacency),
+            env: copy(&self.env),
             hosts,
-            inputs: copy(&self.inputs),
             network: copy(&self.network),
-            clocks: copy(&self.clocks),
             disks: copy(&self.disks),
             deliverers: copy(&self.deliverers),
             pipes: copy(&self.pipes),
@@ -52,7 +49,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             outbox: Some(Box::new(Outbox::new())),
             counters,
             active_handler,
-            booted,
+            has_started,
             backlogs: copy(&self.backlogs),
             collector,
             observer: None,
@@ -67,7 +64,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return RunOutcome::Done;
         }
         self.bounds.pauses_at = time;
-        if self.booted {
+        if self.has_started {
             self.update_next_check();
         }
         let outcome = self.run();
@@ -78,7 +75,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Changes the seed of all random decisions at this instant and later. No event at this instant may have happened yet.
     pub fn reseed(&mut self, reseed: Reseed) {
-        self.node_keys.reseed(reseed, "node");
+        self.env.keys.reseed(reseed, "node");
         self.network.reseed(reseed);
         self.pipes.reseed(reseed);
         self.disks.reseed(reseed);

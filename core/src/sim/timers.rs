@@ -16,7 +16,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let generation = self.timer_generation;
         self.hosts[id.index()].cold_state_mut().timers.set(timer, generation);
         let slot = self.alarms.insert(Alarm { host: id, timer, generation });
-        let due = self.now + self.clocks.virtual_span(id, delay);
+        let due = self.now + self.env.clocks.virtual_span(id, delay);
         self.queue.push(due, ScheduledEvent::Alarm(slot).into());
     }
 
@@ -30,8 +30,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let host = &mut self.hosts[id.index()];
         if host.queues_inputs() {
             if host.cold_state_mut().timers.is_pending(timer, generation) {
-                host.cold_state_mut().inbox.push_back(QueuedInput::Timer { timer, generation });
-                self.counters.held += u64::from(host.pause_faults > 0);
+                self.queue_input(id, QueuedInput::Timer { timer, generation });
             }
         } else if host.cold_state_mut().timers.fire(timer, generation) {
             if !N::is_tick(&timer) {

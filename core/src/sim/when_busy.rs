@@ -1,5 +1,7 @@
 //! What happens to a request whose client is busy.
 
+use crate::base::rng::Key;
+
 /// Which client sends a request if the scheduled client still waits for a response.
 ///
 /// If no client is idle, the profile decides: in "maelstrom" the load waits, and in the ideal profile a fresh client sends the request. In the
@@ -16,4 +18,26 @@ pub enum WhenBusy {
     AnyFree,
     /// The scheduled client, as soon as it is idle. The operation may then begin later than scheduled.
     Waits,
+}
+
+impl WhenBusy {
+    /// Picks the idle worker that replaces the busy worker `scheduled`. Returns `None` if none is idle, or if this policy picks none.
+    pub(super) fn pick_idle_worker(
+        self,
+        worker_count: u32,
+        is_idle: &dyn Fn(u32) -> bool,
+        scheduled: u32,
+        key: Key,
+    ) -> Option<u32> {
+        match self {
+            WhenBusy::StandIn | WhenBusy::Waits => None,
+            WhenBusy::NextFree => {
+                (scheduled + 1..worker_count).chain(0..worker_count).find(|worker| is_idle(*worker))
+            }
+            WhenBusy::AnyFree => {
+                let idle: Vec<u32> = (0..worker_count).filter(|worker| is_idle(*worker)).collect();
+                (!idle.is_empty()).then(|| idle[key.stream().below(idle.len() as u64) as usize])
+            }
+        }
+    }
 }

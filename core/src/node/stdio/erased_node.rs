@@ -75,10 +75,7 @@ pub(super) trait ErasedNode {
 pub(super) struct HostedNode<N: Node> {
     node: Option<N>,
     config: N::Config,
-    keys: DomainKeys,
-    me: NodeId,
-    members: Members,
-    adjacency: Adjacency,
+    env: NodeEnvironment,
     inputs: OccurrenceCounter,
     /// Effects that the node requested when it started. They are applied at the next input.
     start_effects: Vec<EffectOf<N>>,
@@ -86,15 +83,35 @@ pub(super) struct HostedNode<N: Node> {
     effects: Vec<WireEffect>,
 }
 
+/// What handlers can read besides the state of their node.
+struct NodeEnvironment {
+    keys: DomainKeys,
+    me: NodeId,
+    members: Members,
+    adjacency: Adjacency,
+}
+
+impl NodeEnvironment {
+    /// Returns the environment of one handler call. `earlier_inputs` counts the inputs from the same source at the same instant.
+    fn for_handler(&self, source: Source, earlier_inputs: u64, now: Time) -> HandlerEnv<'_> {
+        let NodeEnvironment { keys, me, members, adjacency } = self;
+        let rng =
+            RngScope { run: keys, incarnation: 0, source, earlier: EarlierInputs::Known(earlier_inputs) };
+        HandlerEnv { me: *me, host_time: now, now, members, adjacency, value_sizes: &ValueSizes::NONE, rng }
+    }
+}
+
 impl<N: Node> HostedNode<N> {
     pub(super) fn new(config: N::Config, seed: u64) -> HostedNode<N> {
         HostedNode {
             node: None,
             config,
-            keys: DomainKeys::new(seed, None, "node"),
-            me: NodeId(0),
-            members: Members::all(1),
-            adjacency: Adjacency::default(),
+            env: NodeEnvironment {
+                keys: DomainKeys::new(seed, None, "node"),
+                me: NodeId(0),
+                members: Members::all(1),
+                adjacency: Adjacency::default(),
+            },
             inputs: OccurrenceCounter::default(),
             start_effects: Vec::new(),
             timers: StdioTimers::new(),
@@ -112,73 +129,49 @@ impl<N: Node> HostedNode<N> {
 
     /// Calls the node's handler for an input, and returns its effects.
     fn run_handler(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
-        let earlier =
-            EarlierInputs::Known(self.inputs.next(now, (u64::from(self.me.0), source.to_seed_word())));
-        let rng = RngScope { run: &self.keys, incarnation: 0, source, earlier };
-        let env = HandlerEnv {
-            me: self.me,
-            at: now,
-            now,
-            members: &self.members,
-            adjacency: &self.adjacency,
-            value_sizes: &ValueSizes::NONE,
-            rng,
-        };
+        let earlier_inputs = self.inputs.next(now, (u64::from(self.env.me.0), source.to_seed_word()));
+        let env = self.env.for_handler(source, earlier_inputs, now);
         let node = self.node.as_mut().expect("the host starts the node before it passes an input");
         let mut outbox = Outbox::new();
         node::dispatch(node, &self.config, input, env, &mut outbox);
         outbox.effects()
     }
 
-    /// Queues an effect for the host, or an `Abort` if its message failed the serialization round trip.
-    fn push_effect(&mut self, effect: Result<WireEffect, NotSerializable>) {
-        self.effects.push(effect.unwrap_or_else(WireEffect::Abort));
-    }
-
     /// Sets and cancels timers, and serializes the other effects for the host. Events are dropped.
     fn apply_effects(&mut self, effects: Vec<EffectOf<N>>, time: HandlerTime) {
         for effect in effects {
-            match effect {
+            let wire_effect = match effect {
                 Effect::Send(to, message) => {
-                    self.push_effect(check_round_trip(&message).map(|body| WireEffect::Send(to, body)));
+                    check_round_trip(&message).map(|body| WireEffect::Send(to, body))
                 }
                 Effect::Reply(call, response) => {
-                    self.push_effect(
-                        check_round_trip(&response).map(|body| WireEffect::Reply(call.number(), body)),
-                    );
+                    check_round_trip(&response).map(|body| WireEffect::Reply(call.number(), body))
                 }
-                Effect::Reject(call, rejection) => {
-                    self.effects.push(WireEffect::Reject(call.number(), rejection))
+                Effect::Reject(call, rejection) => Ok(WireEffect::Reject(call.number(), rejection)),
+                Effect::Ask(service, id, ask) => {
+                    check_round_trip(&*ask).map(|body| WireEffect::Ask(service, id, body))
                 }
-                Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time),
-                Effect::CancelTimer(timer) => self.timers.cancel(timer),
-                Effect::Emit(_) => {}
-                Effect::Ask(service, request_id, ask) => {
-                    self.push_effect(
-                        check_round_trip(&*ask).map(|body| WireEffect::Ask(service, request_id, body)),
-                    );
+                Effect::SetTimer(timer, delay) => {
+                    self.timers.set(timer, delay, time);
+                    continue;
                 }
-            }
+                Effect::CancelTimer(timer) => {
+                    self.timers.cancel(timer);
+                    continue;
+                }
+                Effect::Emit(_) => continue,
+            };
+            self.effects.push(wire_effect.unwrap_or_else(WireEffect::Abort));
         }
     }
 }
 
 impl<N: Node> ErasedNode for HostedNode<N> {
     fn start(&mut self, me: NodeId, members: Members, now: Time) {
-        let mut outbox = Outbox::new();
-        let earlier = EarlierInputs::Known(0);
-        let rng = RngScope { run: &self.keys, incarnation: 0, source: Source::Start, earlier };
-        let env = HandlerEnv {
-            me,
-            at: now,
-            now,
-            members: &members,
-            adjacency: &self.adjacency,
-            value_sizes: &ValueSizes::NONE,
-            rng,
-        };
+        (self.env.me, self.env.members) = (me, members);
+        let (env, mut outbox) = (self.env.for_handler(Source::Start, 0, now), Outbox::new());
         self.node = Some(node::start(&self.config, N::Durable::default(), env, &mut outbox));
-        (self.me, self.members, self.start_effects) = (me, members, outbox.effects());
+        self.start_effects = outbox.effects();
     }
 
     fn is_request(&self, tag: &str, body: &str) -> bool {
@@ -188,7 +181,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
     fn on_message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError> {
         let message = decode::<N::Message>(tag, body)?;
         // A message that contains an unknown node id is malformed.
-        if let Some(node) = max_node_id(&message).filter(|node| node.0 >= self.members.id_count()) {
+        if let Some(node) = max_node_id(&message).filter(|node| node.0 >= self.env.members.id_count()) {
             return Err(DecodeError::Malformed(format!("there is no node number {}", node.0)));
         }
         self.dispatch_input(Input::Message(from, message), Source::Peer(from), now);
@@ -209,7 +202,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
     }
 
     fn on_topology(&mut self, neighbours: Vec<NodeId>, now: Time) {
-        self.adjacency = Adjacency::for_node(self.me, neighbours);
+        self.env.adjacency = Adjacency::for_node(self.env.me, neighbours);
         self.dispatch_input(Input::Topology, Source::Topology, now);
     }
 

@@ -2,7 +2,7 @@
 
 use crate::base::time::{Span, Time};
 
-/// The pending timers, each with the time at which it is due. Each timer occurs at most once.
+/// The pending timers with their deadlines, in the order in which they will fire. Each timer occurs at most once.
 #[derive(Debug)]
 pub(super) struct StdioTimers<T>(Vec<(Time, T)>);
 
@@ -41,7 +41,8 @@ impl<T: Copy + Eq> StdioTimers<T> {
     /// Sets a timer. If the timer is already pending, it fires only at the new time.
     pub(super) fn set(&mut self, timer: T, delay: Span, time: HandlerTime) {
         self.cancel(timer);
-        self.0.push((time.deadline(delay), timer));
+        let deadline = time.deadline(delay);
+        self.0.insert(self.0.partition_point(|(due, _)| *due <= deadline), (deadline, timer));
     }
 
     pub(super) fn cancel(&mut self, timer: T) {
@@ -50,13 +51,11 @@ impl<T: Copy + Eq> StdioTimers<T> {
 
     /// Returns when the next timer is due.
     pub(super) fn next_due(&self) -> Option<Time> {
-        self.0.iter().map(|(due, _)| *due).min()
+        Some(self.0.first()?.0)
     }
 
     /// Removes and returns the timer that has been due for the longest time.
     pub(super) fn take_due(&mut self, now: Time) -> Option<(Time, T)> {
-        let due = (0..self.0.len()).filter(|i| self.0[*i].0 <= now);
-        let earliest = due.min_by_key(|i| self.0[*i].0)?;
-        Some(self.0.remove(earliest))
+        (self.next_due()? <= now).then(|| self.0.remove(0))
     }
 }

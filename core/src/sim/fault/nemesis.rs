@@ -192,7 +192,7 @@ impl Nemesis {
                 at = at + lasts + stream.span(Span::from_nanos(1), max_delay);
             }
         }
-        faults.sort_by_key(|fault| fault.at);
+        crate::base::sort::by_key(&mut faults, |fault| fault.at);
         faults
     }
 }

@@ -7,7 +7,7 @@ use crate::base::time::{Span, Time};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FaultTransition {
     pub at: Time,
-    pub side: TransitionKind,
+    pub kind: TransitionKind,
     pub fault: usize,
 }
 
@@ -26,29 +26,29 @@ pub enum TransitionKind {
 /// zero in the simulator.
 pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) -> Option<FaultTransition> {
     let FaultKind::Busy(busy) = &fault.fault else { return None };
-    let (delay, side) = match transition.side {
+    let (delay, kind) = match transition.kind {
         TransitionKind::End => return None,
         TransitionKind::Run if !run_time.is_zero() => (run_time, TransitionKind::Stop),
         TransitionKind::Begin | TransitionKind::Run | TransitionKind::Stop => {
             (busy.every, TransitionKind::Run)
         }
     };
-    Some(FaultTransition { at: transition.at + delay, side, fault: transition.fault })
+    Some(FaultTransition { at: transition.at + delay, kind, fault: transition.fault })
 }
 
 /// Removes the pending `Stop` or `Run` transition of a [`Busy`](FaultKind::Busy) fault that ends. Returns whether its nodes are stopped.
 pub fn cancel_next_pulse(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool {
     let is_pulse = |transition: &FaultTransition| {
-        transition.fault == fault && matches!(transition.side, TransitionKind::Stop | TransitionKind::Run)
+        transition.fault == fault && matches!(transition.kind, TransitionKind::Stop | TransitionKind::Run)
     };
     let Some(index) = transitions.iter().rposition(is_pulse) else { return false };
     // Nodes that wait for a `Run` are stopped.
-    transitions.remove(index).side == TransitionKind::Run
+    transitions.remove(index).kind == TransitionKind::Run
 }
 
 /// Inserts a transition into a sorted list, which starts with the latest transition.
 pub fn insert_transition(transitions: &mut Vec<FaultTransition>, transition: FaultTransition) {
-    let key = |transition: &FaultTransition| (transition.at, transition.side, transition.fault);
+    let key = |transition: &FaultTransition| (transition.at, transition.kind, transition.fault);
     let index = transitions.partition_point(|other| key(other) > key(&transition));
     transitions.insert(index, transition);
 }
@@ -61,12 +61,13 @@ pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTrans
         if begin >= end {
             continue;
         }
-        transitions.push(FaultTransition { at: begin, side: TransitionKind::Begin, fault });
+        transitions.push(FaultTransition { at: begin, kind: TransitionKind::Begin, fault });
         if end < Time::MAX {
-            transitions.push(FaultTransition { at: end, side: TransitionKind::End, fault });
+            transitions.push(FaultTransition { at: end, kind: TransitionKind::End, fault });
         }
     }
-    transitions
-        .sort_by_key(|transition| std::cmp::Reverse((transition.at, transition.side, transition.fault)));
+    crate::base::sort::by_key(&mut transitions, |transition| {
+        std::cmp::Reverse((transition.at, transition.kind, transition.fault))
+    });
     transitions
 }

@@ -14,20 +14,20 @@ use crate::workload::EventCollector;
 type SimSnapshot<N, W> = (Time, Box<Sim<'static, N, W>>);
 
 /// A cache of the two most recent snapshots of a run.
-pub(super) struct SharedStarts<N: Node, W> {
+pub(super) struct SnapshotCache<N: Node, W> {
     earlier: Option<SimSnapshot<N, W>>,
     latest: Option<SimSnapshot<N, W>>,
     /// Earliest time at which a snapshot failed. Later ones are not attempted.
     failed_at: Time,
 }
 
-impl<N: Node, W> Default for SharedStarts<N, W> {
+impl<N: Node, W> Default for SnapshotCache<N, W> {
     fn default() -> Self {
-        SharedStarts { earlier: None, latest: None, failed_at: Time::MAX }
+        SnapshotCache { earlier: None, latest: None, failed_at: Time::MAX }
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
     /// Returns a copy of the cluster just before `time`. `new_sim` creates a cluster that has not started.
     pub(super) fn snapshot_before(
         &mut self,
@@ -37,10 +37,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
         if time >= self.failed_at {
             return Err(NotCopied);
         }
-        if let Some((_, sim)) =
-            [&self.latest, &self.earlier].into_iter().flatten().find(|(taken_at, _)| *taken_at == time)
-        {
-            return sim.snapshot().ok_or(NotCopied);
+        match (&self.latest, &self.earlier) {
+            (Some((taken_at, sim)), _) | (_, Some((taken_at, sim))) if *taken_at == time => {
+                return sim.snapshot().ok_or(NotCopied);
+            }
+            _ => {}
         }
         // Make `earlier` the newest snapshot before `time`, and evict all others.
         if let Some(latest) = self.latest.take_if(|(taken_at, _)| *taken_at < time) {
@@ -52,16 +53,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SharedStarts<N, W> {
             Some((_, sim)) => sim.snapshot(),
             None => Some(new_sim()),
         };
-        let copy = base.and_then(|mut sim| {
-            let outcome = catch_node_panic(|| sim.run_before(time));
-            let copy = matches!(outcome, Ok(RunOutcome::Done)).then(|| sim.snapshot()).flatten()?;
+        if let Some(mut sim) = base
+            && let Ok(RunOutcome::Done) = catch_node_panic(|| sim.run_before(time))
+            && let Some(copy) = sim.snapshot()
+        {
             self.latest = Some((time, Box::new(sim)));
-            Some(copy)
-        });
-        if copy.is_none() {
-            self.failed_at = time;
+            return Ok(copy);
         }
-        copy.ok_or(NotCopied)
+        self.failed_at = time;
+        Err(NotCopied)
     }
 }
 
@@ -87,7 +87,7 @@ mod tests {
         );
         let scenario = read(of::<N>(), "x", &text).unwrap();
         let setup = scenario.setup::<N>();
-        let mut starts = SharedStarts::default();
+        let mut starts = SnapshotCache::default();
         let mut digests = Vec::new();
         for (index, millis) in [0, 1_000, 1_000, 4_000, 2_500, 3_100, 6_999].into_iter().enumerate() {
             let reseed = Reseed { from: Time::ZERO + Span::from_millis(millis), seed: index as u64 };
