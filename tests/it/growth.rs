@@ -9,7 +9,7 @@ use rumormill::workload::broadcast::{Broadcast, Request, Response};
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 
-use crate::support::run_text;
+use crate::support::{few_or_many, run_text};
 
 /// Returns the minimum CPU time of this thread in three attempts, in nanoseconds.
 fn cpu_time(work: impl Fn()) -> f64 {
@@ -34,7 +34,7 @@ fn assert_linear(count: usize, work: impl Fn(usize)) {
 #[test]
 fn time_is_linear_in_the_number_of_faults() {
     for kind in ["crash", "wipe", "pause"] {
-        assert_linear(5_000, |count| {
+        assert_linear(few_or_many(2_000, 5_000) as usize, |count| {
             let faults = (0..count).map(|at| {
                 let fault = format!(r#""fault": {{ "{kind}": ["n{}"] }}"#, at % 5);
                 format!(r#"{{ "at": "{}us", "for": "50us", {fault} }}"#, 100 * at + 1)

@@ -16,7 +16,7 @@ struct Server {
 
 fn rumormill(arguments: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
-    command.current_dir(root()).args(arguments.split_whitespace());
+    command.current_dir(root()).env("PATH", crate::program::search_path()).args(arguments.split_whitespace());
     command
 }
 

@@ -1,24 +1,9 @@
 //! A user's node gets every command through `cli::main`, both in a new crate and in the example of the documentation.
 
-use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use crate::program::example;
 use crate::support::{root, with_input};
-
-/// Builds an example in the target folder of this test, to reuse its dependencies.
-fn build(example: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_BIN_EXE_rumormill")).parent().expect("a binary lies in a folder");
-    let target = folder.parent().expect("the folder of a profile lies in the target folder");
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo
-        .current_dir(root())
-        .args(["build", "--quiet", "--offline", "--example", example, "--target-dir"])
-        .arg(target);
-    cargo.args(["--profile", if folder.ends_with("release") { "release" } else { "test" }]);
-    let built = cargo.output().unwrap();
-    assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
-    folder.join("examples").join(example)
-}
 
 fn text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
@@ -31,7 +16,7 @@ fn contains(output: &Output, words: &str) -> bool {
 
 #[test]
 fn own_nodes_get_every_command() {
-    let program = build("odd_nodes");
+    let program = example("odd_nodes");
     let scenario = root().join("tests/it/odd_nodes.json");
     let run = Command::new(&program).arg("run").arg(&scenario).output().unwrap();
     assert!(
@@ -89,7 +74,7 @@ fn own_nodes_get_every_command() {
 
 #[test]
 fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
-    let program = build("odd_nodes");
+    let program = example("odd_nodes");
     let why = "odd_nodes::Tagged::Tell cannot be sent between processes: it is serialized as a struct, but a message must \
                be an enum: one variant for each type of message, with named fields, and without `#[serde(tag = ...)]`";
     let scenario = root().join("tests/it/odd_nodes.json");
@@ -132,7 +117,7 @@ fn the_node_in_the_documentation_equals_the_example_and_runs() {
     let page = std::fs::read_to_string(root().join("docs/your-own-node.md")).unwrap();
     let (_, node) = source.split_once('\n').expect("the example begins by saying what it is");
     assert!(page.contains(node), "docs/your-own-node.md shows examples/own_node.rs");
-    let program = build("own_node");
+    let program = example("own_node");
     let set = [
         "--set",
         "protocol={\"shout\": {}}",
@@ -158,7 +143,7 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
         "the page shows examples/own_workload.rs"
     );
 
-    let program = build("own_workload");
+    let program = example("own_workload");
     let folder = tempfile::tempdir().unwrap();
     let run = |arguments: &str| {
         let mut command = Command::new(&program);

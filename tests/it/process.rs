@@ -5,13 +5,13 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::sync::{Once, OnceLock};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, example, skip_without};
 use crate::support::root;
 
 mod kills;
@@ -19,19 +19,8 @@ mod maelstrom;
 
 const RUMORMILL: &str = env!("CARGO_BIN_EXE_rumormill");
 
-/// Builds the faulty example program. With `--test it` alone cargo would leave an old version.
 fn faulty_program() -> PathBuf {
-    static BUILT: Once = Once::new();
-    let path = PathBuf::from(RUMORMILL).with_file_name("examples").join("sinner");
-    BUILT.call_once(|| {
-        let mut cargo = Command::new(env!("CARGO"));
-        let built = cargo
-            .current_dir(root())
-            .args(["build", "--quiet", "--profile", "test", "--example", "sinner"])
-            .status();
-        assert!(built.unwrap().success(), "the example is built");
-    });
-    path
+    example("sinner")
 }
 
 /// Runs two nodes with ten echoes per second, for one second.

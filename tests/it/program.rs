@@ -7,12 +7,14 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Output;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, Once};
 use std::time::Duration;
 
 use assert_cmd::Command;
 use assert_cmd::cargo::cargo_bin;
 use tempfile::TempDir;
+
+use crate::support::root;
 
 /// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -41,21 +43,50 @@ pub(crate) fn program() -> &'static Path {
     &PATH
 }
 
-/// Returns PATH with the real Python in front. A launcher such as pyenv's takes ten times as long to start, and tests start hundreds of nodes.
-fn search_path() -> &'static OsString {
+/// Returns PATH with a Python in front that is no script. A launcher such as pyenv's takes ten times as long to start, and tests start hundreds
+/// of nodes.
+pub(crate) fn search_path() -> &'static OsString {
     static PATH: LazyLock<OsString> = LazyLock::new(|| {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
-        let script = "import os, sys; print(os.path.dirname(sys.executable), end='')";
-        let python = Command::new("python3").args(["-c", script]).output().ok();
-        let folder = python
-            .and_then(|output| String::from_utf8(output.stdout).ok())
-            .filter(|folder| !folder.is_empty());
-        let mut folders: Vec<PathBuf> = std::env::split_paths(&inherited).collect();
-        let first = folders.iter().position(|folder| folder.join("python3").is_file()).unwrap_or(0);
-        folders.splice(first..first, folder.map(PathBuf::from));
-        std::env::join_paths(folders).unwrap_or(inherited)
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("python");
+        let Some(python) = python_interpreter(&inherited) else { return inherited };
+        let link = folder.join("python3");
+        if std::fs::read_link(&link).ok().as_ref() != Some(&python) {
+            std::fs::create_dir_all(&folder).expect("there is room for temporary files");
+            _ = std::fs::remove_file(&link);
+            // Another test run may have been faster.
+            _ = std::os::unix::fs::symlink(python, link);
+        }
+        std::env::join_paths([folder].into_iter().chain(std::env::split_paths(&inherited)))
+            .unwrap_or(inherited)
     });
     &PATH
+}
+
+/// Returns the first `python3` in `path` that is no script, or else the interpreter that the script starts.
+fn python_interpreter(path: &OsString) -> Option<PathBuf> {
+    let is_binary = |file: &PathBuf| std::fs::read(file).is_ok_and(|bytes| !bytes.starts_with(b"#!"));
+    std::env::split_paths(path).map(|folder| folder.join("python3")).find(is_binary).or_else(|| {
+        let script = "import sys; print(sys.executable, end='')";
+        let output = Command::new("python3").args(["-c", script]).output().ok()?;
+        Some(PathBuf::from(String::from_utf8(output.stdout).ok()?)).filter(is_binary)
+    })
+}
+
+/// Returns the path of an example, after building it: `cargo test --test it` alone would leave an old version.
+pub(crate) fn example(name: &str) -> PathBuf {
+    static BUILT: Once = Once::new();
+    let folder = cargo_bin!("rumormill").parent().expect("a program lies in a folder");
+    BUILT.call_once(|| {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.current_dir(root()).args(["build", "--quiet", "--offline", "--examples", "--target-dir"]);
+        cargo.arg(folder.parent().expect("the folder of a profile lies in the target folder"));
+        cargo
+            .args(["--profile", if folder.ends_with("release") { "release" } else { "test" }])
+            .assert()
+            .success();
+    });
+    folder.join("examples").join(name)
 }
 
 /// Stands for the right to trace processes in [`skip_without`]. Some sandboxes forbid it.

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::program::{TRACING, Workspace, skip_without};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 use crate::support::root;
-use crate::support::run_text;
+use crate::support::{few_or_many, run_text};
 
 /// A node with registers, which sends each write to all others.
 struct Replicator {
@@ -92,7 +92,7 @@ fn reads_can_see_half_a_transaction_if_writes_are_sent_one_by_one() {
         run_text::<Replicator>(&text)
     };
     for nodes in [2, 5] {
-        for seed in 0..20 {
+        for seed in 0..few_or_many(3, 20) {
             let (halves, whole) = (run(seed, nodes, false, "maelstrom"), run(seed, nodes, true, "maelstrom"));
             let kind = halves.problems.first().map(|problem| problem.kind.as_ref());
             assert_eq!(kind, Some("G1b"), "{nodes} nodes, seed {seed}: {:?}", halves.rows);

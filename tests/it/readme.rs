@@ -7,6 +7,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
 
+use crate::program::search_path;
 use crate::support::root;
 
 /// Returns the output that a reader would see for this command. `None` if it tests a program that cannot run on this machine: some lack Python,
@@ -19,8 +20,14 @@ fn output_of(workspace: &Path, line: &str) -> Option<String> {
         "under() {{ (exec -a \"$1\" '{program}' \"${{@:2}}\"); }}; rumormill() {{ under rumormill \"$@\"; }}"
     );
     let shell = format!("{names}; {line}");
-    let output =
-        Command::new("bash").arg0("bash").current_dir(workspace).args(["-c", &shell]).output().unwrap();
+    let mut bash = Command::new("bash");
+    let output = bash
+        .arg0("bash")
+        .current_dir(workspace)
+        .env("PATH", search_path())
+        .args(["-c", &shell])
+        .output()
+        .unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     let cannot_run =
         ["the right to trace", "No such file or directory"].iter().any(|text| stderr.contains(text));

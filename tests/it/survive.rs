@@ -125,7 +125,7 @@ impl Case<'_> {
             tally.add(&outcome);
             Ok(())
         };
-        let seeds = if self.nodes > 5 { few_or_many(2, 50) } else { few_or_many(5, 100) };
+        let seeds = if self.nodes > 5 { few_or_many(1, 50) } else { few_or_many(3, 100) };
         let Ok(()) = sweep(0..seeds, jobs, &AtomicBool::new(false), one, each);
         SweepResult { tally, acted: effective.into_inner(), sent: sent.into_inner() }
     }
