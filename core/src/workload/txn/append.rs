@@ -3,13 +3,12 @@
 //! The rules are those of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", 2020).
 //! This module knows no graph.
 
-use indexmap::{IndexMap, IndexSet};
-
 use super::evidence::{Dependency, Evidence, InElle, Rigour, TxnLink};
-use super::history::{History, KeyAccesses, KeyRead, TxnStatus};
+use super::history::{History, KeyAccesses, KeyRead, Transaction, TxnStatus};
 use super::kind::Kind;
 use super::step::{Step, Store};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::sort;
 use crate::base::value::Value;
 use crate::workload::Verdict;
 
@@ -24,9 +23,6 @@ impl Store for Lists {
     const WRITE: &'static str = "append";
     const WROTE: &'static str = "appended";
     const EMPTY: Verdict = Verdict::Unknown;
-    const KEEPS_SELF_LINKS: bool = false;
-    const FUTURE_READ_IN_ELLE: InElle = InElle::Reported;
-    const INFERS_BEYOND_ELLE: bool = false;
     type Held = Vec<Value>;
 
     fn written(current: Option<Vec<Value>>, value: Value) -> Vec<Value> {
@@ -35,45 +31,42 @@ impl Store for Lists {
         list
     }
 
-    fn advice(_: &Value) -> &'static str {
-        ""
-    }
-
     fn evidence<'a>(history: &History<'a, Lists>, _: Rigour) -> Evidence<'a> {
         let mut evidence = Evidence::default();
-        evidence.check_response_steps(history);
+        evidence.check_response_steps(&history.txns);
         check_internal_consistency(history, &mut evidence);
         for (key, accesses) in &history.keys {
             for read in &accesses.reads {
-                let list = read_list(read);
+                let list = observed_list(read);
                 for (index, value) in list.iter().enumerate() {
-                    // Elle looks up the writers of the longest list only. So it crashes on an invented value in that list, and misses any
-                    // other.
+                    // Elle looks up writers only for the longest list. An invented value crashes Elle there, and goes unnoticed elsewhere.
                     let is_looked_up = || longest_list(accesses).contains(value);
-                    let if_invented = || if is_looked_up() { InElle::Crash } else { InElle::Missed };
+                    let elle_if_invented = || if is_looked_up() { InElle::Crash } else { InElle::Missed };
                     let is_newest = index + 1 == list.len();
-                    evidence.check_read(history, (key, accesses), read, (value, is_newest), if_invented);
+                    evidence.check_read(history, (key, accesses), read, (value, is_newest), elle_if_invented);
                 }
             }
-            let versions = ListVersions::new(accesses);
-            versions.check_order(history, key, &mut evidence);
-            versions.add_links(history, key, &mut evidence);
-            evidence.check_lost_updates(history, key, accesses);
+            let versions = ListVersions::new(&history.txns, key, accesses);
+            versions.check_reads(&mut evidence);
+            versions.check_dirty_updates(&mut evidence);
+            versions.check_append_order(&mut evidence);
+            versions.add_links(&mut evidence);
+            evidence.check_lost_updates(&history.txns, key, accesses);
         }
         evidence
     }
 }
 
 /// Returns the list that a read shows. A list that was never written is empty.
-fn read_list<'a>(read: &KeyRead<'a, Lists>) -> &'a [Value] {
+fn observed_list<'a>(read: &KeyRead<'a, Lists>) -> &'a [Value] {
     read.seen.map_or(&[], Vec::as_slice)
 }
 
 fn longest_list<'a>(accesses: &KeyAccesses<'a, Lists>) -> &'a [Value] {
-    accesses.reads.iter().map(read_list).max_by_key(|list| list.len()).unwrap_or_default()
+    accesses.reads.iter().map(observed_list).max_by_key(|list| list.len()).unwrap_or_default()
 }
 
-/// The content that a transaction must see in a list: the `prefix` that it last read, if any, followed by the values it `appended` since.
+/// The content that a transaction must see in a list: the `prefix` from its last read, if any, followed by the values `appended` since.
 struct ExpectedList<'a> {
     key: &'a Value,
     prefix: Option<&'a [Value]>,
@@ -82,17 +75,16 @@ struct ExpectedList<'a> {
     was_null: bool,
 }
 
-/// Finds reads that contradict earlier steps of their own transaction.
+/// Reports reads that contradict earlier steps of their own transaction.
 fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut Evidence<'a>) {
-    for (txn, transaction) in history.acknowledged_txns() {
+    for (txn, steps) in history.acknowledged_steps() {
         let mut expected: Vec<ExpectedList<'_>> = Vec::new();
-        for step in transaction.steps {
-            let index =
-                expected.iter().position(|expected| expected.key == step.key()).unwrap_or_else(|| {
-                    let key = step.key();
-                    expected.push(ExpectedList { key, prefix: None, appended: Vec::new(), was_null: false });
-                    expected.len() - 1
-                });
+        for step in steps {
+            let key = step.key();
+            let index = expected.iter().position(|list| list.key == key).unwrap_or_else(|| {
+                expected.push(ExpectedList { key, prefix: None, appended: Vec::new(), was_null: false });
+                expected.len() - 1
+            });
             let ExpectedList { key, prefix, appended, was_null } = &mut expected[index];
             let in_elle = if *was_null { InElle::Missed } else { InElle::Reported };
             *was_null = matches!(step, Step::Read { seen: None, .. });
@@ -108,9 +100,9 @@ fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut E
                         }
                     };
                     if !is_consistent {
+                        let reader = &history.txns[txn];
                         let text = format!(
-                            "{} read key {key} as {seen:?}, which contradicts its own earlier steps",
-                            history.describe_transaction(txn)
+                            "{reader} read key {key} as {seen:?}, which contradicts its own earlier steps"
                         );
                         evidence.report_with(Kind::Internal, &[txn], text, in_elle);
                     }
@@ -123,75 +115,73 @@ fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut E
 
 /// The versions of a key, taken from the longest list that was read.
 struct ListVersions<'a, 'k> {
+    txns: &'k [Transaction],
+    key: &'a Value,
     accesses: &'k KeyAccesses<'a, Lists>,
-    order: Vec<&'a Value>,
-    /// First position of each value in the order.
-    indexes: IndexMap<&'a Value, usize, BuildWordHasher>,
-    /// Length of the longest prefix of `order` without duplicates.
-    distinct_len: usize,
+    /// The longest list that was read.
+    order: &'a [Value],
+    /// First position of each value in `order`.
+    indexes: IndexMap<&'a Value, usize>,
     /// Values that were appended but never read, each with its transaction. They are newer than all values in `order`.
     unread: Vec<(&'a Value, usize)>,
 }
 
 impl<'a, 'k> ListVersions<'a, 'k> {
-    fn new(accesses: &'k KeyAccesses<'a, Lists>) -> ListVersions<'a, 'k> {
-        let order: Vec<&Value> = longest_list(accesses).iter().collect();
-        let mut indexes: IndexMap<&Value, usize, BuildWordHasher> = IndexMap::default();
+    fn new(
+        txns: &'k [Transaction],
+        key: &'a Value,
+        accesses: &'k KeyAccesses<'a, Lists>,
+    ) -> ListVersions<'a, 'k> {
+        let order = longest_list(accesses);
+        let mut indexes: IndexMap<&Value, usize> = IndexMap::default();
         for (index, value) in order.iter().enumerate() {
-            indexes.entry(*value).or_insert(index);
+            indexes.entry(value).or_insert(index);
         }
-        let distinct_len = distinct_prefix_len(order.iter().copied());
         let unread = accesses.writes.iter().filter(|(value, _)| !indexes.contains_key(*value));
         let unread = unread.map(|(value, write)| (*value, write.txn)).collect();
-        ListVersions { accesses, order, indexes, distinct_len, unread }
+        ListVersions { txns, key, accesses, order, indexes, unread }
     }
 
-    /// Checks that all reads of the key are prefixes of each other, and show no duplicates, dirty updates or reordered appends.
-    fn check_order(&self, history: &History<'a, Lists>, key: &Value, evidence: &mut Evidence<'a>) {
+    /// Checks that the lists that were read are prefixes of each other, and contain no duplicates.
+    fn check_reads(&self, evidence: &mut Evidence<'a>) {
+        let ListVersions { txns, key, .. } = self;
         let mut reads: Vec<&KeyRead<'a, Lists>> = self.accesses.reads.iter().collect();
-        reads.sort_by_key(|read| read_list(read).len());
-        let reader = |read: &KeyRead<'_, Lists>| history.describe_transaction(read.txn);
+        sort::by_key(&mut reads, |read| observed_list(read).len());
         for pair in reads.windows(2) {
-            let [short, long] = [pair[0], pair[1]].map(read_list);
-            if !long.starts_with(short) {
+            let (shorter, longer) = (observed_list(pair[0]), observed_list(pair[1]));
+            if !longer.starts_with(shorter) {
                 let text = format!(
-                    "key {key} was read as {short:?} by {}, and as {long:?} by {}: neither is a prefix of the other",
-                    reader(pair[0]),
-                    reader(pair[1])
+                    "key {key} was read as {shorter:?} by {}, and as {longer:?} by {}: neither is a prefix of the other",
+                    txns[pair[0].txn], txns[pair[1].txn]
                 );
                 evidence.report(Kind::IncompatibleOrder, &[pair[0].txn, pair[1].txn], text);
             }
         }
+        let order_distinct_len = distinct_prefix_len(self.order);
         for read in reads {
-            let list = read_list(read);
-            let is_prefix = list.iter().eq(self.order.iter().take(list.len()).copied());
-            let has_duplicate = if is_prefix {
-                list.len() > self.distinct_len
-            } else {
-                distinct_prefix_len(list.iter()) < list.len()
-            };
-            if has_duplicate {
-                let text =
-                    format!("{} read key {key} as {list:?}, which contains an element twice", reader(read));
+            let (list, reader) = (observed_list(read), &txns[read.txn]);
+            let distinct_len =
+                if self.order.starts_with(list) { order_distinct_len } else { distinct_prefix_len(list) };
+            if distinct_len < list.len() {
+                let text = format!("{reader} read key {key} as {list:?}, which contains an element twice");
                 evidence.report(Kind::DuplicateElements, &[read.txn], text);
             }
         }
-        self.check_dirty_updates(history, key, evidence);
-        self.check_append_order(history, key, evidence);
     }
 
     /// Reports transactions whose appends are in the list in another order than in their steps.
     /// Elle notices this only if some read ends between the two swapped elements.
-    fn check_append_order(&self, history: &History<'a, Lists>, key: &Value, evidence: &mut Evidence<'a>) {
-        let mut last_writes: IndexMap<usize, (usize, &Value), BuildWordHasher> = IndexMap::default();
-        for value in &self.order {
-            let Some(write) = self.accesses.writes.get(*value) else { continue };
-            if let Some((previous_step, previous_value)) = last_writes.insert(write.txn, (write.step, value))
+    fn check_append_order(&self, evidence: &mut Evidence<'a>) {
+        // For each transaction, the step and the value of its latest append so far.
+        let mut last_appends: IndexMap<usize, (usize, &Value)> = IndexMap::default();
+        for value in self.order {
+            let Some(write) = self.accesses.writes.get(value) else { continue };
+            if let Some((previous_step, previous_value)) = last_appends.insert(write.txn, (write.step, value))
                 && previous_step > write.step
             {
                 let text = format!(
-                    "{} appended {value} and then {previous_value} to key {key}, but reads show {previous_value} first",
-                    history.describe_transaction(write.txn)
+                    "{} appended {value} and then {previous_value} to key {}, but reads show {previous_value} first",
+                    self.txns[write.txn], self.key
                 );
                 evidence.report_with(Kind::IncompatibleOrder, &[write.txn], text, InElle::Missed);
             }
@@ -199,19 +189,17 @@ impl<'a, 'k> ListVersions<'a, 'k> {
     }
 
     /// Reports committed appends that follow an element of a failed transaction.
-    fn check_dirty_updates(&self, history: &History<'a, Lists>, key: &Value, evidence: &mut Evidence<'a>) {
+    fn check_dirty_updates(&self, evidence: &mut Evidence<'a>) {
         let mut last_failed_append: Option<(&Value, usize)> = None;
-        for value in &self.order {
-            let Some(write) = self.accesses.writes.get(*value) else { continue };
-            match (history.txns[write.txn].status, last_failed_append) {
-                (TxnStatus::Info, _) => {}
+        for value in self.order {
+            let Some(write) = self.accesses.writes.get(value) else { continue };
+            match (self.txns[write.txn].status, last_failed_append) {
+                (TxnStatus::Info, _) | (TxnStatus::Ok, None) => {}
                 (TxnStatus::Fail, _) => last_failed_append = Some((value, write.txn)),
-                (TxnStatus::Ok, None) => {}
-                (TxnStatus::Ok, Some((dirty, failed_txn))) => {
+                (TxnStatus::Ok, Some((dirty_value, failed_txn))) => {
                     let text = format!(
-                        "{} appended {value} to key {key} after {dirty}, which the failed transaction of {} had appended",
-                        history.describe_transaction(write.txn),
-                        history.describe_transaction(failed_txn)
+                        "{} appended {value} to key {} after {dirty_value}, which the failed transaction of {} had appended",
+                        self.txns[write.txn], self.key, self.txns[failed_txn]
                     );
                     evidence.report(Kind::DirtyUpdate, &[write.txn, failed_txn], text);
                     last_failed_append = None;
@@ -220,16 +208,17 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
-    /// Adds the write-write, read-write and write-read dependencies of key `key` to `evidence`.
-    fn add_links(&self, history: &History<'a, Lists>, key: &'a Value, evidence: &mut Evidence<'a>) {
+    /// Adds the write-write, read-write and write-read dependencies of this key to `evidence`.
+    fn add_links(&self, evidence: &mut Evidence<'a>) {
+        let key = self.key;
         let writer = |value: &Value| {
             let txn = self.accesses.writes.get(value)?.txn;
-            (history.txns[txn].status != TxnStatus::Fail).then_some(txn)
+            (self.txns[txn].status != TxnStatus::Fail).then_some(txn)
         };
         // Adds an edge from the transaction `from` to the writer of the next element. `length` is the length of the list that `from` wrote
         // or read.
         let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
-            let before = length.checked_sub(1).map(|last| self.order[last]);
+            let before = length.checked_sub(1).map(|last| &self.order[last]);
             let link =
                 |(after, to): (&'a Value, usize)| TxnLink::new((from, to), dependency, key, (before, after));
             match self.order.get(length) {
@@ -250,17 +239,17 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             }
         }
         for read in &self.accesses.reads {
-            match read_list(read).last() {
+            match observed_list(read).last() {
                 None => link_to_next(read.txn, Dependency::Rw, 0),
                 Some(last) => {
-                    if let Some(i) = self.indexes.get(last) {
-                        link_to_next(read.txn, Dependency::Rw, i + 1);
+                    if let Some(index) = self.indexes.get(last) {
+                        link_to_next(read.txn, Dependency::Rw, index + 1);
                     }
                 }
             }
         }
         for read in &self.accesses.reads {
-            if let Some(last) = read_list(read).last()
+            if let Some(last) = observed_list(read).last()
                 && let Some(from) = writer(last)
             {
                 evidence.add_link(TxnLink::new((from, read.txn), Dependency::Wr, key, (Some(last), last)));
@@ -270,7 +259,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
 }
 
 /// Returns the length of the longest prefix without duplicates.
-fn distinct_prefix_len<'a>(list: impl Iterator<Item = &'a Value>) -> usize {
-    let mut seen: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
-    list.take_while(|value| seen.insert(*value)).count()
+fn distinct_prefix_len(list: &[Value]) -> usize {
+    let mut seen: IndexSet<&Value> = IndexSet::default();
+    list.iter().take_while(|value| seen.insert(*value)).count()
 }

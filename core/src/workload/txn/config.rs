@@ -1,4 +1,4 @@
-//! Settings of the transaction workloads: those of the load, Maelstrom's for keys and transactions, and the consistency models.
+//! Settings of the transaction workloads: the load, Maelstrom's limits for keys and transactions, and the consistency models.
 
 use serde::de::IntoDeserializer as _;
 use serde::{Deserialize, Deserializer};
@@ -58,14 +58,14 @@ impl Config {
             ("max_txn_length", self.max_txn_length, 100),
             ("max_writes_per_key", self.max_writes_per_key, MAX_WRITES_PER_KEY),
         ];
-        let check_range = |(key, value, max): (&'static str, u32, u32)| {
-            let text = || format!("{value} is not possible; write a number from 1 to {max}");
-            (!(1..=max).contains(&value)).then(|| (key, text()))
-        };
-        let check_models = || {
+        self.load.problem().or_else(|| {
+            for (key, value, max) in bounds {
+                if !(1..=max).contains(&value) {
+                    return Some((key, format!("{value} is not possible; write a number from 1 to {max}")));
+                }
+            }
             let text = "without a model, nothing would be checked; name one, such as \"strict-serializable\"";
             self.consistency_models.is_empty().then(|| ("consistency_models", text.to_owned()))
-        };
-        self.load.problem().or_else(|| bounds.into_iter().find_map(check_range)).or_else(check_models)
+        })
     }
 }

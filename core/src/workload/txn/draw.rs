@@ -8,7 +8,7 @@ use super::step::{Step, Store};
 use crate::base::rng::Stream;
 use crate::base::value::Value;
 
-/// The keys that are in use, and the next key and values.
+/// The keys that are in use, each with the next value to write.
 pub(super) struct TxnKeyPool {
     slots: Vec<ActiveKey>,
     next_key: i64,
@@ -36,7 +36,7 @@ impl TxnKeyPool {
         (0..length).map(|_| self.draw_step(stream)).collect()
     }
 
-    /// Draws a read or a write. If the drawn key has had all its writes, replaces it with a new key and draws again.
+    /// Draws a read or a write. If a write would exceed the key's `max_writes`, replaces the key and draws again.
     fn draw_step<S: Store>(&mut self, stream: &mut Stream) -> Step<S> {
         loop {
             let is_read = stream.below(2) == 0;

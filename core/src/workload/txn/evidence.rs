@@ -2,12 +2,10 @@
 //!
 //! Each type of store has its own rules; the rules that they share are here. This module knows no graph and no consistency model.
 
-use indexmap::IndexMap;
-
-use super::history::{History, KeyAccesses, KeyRead, TxnStatus};
+use super::history::{History, KeyAccesses, KeyRead, Transaction, TxnStatus};
 use super::kind::Kind;
 use super::step::Store;
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::value::Value;
 
 /// Dependencies and anomalies of a history.
@@ -57,7 +55,7 @@ pub enum InElle {
     Crash,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct Anomaly {
     pub(super) kind: Kind,
     /// Indexes of the transactions in the history, starting with the one that shows the anomaly.
@@ -68,7 +66,7 @@ pub(super) struct Anomaly {
 }
 
 /// A dependency: one transaction came before another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct TxnLink<'a> {
     pub(super) from: usize,
     pub(super) to: usize,
@@ -78,9 +76,9 @@ pub(super) struct TxnLink<'a> {
     pub(super) before: Option<&'a Value>,
     /// The version that the second transaction read or wrote.
     pub(super) after: &'a Value,
-    /// The transactions that prove the order of the two versions, if only real time or session order shows it.
+    /// The transactions that prove the order of the two versions, if that order is known only from real time or session order.
     pub(super) proof: Option<OrderProof>,
-    /// Whether no read shows the version `after`. Then it must be newer than all versions that were read.
+    /// Whether the version `after` was never read. An unread version must be newer than all versions that were read.
     pub(super) is_unread: bool,
 }
 
@@ -96,12 +94,12 @@ impl<'a> TxnLink<'a> {
 }
 
 /// Evidence for the order of two versions: an access to the older version ended before an access to the newer one began.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct OrderProof {
     /// The transaction that accessed the older version.
-    pub(super) ended: usize,
+    pub(super) earlier_txn: usize,
     /// The transaction that accessed the newer version.
-    pub(super) began: usize,
+    pub(super) later_txn: usize,
 }
 
 /// Type of a dependency, in Adya's terms.
@@ -134,46 +132,43 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Finds responses that contain other steps than their requests.
-    pub(super) fn check_response_steps<S: Store>(&mut self, history: &History<'a, S>) {
-        for (txn, _) in history.txns.iter().enumerate().filter(|(_, txn)| txn.has_wrong_steps) {
-            let label = history.describe_transaction(txn);
-            let text = format!("the response to {label} contains other steps than the request");
-            self.report(Kind::OtherSteps, &[txn], text);
+    /// Reports responses that contain other steps than their requests.
+    pub(super) fn check_response_steps(&mut self, txns: &[Transaction]) {
+        for (index, txn) in txns.iter().enumerate().filter(|(_, txn)| txn.has_wrong_steps) {
+            let text = format!("the response to {txn} contains other steps than the request");
+            self.report(Kind::OtherSteps, &[index], text);
         }
     }
 
     /// Reports a read of `value` that is invented, aborted (G1a), intermediate (G1b) or a future read.
     ///
-    /// `is_newest` says whether the read shows `value` as the key's latest write. `if_invented` returns how Elle reacts if no client wrote
-    /// the value.
+    /// `is_newest` says whether the read shows `value` as the key's latest write. `elle_if_invented` returns how Elle reacts if no client
+    /// wrote the value.
     pub(super) fn check_read<S: Store>(
         &mut self,
         history: &History<'a, S>,
         (key, accesses): (&Value, &KeyAccesses<'a, S>),
         read: &KeyRead<'a, S>,
         (value, is_newest): (&Value, bool),
-        if_invented: impl FnOnce() -> InElle,
+        elle_if_invented: impl FnOnce() -> InElle,
     ) {
-        let describe = |txn| history.describe_transaction(txn);
-        let describe_read = || format!("{} read {value} in key {key}", describe(read.txn));
+        let describe_read = || format!("{} read {value} in key {key}", history.txns[read.txn]);
         let Some(write) = accesses.writes.get(value) else {
             let text = format!("{}, but no client wrote it{}", describe_read(), S::advice(value));
-            return self.report_with(Kind::Invented, &[read.txn], text, if_invented());
+            return self.report_with(Kind::Invented, &[read.txn], text, elle_if_invented());
         };
         let txns = [read.txn, write.txn];
-        let is_own = write.txn == read.txn;
-        if history.txns[write.txn].status == TxnStatus::Fail {
-            let text =
-                format!("{}, which the failed transaction of {} wrote", describe_read(), describe(write.txn));
+        let (writer, is_own_write) = (&history.txns[write.txn], write.txn == read.txn);
+        if writer.status == TxnStatus::Fail {
+            let text = format!("{}, which the failed transaction of {writer} wrote", describe_read());
             self.report(Kind::G1a, &txns, text);
-        } else if is_own && write.step > read.step {
+        } else if is_own_write && write.step > read.step {
             let text = format!("{}, but wrote it only later", describe_read());
             self.report_with(Kind::FutureRead, &txns[..1], text, S::FUTURE_READ_IN_ELLE);
         }
-        if is_newest && !is_own && !write.is_last_write {
-            let (read, writer) = (describe_read(), describe(write.txn));
-            let text = format!("{read}, but {writer} wrote the key again in the same transaction");
+        if is_newest && !is_own_write && !write.is_last_write {
+            let text =
+                format!("{}, but {writer} wrote the key again in the same transaction", describe_read());
             self.report(Kind::G1b, &txns, text);
         }
     }
@@ -181,25 +176,29 @@ impl<'a> Evidence<'a> {
     /// Reports lost updates: several transactions read the same version of a key, and then all of them wrote the key.
     pub(super) fn check_lost_updates<S: Store>(
         &mut self,
-        history: &History<'a, S>,
+        txns: &[Transaction],
         key: &Value,
         accesses: &KeyAccesses<'a, S>,
     ) {
         let mut writers: Vec<usize> = accesses.writes.values().map(|write| write.txn).collect();
         writers.sort_unstable();
-        let mut updaters_by_version: IndexMap<Option<&S::Held>, Vec<usize>, BuildWordHasher> =
-            IndexMap::default();
-        for read in accesses.reads.iter().filter(|read| read.is_first_access) {
-            if writers.binary_search(&read.txn).is_ok() {
+        let mut updaters_by_version: IndexMap<Option<&S::Held>, Vec<usize>> = IndexMap::default();
+        for read in &accesses.reads {
+            if read.is_first_access && writers.binary_search(&read.txn).is_ok() {
                 updaters_by_version.entry(read.seen).or_default().push(read.txn);
             }
         }
-        for (seen, txns) in updaters_by_version.into_iter().filter(|(_, txns)| txns.len() > 1) {
-            let seen = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
-            let labels: Vec<String> = txns.iter().map(|txn| history.describe_transaction(*txn)).collect();
-            let labels = labels.join("; ");
-            let text = format!("several transactions read key {key} as {seen} and then wrote it: {labels}");
-            self.report(Kind::LostUpdate, &txns, text);
+        for (seen, updaters) in updaters_by_version.iter().filter(|(_, updaters)| updaters.len() > 1) {
+            let version = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
+            let labels = describe_txns(txns, updaters);
+            let text =
+                format!("several transactions read key {key} as {version} and then wrote it: {labels}");
+            self.report(Kind::LostUpdate, updaters, text);
         }
     }
+}
+
+/// Lists the transactions at `indexes`, separated by semicolons.
+fn describe_txns(txns: &[Transaction], indexes: &[usize]) -> String {
+    indexes.iter().map(|index| txns[*index].to_string()).collect::<Vec<_>>().join("; ")
 }

@@ -5,13 +5,11 @@
 //! module knows no anomaly.
 
 use super::evidence::{Dependency, TxnLink};
-use super::history::History;
+use super::history::Transaction;
 use super::kind::TxnOrdering;
-use super::step::Store;
 use crate::base::sort;
 
 /// The dependency graph of a subset of the transactions, renumbered from 0.
-#[derive(Clone, Debug)]
 pub(super) struct Graph<'a> {
     /// Adjacency list: the outgoing dependencies of each transaction, using this graph's numbering.
     pub(super) links: Vec<Vec<TxnLink<'a>>>,
@@ -21,17 +19,17 @@ pub(super) struct Graph<'a> {
 }
 
 /// The order of transactions in time: one timeline for all transactions (real time), or one for each client (session order).
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub(super) struct Timelines {
     /// The timelines, each with its transactions sorted by invocation.
     pub(super) lines: Vec<Vec<usize>>,
-    /// Position of each transaction on its line.
+    /// Position of each transaction on its timeline.
     positions: Vec<TimelinePosition>,
-    /// For each transaction, the position on its line of the first transaction invoked after it ended.
+    /// For each transaction, the position on its timeline of the first transaction invoked after it ended.
     successors: Vec<TimelinePosition>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct TimelinePosition {
     pub(super) line: usize,
     pub(super) index: usize,
@@ -39,25 +37,24 @@ pub(super) struct TimelinePosition {
 
 impl Timelines {
     /// Sorts the transactions `txn_ids` into timelines, and finds the first successor of each transaction.
-    fn new<S: Store>(history: &History<'_, S>, txn_ids: &[usize], ordering: TxnOrdering) -> Timelines {
-        let txn = |id: usize| &history.txns[txn_ids[id]];
-        let mut order: Vec<usize> = (0..txn_ids.len()).collect();
-        // If each client has its own line, the transactions of a client must be adjacent.
+    fn new(txns: &[Transaction], txn_ids: &[usize], ordering: TxnOrdering) -> Timelines {
+        if ordering == TxnOrdering::Data {
+            return Timelines::default();
+        }
+        let txn = |id: usize| &txns[txn_ids[id]];
+        // In session order each client has its own timeline, so the transactions are grouped by client first.
         let session = |id: usize| (ordering == TxnOrdering::Process).then(|| txn(id).client);
-        order.sort_by_key(|id| (session(*id), txn(*id).invoked));
-        let lines: Vec<Vec<usize>> = match ordering {
-            TxnOrdering::Data => return Timelines::default(),
-            TxnOrdering::Process | TxnOrdering::Realtime => {
-                order.chunk_by(|a, b| session(*a) == session(*b)).map(<[usize]>::to_vec).collect()
-            }
-        };
+        let mut sorted_ids: Vec<usize> = (0..txn_ids.len()).collect();
+        sort::by_key(&mut sorted_ids, |id| (session(*id), txn(*id).invoked));
+        let lines: Vec<Vec<usize>> =
+            sorted_ids.chunk_by(|a, b| session(*a) == session(*b)).map(<[usize]>::to_vec).collect();
         let mut positions = vec![TimelinePosition::default(); txn_ids.len()];
         let mut successors = vec![TimelinePosition::default(); txn_ids.len()];
         for (line, members) in lines.iter().enumerate() {
             for (index, id) in members.iter().enumerate() {
                 positions[*id] = TimelinePosition { line, index };
-                let first_invoked_after = |end| members.partition_point(|other| txn(*other).invoked <= end);
-                let successor = txn(*id).ended().map_or(members.len(), first_invoked_after);
+                let first_invoked_after = |end| members.partition_point(|member| txn(*member).invoked <= end);
+                let successor = txn(*id).acknowledged_at().map_or(members.len(), first_invoked_after);
                 successors[*id] = TimelinePosition { line, index: successor };
             }
         }
@@ -66,7 +63,7 @@ impl Timelines {
 
     /// Returns whether any transaction comes before another.
     pub(super) fn has_edges(&self) -> bool {
-        self.successors.iter().any(|from| from.index < self.lines[from.line].len())
+        self.successors.iter().any(|successor| successor.index < self.lines[successor.line].len())
     }
 
     /// Returns the timeline position of the first transaction invoked after `txn` ended. `None` if the graph has no timelines.
@@ -76,37 +73,38 @@ impl Timelines {
 
     /// Returns whether transaction `a` ended before `b` began, and both are on the same timeline.
     pub(super) fn is_before(&self, a: usize, b: usize) -> bool {
-        self.first_successor(a).is_some_and(|from| {
+        self.first_successor(a).is_some_and(|successor| {
             let position = self.positions[b];
-            from.line == position.line && from.index <= position.index
+            successor.line == position.line && successor.index <= position.index
         })
     }
 }
 
 /// Which edges a path through the graph may use.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct EdgeFilter {
     /// The greatest dependency type that a path may use, where `Ww < Wr < Rw`.
     pub(super) max_dependency: Dependency,
     /// Whether a path may use the order in real time or of each client (see [`Timelines`]).
-    pub(super) use_timelines: bool,
-    /// Whether two anti-dependencies must not be adjacent. Each transaction then has two states: reached by an anti-dependency, or
-    /// not.
-    pub(super) nonadjacent_rw: bool,
+    pub(super) uses_timelines: bool,
+    /// Whether a path is forbidden to use two anti-dependencies in a row. If so, each transaction has two search states: one for arriving
+    /// by an anti-dependency, and one for arriving by any other edge.
+    pub(super) forbids_adjacent_rw: bool,
 }
 
 impl EdgeFilter {
     const ALL: EdgeFilter =
-        EdgeFilter { max_dependency: Dependency::Rw, use_timelines: true, nonadjacent_rw: false };
+        EdgeFilter { max_dependency: Dependency::Rw, uses_timelines: true, forbids_adjacent_rw: false };
 
     fn states_per_txn(self) -> usize {
-        1 + usize::from(self.nonadjacent_rw)
+        1 + usize::from(self.forbids_adjacent_rw)
     }
 
     /// Encodes a transaction and the `dependency` that led to it as a search state.
-    /// The state is normally just `txn`. With `nonadjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
+    /// The state is normally just `txn`. With `forbids_adjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
     pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
-        txn * self.states_per_txn() + usize::from(self.nonadjacent_rw && dependency == Some(Dependency::Rw))
+        let follows_rw = self.forbids_adjacent_rw && dependency == Some(Dependency::Rw);
+        txn * self.states_per_txn() + usize::from(follows_rw)
     }
 
     /// Returns the transaction that a search state belongs to.
@@ -116,72 +114,64 @@ impl EdgeFilter {
 
     /// Returns whether a path may continue from `state` along an edge of type `dependency`.
     pub(super) fn allows(self, state: usize, dependency: Dependency) -> bool {
-        let follows_rw = self.nonadjacent_rw && state % 2 == 1;
+        let follows_rw = self.forbids_adjacent_rw && state % 2 == 1;
         dependency <= self.max_dependency && !(follows_rw && dependency == Dependency::Rw)
     }
 }
 
 impl<'a> Graph<'a> {
     /// Creates the graph of a whole history.
-    pub(super) fn new<S: Store>(
-        history: &History<'_, S>,
-        links: &[TxnLink<'a>],
-        ordering: TxnOrdering,
-    ) -> Graph<'a> {
-        let txn_ids: Vec<usize> = (0..history.txns.len()).collect();
+    pub(super) fn new(txns: &[Transaction], links: &[TxnLink<'a>], ordering: TxnOrdering) -> Graph<'a> {
+        let txn_ids: Vec<usize> = (0..txns.len()).collect();
         let mut outgoing = vec![Vec::new(); txn_ids.len()];
         links.iter().for_each(|link| outgoing[link.from].push(*link));
-        Graph { links: outgoing, timelines: Timelines::new(history, &txn_ids, ordering), txn_ids }
+        Graph { links: outgoing, timelines: Timelines::new(txns, &txn_ids, ordering), txn_ids }
     }
 
     /// Returns the strongly connected components with more than one transaction, each as a separate graph.
-    pub(super) fn cyclic_components<S: Store>(
-        &self,
-        history: &History<'_, S>,
-        ordering: TxnOrdering,
-    ) -> Vec<Graph<'a>> {
+    pub(super) fn cyclic_components(&self, txns: &[Transaction], ordering: TxnOrdering) -> Vec<Graph<'a>> {
         let components = self.components(EdgeFilter::ALL);
-        let mut order: Vec<usize> = (0..self.links.len()).collect();
-        order.sort_by_key(|txn| (components[*txn], *txn));
-        let cyclic = order.chunk_by(|a, b| components[*a] == components[*b]);
-        let cyclic = cyclic.filter(|members| members.len() > 1);
-        let mut cyclic: Vec<Graph<'a>> =
-            cyclic.map(|members| self.subgraph(members, history, ordering)).collect();
-        sort::by_key(&mut cyclic, |component| component.txn_ids[0]);
-        cyclic
+        let sizes = component_sizes(&components);
+        let mut members_by_component: Vec<Vec<usize>> = vec![Vec::new(); sizes.len()];
+        for (txn, component) in components.iter().enumerate() {
+            if sizes[*component] > 1 {
+                members_by_component[*component].push(txn);
+            }
+        }
+        members_by_component.retain(|members| !members.is_empty());
+        sort::by_key(&mut members_by_component, |members| members[0]);
+        members_by_component.iter().map(|members| self.subgraph(members, txns, ordering)).collect()
     }
 
     /// Returns the subgraph induced by `members`, which must be sorted.
-    fn subgraph<S: Store>(
-        &self,
-        members: &[usize],
-        history: &History<'_, S>,
-        ordering: TxnOrdering,
-    ) -> Graph<'a> {
-        let renumber = |link: &TxnLink<'a>| {
-            let to = members.binary_search(&link.to).ok()?;
-            Some(TxnLink { from: members.binary_search(&link.from).ok()?, to, ..*link })
-        };
-        let links =
-            members.iter().map(|txn| self.links[*txn].iter().filter_map(renumber).collect()).collect();
+    fn subgraph(&self, members: &[usize], txns: &[Transaction], ordering: TxnOrdering) -> Graph<'a> {
+        let mut links = vec![Vec::new(); members.len()];
+        for (from, txn) in members.iter().enumerate() {
+            for link in &self.links[*txn] {
+                if let Ok(to) = members.binary_search(&link.to) {
+                    links[from].push(TxnLink { from, to, ..*link });
+                }
+            }
+        }
         let txn_ids: Vec<usize> = members.iter().map(|txn| self.txn_ids[*txn]).collect();
-        Graph { links, timelines: Timelines::new(history, &txn_ids, ordering), txn_ids }
+        Graph { links, timelines: Timelines::new(txns, &txn_ids, ordering), txn_ids }
     }
 
     /// Returns the strongly connected component of each search state. Components are numbered in reverse topological order.
-    pub(super) fn components(&self, filter: EdgeFilter) -> Vec<u32> {
+    pub(super) fn components(&self, filter: EdgeFilter) -> Vec<usize> {
         let state_count = self.links.len() * filter.states_per_txn();
-        let mut edges: Vec<Vec<usize>> = (0..state_count)
-            .map(|state| {
-                let links =
-                    self.links[filter.txn(state)].iter().filter(|link| filter.allows(state, link.dependency));
-                links.map(|link| filter.state(link.to, Some(link.dependency))).collect()
-            })
-            .collect();
-        if filter.use_timelines {
+        let mut edges = vec![Vec::new(); state_count];
+        for (state, targets) in edges.iter_mut().enumerate() {
+            for link in &self.links[filter.txn(state)] {
+                if filter.allows(state, link.dependency) {
+                    targets.push(filter.state(link.to, Some(link.dependency)));
+                }
+            }
+        }
+        if filter.uses_timelines {
             self.add_timeline_edges(filter, &mut edges);
         }
-        let mut components = tarjan(&edges);
+        let mut components = tarjan_components(&edges);
         components.truncate(state_count);
         components
     }
@@ -195,8 +185,8 @@ impl<'a> Graph<'a> {
         for line in &self.timelines.lines {
             first_vertices.push(edges.len());
             for (index, txn) in line.iter().enumerate() {
-                let next_vertex = (index + 1 < line.len()).then_some(edges.len() + 1);
-                edges.push([filter.state(*txn, None)].into_iter().chain(next_vertex).collect());
+                let (state, next_vertex) = (filter.state(*txn, None), edges.len() + 1);
+                edges.push(if index + 1 < line.len() { vec![state, next_vertex] } else { vec![state] });
             }
         }
         for (state, targets) in edges[..state_count].iter_mut().enumerate() {
@@ -209,10 +199,17 @@ impl<'a> Graph<'a> {
     }
 }
 
+/// Returns the number of vertices in each component. `components` holds the component of each vertex.
+pub(super) fn component_sizes(components: &[usize]) -> Vec<usize> {
+    let mut sizes = vec![0; components.iter().max().map_or(0, |max| max + 1)];
+    components.iter().for_each(|component| sizes[*component] += 1);
+    sizes
+}
+
 /// Returns the strongly connected component of each vertex of an adjacency list, by an iterative version of Tarjan's algorithm.
-fn tarjan(edges: &[Vec<usize>]) -> Vec<u32> {
+fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
     const UNVISITED: usize = usize::MAX;
-    const UNASSIGNED: u32 = u32::MAX;
+    const UNASSIGNED: usize = usize::MAX;
     let (mut preorder, mut low_link) = (vec![UNVISITED; edges.len()], vec![0; edges.len()]);
     let (mut component, mut component_count) = (vec![UNASSIGNED; edges.len()], 0);
     let (mut stack, mut call_stack, mut next_preorder) = (Vec::new(), Vec::new(), 0);

@@ -4,11 +4,11 @@
 //! As in Maelstrom, the steps of the response replace those of the request. For an unanswered transaction only the writes are known, and
 //! they may or may not have taken effect.
 
-use indexmap::IndexMap;
+use std::fmt;
 
 use super::step::{Step, Store};
 use super::{Request, Response};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::value::Value;
 use crate::workload::{Entry, HistoryIndex, Outcome};
@@ -21,15 +21,15 @@ pub(super) enum TxnStatus {
     Fail,
 }
 
+/// The client, times and outcome of a transaction. The steps are in [`History`], so that most of the judge is not generic.
 #[derive(Clone, Debug)]
-pub(super) struct Transaction<'a, S: Store> {
+pub(super) struct Transaction {
     pub(super) client: ClientId,
     pub(super) node: NodeId,
     pub(super) invoked: HistoryIndex,
     /// When the client learned the outcome.
     pub(super) completed: HistoryIndex,
     pub(super) status: TxnStatus,
-    pub(super) steps: &'a [Step<S>],
     /// Whether the response contains other steps than the request.
     pub(super) has_wrong_steps: bool,
 }
@@ -39,17 +39,17 @@ pub(super) struct KeyWrite {
     pub(super) txn: usize,
     /// Position of the write among the steps of its transaction.
     pub(super) step: usize,
-    /// Whether it is the last write of the key in its transaction.
+    /// Whether this write is the last write of the key in its transaction.
     pub(super) is_last_write: bool,
 }
 
-/// A read of a key that was answered.
+/// A read of a key by an acknowledged transaction.
 #[derive(Clone, Debug)]
 pub(super) struct KeyRead<'a, S: Store> {
     pub(super) txn: usize,
     pub(super) step: usize,
     pub(super) seen: Option<&'a S::Held>,
-    /// Whether no earlier step of its transaction uses the key.
+    /// Whether this read is the first step of its transaction that uses the key.
     pub(super) is_first_access: bool,
 }
 
@@ -57,7 +57,7 @@ pub(super) struct KeyRead<'a, S: Store> {
 #[derive(Clone, Debug)]
 pub(super) struct KeyAccesses<'a, S: Store> {
     /// Writes by value.
-    pub(super) writes: IndexMap<&'a Value, KeyWrite, BuildWordHasher>,
+    pub(super) writes: IndexMap<&'a Value, KeyWrite>,
     pub(super) reads: Vec<KeyRead<'a, S>>,
 }
 
@@ -65,28 +65,41 @@ pub(super) struct KeyAccesses<'a, S: Store> {
 #[derive(Clone, Debug)]
 pub struct History<'a, S: Store> {
     /// The transactions in the order of invocation.
-    pub(super) txns: Vec<Transaction<'a, S>>,
-    pub(super) keys: IndexMap<&'a Value, KeyAccesses<'a, S>, BuildWordHasher>,
+    pub(super) txns: Vec<Transaction>,
+    /// The steps of each transaction.
+    pub(super) steps: Vec<&'a [Step<S>]>,
+    pub(super) keys: IndexMap<&'a Value, KeyAccesses<'a, S>>,
     /// The first `(key, value)` that was written twice. Reads of this value cannot be attributed to one write.
     pub(super) duplicate_write: Option<(&'a Value, &'a Value)>,
 }
 
 impl<'a, S: Store> History<'a, S> {
     pub(super) fn from_entries(entries: &'a [Entry<Request<S>, Response<S>>]) -> History<'a, S> {
-        let txns = entries.iter().map(Transaction::from_entry).collect();
-        let mut history = History { txns, keys: IndexMap::default(), duplicate_write: None };
-        for txn in 0..history.txns.len() {
-            history.index_txn(txn);
+        let mut history =
+            History { txns: Vec::new(), steps: Vec::new(), keys: IndexMap::default(), duplicate_write: None };
+        for entry in entries {
+            let Request::Txn { txn: requested } = &entry.request;
+            let (status, steps) = match &entry.outcome {
+                Outcome::Ok(Response::TxnOk { txn }) => (TxnStatus::Ok, txn),
+                Outcome::Fail(_) => (TxnStatus::Fail, requested),
+                Outcome::Info(_) | Outcome::Open => (TxnStatus::Info, requested),
+            };
+            let has_wrong_steps = steps.len() != requested.len()
+                || steps.iter().zip(requested).any(|(step, requested)| !step.is_same_request(requested));
+            let Entry { client, node, invoked, completed, .. } = *entry;
+            history.txns.push(Transaction { client, node, invoked, completed, status, has_wrong_steps });
+            history.steps.push(steps);
+            history.index_txn(history.txns.len() - 1);
         }
         history
     }
 
     /// Adds the writes of transaction `txn` to `keys`. Adds its reads only if the transaction was acknowledged.
     fn index_txn(&mut self, txn: usize) {
-        let Transaction { steps, status, .. } = self.txns[txn];
+        let (steps, status) = (self.steps[txn], self.txns[txn].status);
         for (index, step) in steps.iter().enumerate() {
-            let uses_key = |other: &Step<S>| other.key() == step.key();
-            let writes_key = |other: &Step<S>| uses_key(other) && matches!(other, Step::Write { .. });
+            let uses_key = |sibling: &Step<S>| sibling.key() == step.key();
+            let writes_key = |sibling: &Step<S>| uses_key(sibling) && matches!(sibling, Step::Write { .. });
             let no_accesses = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
             let accesses = self.keys.entry(step.key()).or_insert_with(no_accesses);
             match step {
@@ -106,39 +119,28 @@ impl<'a, S: Store> History<'a, S> {
         }
     }
 
-    /// Returns the transactions that were acknowledged, each with its index.
-    pub(super) fn acknowledged_txns(&self) -> impl Iterator<Item = (usize, &Transaction<'a, S>)> {
-        self.txns.iter().enumerate().filter(|(_, txn)| txn.status == TxnStatus::Ok)
-    }
-
-    /// Describes a transaction in reports by its client, node and time.
-    pub(super) fn describe_transaction(&self, txn: usize) -> String {
-        let Transaction { client, node, invoked, completed, status, .. } = &self.txns[txn];
-        match status {
-            TxnStatus::Ok | TxnStatus::Fail => {
-                format!("{client} at {node}, {} to {}", invoked.at, completed.at)
-            }
-            TxnStatus::Info => format!("{client} at {node}, {}, unanswered", invoked.at),
-        }
+    /// Returns the index and the steps of each acknowledged transaction.
+    pub(super) fn acknowledged_steps(&self) -> impl Iterator<Item = (usize, &'a [Step<S>])> {
+        self.steps.iter().copied().enumerate().filter(|(txn, _)| self.txns[*txn].status == TxnStatus::Ok)
     }
 }
 
-impl<'a, S: Store> Transaction<'a, S> {
+impl Transaction {
     /// Returns the completion time if the transaction was acknowledged.
-    pub(super) fn ended(&self) -> Option<HistoryIndex> {
+    pub(super) fn acknowledged_at(&self) -> Option<HistoryIndex> {
         (self.status == TxnStatus::Ok).then_some(self.completed)
     }
+}
 
-    fn from_entry(entry: &'a Entry<Request<S>, Response<S>>) -> Transaction<'a, S> {
-        let Request::Txn { txn: requested } = &entry.request;
-        let (status, steps) = match &entry.outcome {
-            Outcome::Ok(Response::TxnOk { txn }) => (TxnStatus::Ok, txn),
-            Outcome::Fail(_) => (TxnStatus::Fail, requested),
-            Outcome::Info(_) | Outcome::Open => (TxnStatus::Info, requested),
-        };
-        let matches_request = steps.len() == requested.len()
-            && steps.iter().zip(requested).all(|(step, requested)| step.is_same_request(requested));
-        let (client, node, invoked, completed) = (entry.client, entry.node, entry.invoked, entry.completed);
-        Transaction { client, node, invoked, completed, status, steps, has_wrong_steps: !matches_request }
+/// Identifies a transaction in reports by its client, node and time.
+impl fmt::Display for Transaction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Transaction { client, node, invoked, completed, status, .. } = self;
+        match status {
+            TxnStatus::Ok | TxnStatus::Fail => {
+                write!(f, "{client} at {node}, {} to {}", invoked.at, completed.at)
+            }
+            TxnStatus::Info => write!(f, "{client} at {node}, {}, unanswered", invoked.at),
+        }
     }
 }

@@ -5,15 +5,16 @@
 //! orders versions by real time or by session order, if a consistency model guarantees that order.
 
 use super::config::Config;
-use super::evidence::{Anomaly, InElle, Rigour, VersionOrder};
+use super::evidence::{Anomaly, Evidence, InElle, Rigour, VersionOrder};
 use super::findings::TxnFindings;
-use super::history::{History, TxnStatus};
+use super::history::{History, Transaction, TxnStatus};
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::{self, Model};
 use super::results::{Figures, count_by_kind};
 use super::step::Store;
 use super::{Request, Response};
 use crate::base::figure::Times;
+use crate::base::value::Value;
 use crate::workload::{Entry, Figure, Judged, Metric, Problem, Verdict};
 
 /// Figures for which the scenario key `expect` may set bounds.
@@ -52,13 +53,15 @@ pub(super) fn judge<S: Store>(
     let history = History::from_entries(entries);
     let models = &config.consistency_models[..];
     let ordering = model::required_ordering(models);
-    let findings = TxnFindings::new(&history, ordering, S::evidence(&history, Rigour::Elle));
+    let findings = find_anomalies::<S>(&history.txns, ordering, S::evidence(&history, Rigour::Elle));
     let elle = findings.seen_by_elle();
-    let strict = if S::INFERS_BEYOND_ELLE { strict_findings(&history, models, ordering) } else { findings };
+    let find_by_order =
+        |order| find_anomalies::<S>(&history.txns, ordering, S::evidence_by_order(&history, order));
+    let strict =
+        if S::INFERS_BEYOND_ELLE { strict_findings(models, ordering, &find_by_order) } else { findings };
     let violations = strict.violations(models);
-    let acknowledged = history.acknowledged_txns().count();
-    let latencies = history.acknowledged_txns().map(|(_, txn)| Some(txn.completed.at.since(txn.invoked.at)));
-    let latencies = Times::new("time_to_answer", latencies);
+    let latencies = latencies(&history.txns);
+    let acknowledged = latencies.count();
     let maelstrom = elle_verdict(&history, &elle, models);
     Judged {
         strict: match violations.is_empty() {
@@ -67,7 +70,7 @@ pub(super) fn judge<S: Store>(
             true => Verdict::Pass,
         },
         maelstrom,
-        problems: problems(&history, &violations),
+        problems: problems(&violations, history.duplicate_write),
         metrics: vec![
             ("attempts", Metric::Count(history.txns.len() as u64)),
             ("acknowledged", Metric::Count(acknowledged as u64)),
@@ -76,19 +79,35 @@ pub(super) fn judge<S: Store>(
             ("time_to_answer_p99", latencies.quantile(990)),
             ("time_to_answer_max", latencies.quantile(1_000)),
         ],
-        rows: rows(&history, &violations, &latencies),
+        rows: rows(&history.txns, &violations, &latencies),
         times: vec![latencies],
         figures: Figures::new(&history, maelstrom, models, &elle, &violations),
     }
 }
 
-/// Finds the anomalies for the strict verdict. Unlike Elle, it orders versions by real time or session order if the models guarantee it.
-fn strict_findings<S: Store>(
-    history: &History<'_, S>,
+/// Returns the anomalies of `evidence`, and the cycles among its dependencies.
+fn find_anomalies<S: Store>(
+    txns: &[Transaction],
+    ordering: TxnOrdering,
+    mut evidence: Evidence<'_>,
+) -> TxnFindings {
+    evidence.has_self_link &= S::KEEPS_SELF_LINKS;
+    TxnFindings::new(txns, ordering, evidence, S::WROTE)
+}
+
+/// Returns the time from request to response of each acknowledged transaction.
+fn latencies(txns: &[Transaction]) -> Times {
+    let acknowledged = txns.iter().filter(|txn| txn.status == TxnStatus::Ok);
+    Times::new("time_to_answer", acknowledged.map(|txn| Some(txn.completed.at.since(txn.invoked.at))))
+}
+
+/// Finds the anomalies for the strict verdict. Unlike Elle, orders versions by real time or session order if the models guarantee that
+/// order. `find` returns the anomalies for one way of ordering versions.
+fn strict_findings(
     models: &[Model],
     ordering: TxnOrdering,
+    find: &dyn Fn(VersionOrder) -> TxnFindings,
 ) -> TxnFindings {
-    let find = |order| TxnFindings::new(history, ordering, S::evidence_by_order(history, order));
     let (writes_only, writes_and_reads) = match ordering {
         TxnOrdering::Data => return find(VersionOrder::Data),
         TxnOrdering::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
@@ -110,8 +129,8 @@ fn strict_findings<S: Store>(
 
 /// Returns the verdict that Elle, Maelstrom's checker, would give for the anomalies that it sees.
 fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, models: &[Model]) -> Verdict {
-    let crashes = elle.anomalies.iter().any(|anomaly| anomaly.in_elle == InElle::Crash);
-    if crashes || history.duplicate_write.is_some() {
+    let would_crash = elle.anomalies.iter().any(|anomaly| anomaly.in_elle == InElle::Crash);
+    if would_crash || history.duplicate_write.is_some() {
         Verdict::Unknown
     } else if !elle.forbidden(models).is_empty() {
         Verdict::Fail
@@ -124,21 +143,21 @@ fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, models: 
 
 /// Returns one problem for each kind of anomaly, which describes its smallest example.
 /// If the worst kind is a cycle, each of its steps follows as a problem of its own.
-fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<Problem> {
+fn problems(violations: &[&Anomaly], duplicate_write: Option<(&Value, &Value)>) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     for anomalies in violations.chunk_by(|a, b| a.kind == b.kind) {
         let kind = anomalies[0].kind.to_string();
-        let more = match anomalies.len() {
+        let more_note = match anomalies.len() {
             1 => String::new(),
             count => format!(" (and {} more of this kind)", count - 1),
         };
-        let (first, steps) = anomalies[0].description.split_first().expect("every anomaly has a description");
-        let problem = |text: String| Problem::new(kind.clone(), text);
-        let steps: &[String] = if problems.is_empty() { steps } else { &[] };
-        problems.push(problem(format!("{kind}: {first}{more}")));
-        problems.extend(steps.iter().cloned().map(problem));
+        let (summary, steps) =
+            anomalies[0].description.split_first().expect("every anomaly has a description");
+        let steps = if problems.is_empty() { steps } else { &[] };
+        problems.push(Problem::new(kind.clone(), format!("{kind}: {summary}{more_note}")));
+        steps.iter().for_each(|step| problems.push(Problem::new(kind.clone(), step.clone())));
     }
-    if let Some((key, value)) = history.duplicate_write {
+    if let Some((key, value)) = duplicate_write {
         let text = format!(
             "{value} is written to key {key} twice, so it is unknown which of the writes a read saw; write a different value each time"
         );
@@ -148,24 +167,22 @@ fn problems<S: Store>(history: &History<'_, S>, violations: &[&Anomaly]) -> Vec<
 }
 
 /// Returns the report lines about transactions, anomalies and latency, each as `(label, text)`.
-fn rows<S: Store>(
-    history: &History<'_, S>,
-    violations: &[&Anomaly],
-    latencies: &Times,
-) -> Vec<(&'static str, String)> {
-    let count = |status| history.txns.iter().filter(|txn| txn.status == status).count();
-    let requested = history.txns.len();
-    let [ok, failed, unknown] = [TxnStatus::Ok, TxnStatus::Fail, TxnStatus::Info].map(count);
-    let txns =
-        format!("{requested} requested: {ok} acknowledged, {failed} failed, {unknown} with unknown outcome");
+fn rows(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> Vec<(&'static str, String)> {
+    let count = |status| txns.iter().filter(|txn| txn.status == status).count();
+    let (ok, failed, unknown) = (count(TxnStatus::Ok), count(TxnStatus::Fail), count(TxnStatus::Info));
+    let total = txns.len();
+    let outcomes =
+        format!("{total} requested: {ok} acknowledged, {failed} failed, {unknown} with unknown outcome");
     let anomalies: Vec<String> =
-        count_by_kind(violations).into_iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
+        count_by_kind(violations).iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
     let anomalies = if anomalies.is_empty() { "none".to_owned() } else { anomalies.join(", ") };
-    let [p50, p99, max] = [500, 990, 1_000].map(|permille| match latencies.quantile(permille) {
-        Metric::Span(span) => span.as_millis().to_string(),
-        other => other.to_string(),
-    });
-    let answers = format!("50 % within {p50} ms, 99 % within {p99} ms, all within {max} ms");
-    let answers = (latencies.count() > 0).then_some(("answers", answers));
-    [("transactions", txns), ("anomalies", anomalies)].into_iter().chain(answers).collect()
+    let mut rows = vec![("transactions", outcomes), ("anomalies", anomalies)];
+    if latencies.count() > 0 {
+        let [p50, p99, max] = [500, 990, 1_000].map(|permille| match latencies.quantile(permille) {
+            Metric::Span(span) => span.as_millis().to_string(),
+            metric => metric.to_string(),
+        });
+        rows.push(("answers", format!("50 % within {p50} ms, 99 % within {p99} ms, all within {max} ms")));
+    }
+    rows
 }

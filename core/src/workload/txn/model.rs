@@ -163,9 +163,8 @@ impl Model {
             CursorStability | UpdateAtomic => &[Kind::LostUpdate],
             ConsistentView => &[Cycle(Data, Single)],
             ReadAtomic => &[Kind::Internal],
-            RepeatableRead => &[Cycle(Data, G2)],
+            RepeatableRead | Serializable => &[Cycle(Data, G2)],
             SnapshotIsolation => &[Cycle(Data, Nonadjacent)],
-            Serializable => &[Cycle(Data, G2)],
             StrongSessionReadUncommitted => &[Cycle(Process, G0)],
             StrongSessionReadCommitted => &[Cycle(Process, G1c)],
             StrongSessionSnapshotIsolation => &[Cycle(Process, Nonadjacent)],
@@ -207,13 +206,11 @@ impl Model {
 
     /// Returns the name that Maelstrom prints.
     fn maelstrom_name(self) -> String {
-        match self {
-            StrictSerializable => "strong-serializable".to_owned(),
-            other => serde_json::to_string(&other)
-                .expect("a word can be written as JSON")
-                .trim_matches('"')
-                .to_owned(),
+        if self == StrictSerializable {
+            return "strong-serializable".to_owned();
         }
+        let json = serde_json::to_string(&self).expect("a word can be written as JSON");
+        json.trim_matches('"').to_owned()
     }
 }
 
@@ -233,15 +230,15 @@ pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
 pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
     let is_violated = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
     let violated: Vec<Model> = ALL.into_iter().filter(is_violated).collect();
-    let is_weakest =
-        |model: &Model| !violated.iter().any(|other| other != model && model.is_at_least(*other));
-    let (weakest, rest): (Vec<Model>, Vec<Model>) = violated.iter().partition(|model| is_weakest(model));
-    let names = |models: Vec<Model>| {
-        let mut names: Vec<String> = models.into_iter().map(Model::maelstrom_name).collect();
-        names.sort_unstable();
-        names
-    };
-    (names(weakest), names(rest))
+    let (mut weakest, mut stronger) = (Vec::new(), Vec::new());
+    for model in &violated {
+        let has_weaker = violated.iter().any(|weaker| weaker != model && model.is_at_least(*weaker));
+        let names = if has_weaker { &mut stronger } else { &mut weakest };
+        names.push(model.maelstrom_name());
+    }
+    weakest.sort_unstable();
+    stronger.sort_unstable();
+    (weakest, stronger)
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! JSON results of a transaction workload: the fields that Maelstrom prints, and our own.
 
-use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::evidence::{Anomaly, InElle};
@@ -9,7 +8,7 @@ use super::history::{History, Transaction};
 use super::kind::{Kind, Shape};
 use super::model::{self, Model};
 use super::step::{Step, Store};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
 use crate::workload::Verdict;
 use crate::workload::validity::Validity;
@@ -38,7 +37,7 @@ struct ElleFigures<S: Store> {
     anomalies: ByKind<Vec<AnomalyExample<S>>>,
     /// The weakest models that the history violates.
     not: Vec<String>,
-    /// All stronger models that it therefore violates, too.
+    /// All other models that the history violates.
     also_not: Vec<String>,
 }
 
@@ -49,7 +48,7 @@ struct StrictTxnFigures<S: Store> {
     anomalies: ByKind<Vec<AnomalyExample<S>>>,
 }
 
-type ByKind<T> = IndexMap<String, T, BuildWordHasher>;
+type ByKind<T> = IndexMap<String, T>;
 
 /// An anomaly: the transactions that are involved, and a description.
 #[derive(Clone, Debug, Serialize)]
@@ -80,24 +79,27 @@ impl<S: Store> Figures<S> {
         violations: &[&Anomaly],
     ) -> Figures<S> {
         let forbidden = elle.forbidden(models);
-        let anomalies = examples(history, &forbidden, |anomaly| name_in_elle(anomaly, &elle.anomalies));
+        let anomalies = examples(history, &forbidden, &|anomaly| name_in_elle(anomaly, &elle.anomalies));
         let elle_figures = (maelstrom != Verdict::Pass).then(|| {
-            let (not, also_not) = model::violated_models(&elle.kinds());
+            let mut kinds: Vec<Kind> = elle.anomalies.iter().map(|anomaly| anomaly.kind).collect();
+            kinds.dedup();
+            let (not, also_not) = model::violated_models(&kinds);
             let mut anomaly_types: Vec<String> = anomalies.keys().cloned().collect();
             anomaly_types.extend(elle.is_graph_empty.then(|| EMPTY_GRAPH.to_owned()));
             anomaly_types.sort_unstable();
             ElleFigures { anomaly_types, anomalies, not, also_not }
         });
-        let anomalies = examples(history, violations, |anomaly| Some(anomaly.kind.to_string()));
+        let anomalies = examples(history, violations, &|anomaly| Some(anomaly.kind.to_string()));
         let strict = StrictTxnFigures { counts: count_by_kind(violations), anomalies };
         Figures { valid: maelstrom.into(), elle: elle_figures, strict }
     }
 }
 
 /// Returns the name under which Elle reports an anomaly.
-/// Elle names an unclassified cycle after the model that it violates. It omits the cycle (`None`) if another anomaly in `all` already
-/// violates that model.
-fn name_in_elle(anomaly: &Anomaly, all: &[Anomaly]) -> Option<String> {
+///
+/// Elle names an unclassified cycle after the model that the cycle violates. Returns `None` if Elle omits the cycle, because one of
+/// `all_anomalies` already violates that model.
+fn name_in_elle(anomaly: &Anomaly, all_anomalies: &[Anomaly]) -> Option<String> {
     let Kind::Cycle(_, shape) = anomaly.kind else { return Some(anomaly.kind.to_string()) };
     let (name, model) = match (anomaly.in_elle, shape) {
         (InElle::UnclassifiedCycle, Shape::G0) => ("strong-PL-1", Model::StrongReadUncommitted),
@@ -108,32 +110,39 @@ fn name_in_elle(anomaly: &Anomaly, all: &[Anomaly]) -> Option<String> {
         (InElle::UnclassifiedCycle, Shape::G2) => ("PL-SS", Model::StrictSerializable),
         (InElle::Reported | InElle::Missed | InElle::Crash, _) => return Some(anomaly.kind.to_string()),
     };
-    let is_implied = |other: &Anomaly| other.in_elle == InElle::Reported && model.forbids(other.kind);
-    (!all.iter().any(is_implied)).then(|| format!("{name}-cycle-exists"))
+    let violates_model = |found: &Anomaly| found.in_elle == InElle::Reported && model.forbids(found.kind);
+    (!all_anomalies.iter().any(violates_model)).then(|| format!("{name}-cycle-exists"))
 }
 
 /// Returns the number of anomalies of each kind.
 pub(super) fn count_by_kind(anomalies: &[&Anomaly]) -> ByKind<usize> {
-    let kinds = anomalies.chunk_by(|a, b| a.kind == b.kind);
-    kinds.map(|anomalies| (anomalies[0].kind.to_string(), anomalies.len())).collect()
+    let mut counts = ByKind::default();
+    for same_kind in anomalies.chunk_by(|a, b| a.kind == b.kind) {
+        counts.insert(same_kind[0].kind.to_string(), same_kind.len());
+    }
+    counts
 }
 
 /// Returns the first few anomalies of each kind, keyed by `name`. Leaves out the kinds for which `name` returns `None`.
 fn examples<S: Store>(
     history: &History<'_, S>,
     anomalies: &[&Anomaly],
-    name: impl Fn(&Anomaly) -> Option<String>,
+    name: &dyn Fn(&Anomaly) -> Option<String>,
 ) -> ByKind<Vec<AnomalyExample<S>>> {
-    let txn_example = |id: &usize| {
-        let Transaction { client, node, invoked, steps, .. } = &history.txns[*id];
-        let (client, node) = (*client, *node);
-        TxnExample { index: invoked.index, client, node, at_ns: invoked.at.as_nanos(), value: steps.to_vec() }
-    };
-    let example = |anomaly: &&Anomaly| AnomalyExample {
-        txns: anomaly.txns.iter().map(txn_example).collect(),
-        description: anomaly.description.clone(),
-    };
-    let kinds = anomalies.chunk_by(|a, b| a.kind == b.kind);
-    let listed = |anomalies: &[&Anomaly]| anomalies.iter().take(MAX_LISTED_ANOMALIES).map(example).collect();
-    kinds.filter_map(|anomalies| Some((name(anomalies[0])?, listed(anomalies)))).collect()
+    let mut examples_by_kind = ByKind::default();
+    for same_kind in anomalies.chunk_by(|a, b| a.kind == b.kind) {
+        let Some(name) = name(same_kind[0]) else { continue };
+        let mut examples = Vec::new();
+        for anomaly in same_kind.iter().take(MAX_LISTED_ANOMALIES) {
+            let mut txns = Vec::new();
+            for txn in &anomaly.txns {
+                let Transaction { client, node, invoked, .. } = history.txns[*txn];
+                let (at_ns, value) = (invoked.at.as_nanos(), history.steps[*txn].to_vec());
+                txns.push(TxnExample { index: invoked.index, client, node, at_ns, value });
+            }
+            examples.push(AnomalyExample { txns, description: anomaly.description.clone() });
+        }
+        examples_by_kind.insert(name, examples);
+    }
+    examples_by_kind
 }

@@ -1,17 +1,16 @@
 //! A store that executes one transaction after the other. Every correct store must look like this to its clients.
 
-use std::collections::BTreeMap;
-
 use super::step::{Step, Store};
+use crate::base::hash::IndexMap;
 use crate::base::value::Value;
 
 /// The value of each key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Serial<S: Store>(BTreeMap<Value, S::Held>);
+pub struct Serial<S: Store>(IndexMap<Value, S::Held>);
 
 impl<S: Store> Default for Serial<S> {
     fn default() -> Serial<S> {
-        Serial(BTreeMap::new())
+        Serial(IndexMap::default())
     }
 }
 
@@ -25,7 +24,7 @@ impl<S: Store> Serial<S> {
         match step {
             Step::Read { key, .. } => Step::Read { key: key.clone(), seen: self.0.get(key).cloned() },
             Step::Write { key, value } => {
-                let content = S::written(self.0.remove(key), value.clone());
+                let content = S::written(self.0.swap_remove(key), value.clone());
                 self.0.insert(key.clone(), content);
                 step.clone()
             }

@@ -3,17 +3,14 @@
 //! The rule holds if the store respects session order, and if each value is written only once. Elle's option `:sequential-keys?` uses the
 //! same rule. This module knows no graph.
 
-use indexmap::{IndexMap, IndexSet};
-
 use super::evidence::OrderProof;
-use super::history::History;
-use super::register::Registers;
+use super::history::Transaction;
 use super::version_times::OrderedPair;
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::sort;
 use crate::base::value::Value;
 
 /// A transaction that read or wrote a version.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct VersionUse<'a> {
     pub(super) txn: usize,
     pub(super) value: &'a Value,
@@ -22,27 +19,26 @@ pub(super) struct VersionUse<'a> {
 }
 
 /// Returns the pairs of versions that a client accessed consecutively. The `uses` of one transaction must be in the order of its steps.
-pub(super) fn session_pairs<'a>(
-    history: &History<'_, Registers>,
-    mut uses: Vec<VersionUse<'a>>,
-) -> Vec<OrderedPair<'a>> {
-    let txn = |version: &VersionUse<'_>| &history.txns[version.txn];
-    uses.sort_by_key(|version| (txn(version).client, version.txn));
+pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'a>>) -> Vec<OrderedPair<'a>> {
+    let txn = |version: &VersionUse<'_>| &txns[version.txn];
+    sort::by_key(&mut uses, |version| (txn(version).client, version.txn));
     let mut pairs = Vec::new();
-    for uses in uses.chunk_by(|a, b| txn(a).client == txn(b).client) {
-        // Only an answered transaction can be the older one of a pair: an unanswered one may take effect after the client's next ones.
-        let mut last_answered: Option<(&VersionUse<'a>, _)> = None;
-        for newer in uses {
-            if let Some((older, ended)) = last_answered
+    for client_uses in uses.chunk_by(|a, b| txn(a).client == txn(b).client) {
+        // The older access of a pair must be acknowledged: an unanswered transaction may take effect after the client's later transactions.
+        let mut last_acknowledged: Option<(&VersionUse<'a>, _)> = None;
+        for newer in client_uses {
+            if let Some((older, acknowledged_at)) = last_acknowledged
                 && older.value != newer.value
-                && ended < txn(newer).invoked
+                && acknowledged_at < txn(newer).invoked
             {
-                let proof = OrderProof { ended: older.txn, began: newer.txn };
+                let proof = OrderProof { earlier_txn: older.txn, later_txn: newer.txn };
                 let pair =
                     OrderedPair { older: older.value, newer: newer.value, newer_writer: newer.writer, proof };
                 pairs.push(pair);
             }
-            last_answered = txn(newer).ended().map(|ended| (newer, ended)).or(last_answered);
+            if let Some(acknowledged_at) = txn(newer).acknowledged_at() {
+                last_acknowledged = Some((newer, acknowledged_at));
+            }
         }
     }
     pairs
@@ -50,18 +46,19 @@ pub(super) fn session_pairs<'a>(
 
 /// Returns a cycle in the version order, if there is one. The newer version of each returned pair is the older version of the next.
 pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
-    let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>, BuildWordHasher> = IndexMap::default();
+    let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>> = IndexMap::default();
     pairs.iter().for_each(|pair| successors.entry(pair.older).or_default().push(pair));
-    // Depth-first search. `done` holds fully explored versions; `on_path` maps each version on the stack to its next edge.
-    let mut done: IndexSet<&Value, BuildWordHasher> = IndexSet::default();
+    // Depth-first search. `on_path` maps each version on the stack to its next edge.
+    let mut explored: IndexSet<&Value> = IndexSet::default();
     for start in successors.keys() {
         let mut path: Vec<&OrderedPair<'a>> = Vec::new();
-        let mut on_path: IndexMap<&Value, usize, BuildWordHasher> = IndexMap::from_iter([(*start, 0)]);
+        let mut on_path: IndexMap<&Value, usize> = IndexMap::default();
+        on_path.insert(start, 0);
         while let Some((version, next_edge)) = on_path.last_mut() {
             let next = successors.get(*version).and_then(|pairs| pairs.get(*next_edge));
-            let next = next.filter(|_| !done.contains(*version));
+            let next = next.filter(|_| !explored.contains(*version));
             let Some(pair) = next else {
-                done.insert(*version);
+                explored.insert(*version);
                 on_path.pop();
                 path.pop();
                 continue;

@@ -46,7 +46,7 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Returns the content of a key after a value is written to it.
     fn written(current: Option<Self::Held>, value: Value) -> Self::Held;
 
-    /// Returns a hint for the error that a read shows this value although no client wrote it. May be empty.
+    /// Returns a hint to append to the error message for a read of this value, which no client wrote. May be empty.
     fn advice(_value: &Value) -> &'static str {
         ""
     }
@@ -97,7 +97,7 @@ impl<S: Store> Step<S> {
     /// Returns whether both steps request the same operation on the same key. Results of reads are ignored.
     pub fn is_same_request(&self, other: &Step<S>) -> bool {
         match (self, other) {
-            (Step::Read { key, .. }, Step::Read { key: other, .. }) => key == other,
+            (Step::Read { key, .. }, Step::Read { key: other_key, .. }) => key == other_key,
             (Step::Write { .. }, Step::Write { .. }) => self == other,
             (Step::Read { .. } | Step::Write { .. }, _) => false,
         }
@@ -129,7 +129,7 @@ impl<'de, S: Store> Deserialize<'de> for Step<S> {
         let (function, key, raw) = <(String, Value, Box<RawValue>)>::deserialize(deserializer)?;
         match function.as_str() {
             READ => {
-                Ok(Step::Read { key, seen: parse_raw(&raw).map_err(|error| explain_default(error, &raw))? })
+                Ok(Step::Read { key, seen: parse_raw(&raw).map_err(|error| add_null_hint(error, &raw))? })
             }
             function if function == S::WRITE => Ok(Step::Write { key, value: parse_raw(&raw)? }),
             function => Err(de::Error::custom(format!(
@@ -140,15 +140,15 @@ impl<'de, S: Store> Deserialize<'de> for Step<S> {
     }
 }
 
-/// Adds a hint to an error if a read probably shows a default for a key that was never written.
-fn explain_default<E: de::Error>(error: E, raw: &RawValue) -> E {
+/// Adds a hint to `error` if `raw` is a default value such as 0. The node then probably read a key that was never written.
+fn add_null_hint<E: de::Error>(error: E, raw: &RawValue) -> E {
     match Value::parse(raw.get()) {
         Ok(value) if is_default(&value) => E::custom(format!("{error}{NULL_IF_UNWRITTEN}")),
         Ok(_) | Err(_) => error,
     }
 }
 
-/// Parses the third element of a step. Strips the position from errors, because it would refer only to this fragment of the JSON.
+/// Parses the third element of a step. Strips line and column from errors, because they would be relative to this element.
 fn parse_raw<T: DeserializeOwned, E: de::Error>(raw: &RawValue) -> Result<T, E> {
     serde_json::from_str(raw.get()).map_err(|error| {
         let text = error.to_string();

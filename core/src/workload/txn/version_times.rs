@@ -3,14 +3,13 @@
 //! The rule holds if the store respects real time, and if each value is written only once. Elle's option `:linearizable-keys?` uses the
 //! same rule. This module knows no graph.
 
-use super::evidence::{OrderProof, VersionOrder};
-use super::history::History;
-use super::register::Registers;
+use super::evidence::OrderProof;
+use super::history::Transaction;
+use crate::base::sort;
 use crate::base::value::Value;
 use crate::workload::HistoryIndex;
 
 /// The earliest completion and the latest invocation among the transactions that accessed a version.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct VersionTimes<'a> {
     value: &'a Value,
     writer: usize,
@@ -37,18 +36,18 @@ pub(super) struct OrderedPair<'a> {
 }
 
 impl<'a> VersionTimes<'a> {
-    /// Returns the times of a version that `writer` wrote and `readers` read. Only [`VersionOrder::AllTimes`] uses the readers.
+    /// Returns the times of a version that `writer` wrote and `readers` read.
     pub(super) fn new(
-        history: &History<'_, Registers>,
-        (value, writer): (&'a Value, usize),
-        readers: impl Iterator<Item = usize>,
-        order: VersionOrder,
+        txns: &[Transaction],
+        value: &'a Value,
+        writer: usize,
+        readers: &[usize],
     ) -> VersionTimes<'a> {
-        let began = |txn: usize| TxnTime { time: history.txns[txn].invoked, txn };
-        let ended = |txn: usize| Some(TxnTime { time: history.txns[txn].ended()?, txn });
+        let began = |txn: usize| TxnTime { time: txns[txn].invoked, txn };
+        let ended = |txn: usize| Some(TxnTime { time: txns[txn].acknowledged_at()?, txn });
         let mut times = VersionTimes { value, writer, first_ended: ended(writer), last_began: began(writer) };
-        for reader in readers.filter(|_| order == VersionOrder::AllTimes) {
-            times.first_ended = [times.first_ended, ended(reader)].into_iter().flatten().min();
+        for reader in readers.iter().copied() {
+            times.first_ended = earliest(times.first_ended, ended(reader));
             times.last_began = times.last_began.max(began(reader));
         }
         times
@@ -61,27 +60,27 @@ impl<'a> VersionTimes<'a> {
 
     /// Pairs this version with `newer`, naming the two transactions that prove their order.
     fn pair_with_newer(&self, newer: &VersionTimes<'a>) -> Option<OrderedPair<'a>> {
-        let proof = OrderProof { ended: self.first_ended?.txn, began: newer.last_began.txn };
+        let proof = OrderProof { earlier_txn: self.first_ended?.txn, later_txn: newer.last_began.txn };
         Some(OrderedPair { older: self.value, newer: newer.value, newer_writer: newer.writer, proof })
     }
 }
 
 /// Returns two versions that are each older than the other, if any. Every longer cycle of versions contains such a pair.
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
-    versions.sort_by_key(|version| (version.first_ended.is_none(), version.first_ended));
+    sort::by_key(versions, |version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());
     // Prefix maximum: `latest[i]` is the index of the version with the greatest `last_began` in `versions[..=i]`. Only that version
     // needs checking against later ones, which avoids comparing all pairs.
     let mut latest: Vec<usize> = Vec::with_capacity(ended_count);
     for index in 0..ended_count {
         let version = &versions[index];
-        let older_count = versions[..index].partition_point(|other| other.is_before(version));
-        if let Some(other) = older_count.checked_sub(1).map(|last| &versions[latest[last]])
-            && version.is_before(other)
+        let older_count = versions[..index].partition_point(|candidate| candidate.is_before(version));
+        if let Some(older) = older_count.checked_sub(1).map(|last| &versions[latest[last]])
+            && version.is_before(older)
         {
-            return Some([other.pair_with_newer(version)?, version.pair_with_newer(other)?]);
+            return Some([older.pair_with_newer(version)?, version.pair_with_newer(older)?]);
         }
-        let began_later = |other: &usize| versions[*other].last_began > version.last_began;
+        let began_later = |previous: &usize| versions[*previous].last_began > version.last_began;
         latest.push(latest.last().copied().filter(began_later).unwrap_or(index));
     }
     None
@@ -89,20 +88,25 @@ pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Optio
 
 /// Returns the pairs of versions that real time orders, omitting pairs that follow by transitivity.
 pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<OrderedPair<'a>> {
-    versions.sort_by_key(|version| version.last_began);
+    sort::by_key(versions, |version| version.last_began);
     let mut pairs = Vec::new();
     for older in &*versions {
         let Some(end) = older.first_ended else { continue };
-        let first_newer = versions.partition_point(|other| other.last_began.time <= end.time);
-        // Versions used after the earliest end of a newer version are ordered by transitivity, so they need no pair.
-        let mut first_end: Option<HistoryIndex> = None;
+        let first_newer = versions.partition_point(|version| version.last_began.time <= end.time);
+        // Stop at the first version that follows one of the newer versions: from there on, the order follows by transitivity.
+        let mut first_newer_end: Option<TxnTime> = None;
         for newer in versions[first_newer..].iter().filter(|newer| newer.value != older.value) {
-            if first_end.is_some_and(|end| newer.last_began.time > end) {
+            if first_newer_end.is_some_and(|end| newer.last_began.time > end.time) {
                 break;
             }
             pairs.extend(older.pair_with_newer(newer));
-            first_end = [first_end, newer.first_ended.map(|end| end.time)].into_iter().flatten().min();
+            first_newer_end = earliest(first_newer_end, newer.first_ended);
         }
     }
     pairs
+}
+
+/// Returns the earlier of two times. `None` counts as never.
+fn earliest(a: Option<TxnTime>, b: Option<TxnTime>) -> Option<TxnTime> {
+    a.zip(b).map(|(a, b)| a.min(b)).or(a).or(b)
 }
