@@ -7,14 +7,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::base::hash::IndexMap;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
 pub use crate::former_names::kafka::*;
 use crate::node::Interface;
-use crate::workload::{
-    ClientSession, EntryOf, Figure, Judged, Operation, Outcome, ReadOrWrite, RunContext, Workload,
-};
+use crate::workload::{ClientSession, EntryOf, Figure, Judged, Operation, Outcome, RunContext, Workload};
 
 mod client_state;
 mod committed;
@@ -96,8 +95,11 @@ pub enum Response {
 fn deserialize_messages<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, Entries>, D::Error> {
-    let nullable = BTreeMap::<String, Option<Entries>>::deserialize(deserializer)?;
-    Ok(nullable.into_iter().map(|(key, entries)| (key, entries.unwrap_or_default())).collect())
+    let mut messages_by_key = BTreeMap::new();
+    for (key, messages) in IndexMap::<String, Option<Entries>>::deserialize(deserializer)? {
+        messages_by_key.insert(key, messages.unwrap_or_default());
+    }
+    Ok(messages_by_key)
 }
 
 /// Nodes emit no events.
@@ -154,23 +156,22 @@ impl Workload for Kafka {
 
     fn witness(_: &Members) {}
 
-    fn judge(history: &[EntryOf<Kafka>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
+    fn judge(history: &[Entry], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         figures::judge(history, run_context)
     }
 }
 
-fn effect(request: &Request) -> ReadOrWrite {
-    if Kafka::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
-}
+/// An operation in the history.
+type Entry = EntryOf<Kafka>;
 
 /// Returns the highest offset among polled messages, or `None` if there are no messages.
-fn max_offset(entries: &Entries) -> Option<i64> {
-    entries.iter().map(|(offset, _)| *offset).max()
+fn max_offset(messages: &Entries) -> Option<i64> {
+    messages.iter().map(|(offset, _)| *offset).max()
 }
 
-/// Returns the messages of a poll, if it was answered.
-fn polled_messages(entry: &EntryOf<Kafka>) -> Option<&BTreeMap<String, Entries>> {
-    match &entry.outcome {
+/// Returns the messages by key if `op` is a poll that was answered.
+fn polled_messages(op: &Entry) -> Option<&BTreeMap<String, Entries>> {
+    match &op.outcome {
         Outcome::Ok(Response::PollOk { msgs }) => Some(msgs),
         Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
     }

@@ -3,10 +3,8 @@
 //! The clients copy two quirks of Maelstrom's client. A client that starts to follow a key begins at offset 0, not at the committed offset.
 //! A client whose commit was rejected still continues from its new position.
 
-use indexmap::IndexMap;
-
 use super::{Offsets, Request, Response, max_offset};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 use crate::workload::{ClientSession, Phase, ResponseAction};
@@ -21,18 +19,18 @@ const MAX_EMPTY_POLLS: u32 = 5;
 /// State of all clients, and the known end of each log.
 #[derive(Debug, Default)]
 pub(super) struct Consumers {
-    clients: IndexMap<ClientId, Consumer, BuildWordHasher>,
+    clients: IndexMap<ClientId, Consumer>,
     /// The greatest offset of each key that any client has seen.
     max_offsets: Offsets,
     /// When the first operation of the final phase ended.
     final_phase_start: Option<Time>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 struct Consumer {
     /// The next offset of each key that the client follows.
     next_offsets: Offsets,
-    /// Response to the last poll. It is held back until the commit that follows the poll has succeeded.
+    /// Response to the last poll, held back until the commit that follows the poll has succeeded.
     pending_poll: Option<Response>,
     /// Number of consecutive polls without messages.
     empty_polls: u32,
@@ -52,11 +50,13 @@ impl ClientSession<Request, Response> for Consumers {
         let Request::Poll { offsets } = request else { return request };
         let consumer = self.clients.entry(client).or_default();
         if consumer.next_offsets.is_empty() {
-            consumer.next_offsets = match phase {
-                Phase::Storm => offsets,
+            match phase {
+                Phase::Storm => consumer.next_offsets = offsets,
                 // A client without keys reads all logs from the beginning in the final phase.
-                Phase::Final => self.max_offsets.keys().map(|key| (key.clone(), 0)).collect(),
-            };
+                Phase::Final => {
+                    self.max_offsets.keys().for_each(|key| raise_offset(&mut consumer.next_offsets, key, 0))
+                }
+            }
         }
         Request::Poll { offsets: consumer.next_offsets.clone() }
     }
@@ -73,19 +73,19 @@ impl ClientSession<Request, Response> for Consumers {
                 raise_offset(&mut self.max_offsets, key, *offset)
             }
             (Request::ListCommittedOffsets { keys }, Response::ListCommittedOffsetsOk { .. }) => {
-                let consumer = self.clients.entry(client).or_default();
-                let start_offset =
-                    |key: &String| (key.clone(), consumer.next_offsets.get(key).copied().unwrap_or(0));
-                consumer.next_offsets = keys.iter().map(start_offset).collect();
+                let next_offsets = &mut self.clients.entry(client).or_default().next_offsets;
+                let previous = std::mem::take(next_offsets);
+                for key in keys {
+                    next_offsets.insert(key.clone(), previous.get(key).copied().unwrap_or(0));
+                }
             }
             (Request::Poll { .. }, Response::PollOk { msgs }) => {
-                let offsets: Offsets = msgs
-                    .iter()
-                    .filter_map(|(key, entries)| Some((key.clone(), max_offset(entries)?)))
-                    .collect();
                 let consumer = self.clients.entry(client).or_default();
-                for (key, offset) in &offsets {
-                    raise_offset(&mut self.max_offsets, key, *offset);
+                let mut offsets = Offsets::new();
+                for (key, messages) in msgs {
+                    let Some(offset) = max_offset(messages) else { continue };
+                    offsets.insert(key.clone(), offset);
+                    raise_offset(&mut self.max_offsets, key, offset);
                     raise_offset(&mut consumer.next_offsets, key, offset.saturating_add(1));
                 }
                 consumer.empty_polls = if offsets.is_empty() { consumer.empty_polls + 1 } else { 0 };
@@ -113,12 +113,13 @@ impl ClientSession<Request, Response> for Consumers {
         }
     }
 
-    /// Returns the delay until the client repeats its final poll, or `None` if it has read all logs to the end or gives up.
+    /// Returns the delay until the client repeats its final poll, or `None` if the client has read all logs to the end or gives up.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
         let start = *self.final_phase_start.get_or_insert(now);
         let consumer = self.clients.get(&client)?;
-        let is_behind =
-            |(key, last): (&String, &i64)| consumer.next_offsets.get(key).is_none_or(|next| next <= last);
+        let is_behind = |(key, max_offset): (&String, &i64)| {
+            consumer.next_offsets.get(key).is_none_or(|next| next <= max_offset)
+        };
         let should_retry = self.max_offsets.iter().any(is_behind)
             && consumer.empty_polls < MAX_EMPTY_POLLS
             && now.since(start) < FINAL_POLL_TIMEOUT;

@@ -1,65 +1,53 @@
 //! Strict rule for committed offsets: a node may report an offset as committed only if a client had committed it. A stale offset is
 //! allowed, since it only makes the client reread messages.
 
-use std::collections::BTreeMap;
-
 use super::log::KeyLogs;
-use super::{Kafka, Offsets, Request, Response, max_offset, polled_messages};
-use crate::workload::{EntryOf, Outcome, Problem};
-
-type Entry = EntryOf<Kafka>;
+use super::{Entry, Request, Response, max_offset, polled_messages};
+use crate::base::hash::IndexMap;
+use crate::workload::{Outcome, Problem};
 
 /// The commit attempts for one key.
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Commits {
     /// Maps each offset to the history index of the first attempt to commit it.
-    offsets: BTreeMap<i64, u64>,
+    offsets: IndexMap<i64, u64>,
     /// Polls without a result, as `(history index, start offset)`. The client may have committed the start offset or any later one.
     unanswered_polls: Vec<(u64, i64)>,
 }
 
 impl Commits {
     fn record_attempt(&mut self, invoked: u64, offset: i64) {
-        let first = self.offsets.entry(offset).or_insert(invoked);
-        *first = invoked.min(*first);
+        let first_invoked = self.offsets.entry(offset).or_insert(invoked);
+        *first_invoked = invoked.min(*first_invoked);
     }
 
-    /// Returns whether a client may have committed `offset` before the history index `before`.
+    /// Returns whether a client may have committed `offset` before the history index `before_index`.
     ///
-    /// `is_in_log` says whether a message has this offset. Only then can an unanswered poll have committed it.
-    fn may_have_committed(&self, offset: i64, before: u64, is_in_log: bool) -> bool {
-        let may_cover = |(invoked, start): &(u64, i64)| *invoked < before && *start <= offset;
-        self.offsets.get(&offset).is_some_and(|invoked| *invoked < before)
+    /// `is_in_log` says whether a message has this offset. An unanswered poll can have committed only such an offset.
+    fn may_have_committed(&self, offset: i64, before_index: u64, is_in_log: bool) -> bool {
+        let may_cover = |(invoked, start): &(u64, i64)| *invoked < before_index && *start <= offset;
+        self.offsets.get(&offset).is_some_and(|invoked| *invoked < before_index)
             || (is_in_log && self.unanswered_polls.iter().any(may_cover))
     }
 }
 
 /// Returns a problem for each committed offset that a node returned although no client had committed it.
 pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
-    let listed_offsets = |entry: &'_ Entry| match &entry.outcome {
-        Outcome::Ok(Response::ListCommittedOffsetsOk { offsets }) if !offsets.is_empty() => {
-            Some(offsets.clone())
-        }
-        _ => None,
-    };
-    let answers: Vec<(&Entry, Offsets)> =
-        history.iter().filter_map(|entry| Some((entry, listed_offsets(entry)?))).collect();
-    if answers.is_empty() {
-        return Vec::new();
-    }
-    let commits = commits_by_key(history);
-    let (no_commits, mut problems) = (Commits::default(), Vec::new());
-    for (entry, offsets) in &answers {
+    let (mut commits, no_commits, mut problems) = (None, Commits::default(), Vec::new());
+    for op in history {
+        let Outcome::Ok(Response::ListCommittedOffsetsOk { offsets }) = &op.outcome else { continue };
         for (key, offset) in offsets {
+            // Computed on first use, because a run may list no committed offset.
+            let commits = commits.get_or_insert_with(|| commits_by_key(history));
             let key_commits = commits.get(key.as_str()).unwrap_or(&no_commits);
-            let (before, is_in_log) = (entry.completed.index, logs.has_offset(key, *offset));
-            if !key_commits.may_have_committed(*offset, before, is_in_log) {
+            let (before_index, is_in_log) = (op.completed.index, logs.has_offset(key, *offset));
+            if !key_commits.may_have_committed(*offset, before_index, is_in_log) {
                 let text = format!(
                     "{} answered {} at {} that offset {offset} of key {key:?} is committed, but no client had committed it{}",
-                    entry.node,
-                    entry.client,
-                    entry.completed.at,
-                    bug_hint(key_commits, *offset, before)
+                    op.node,
+                    op.client,
+                    op.completed.at,
+                    bug_hint(key_commits, *offset, before_index)
                 );
                 problems.push(Problem::new("invented commit", text));
             }
@@ -69,11 +57,11 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
 }
 
 /// Collects the commit attempts for each key, including the implicit commit after each poll.
-fn commits_by_key(history: &[Entry]) -> BTreeMap<&str, Commits> {
-    let mut commits: BTreeMap<&str, Commits> = BTreeMap::new();
-    for entry in history {
-        let invoked = entry.invoked.index;
-        match (&entry.request, polled_messages(entry)) {
+fn commits_by_key(history: &[Entry]) -> IndexMap<&str, Commits> {
+    let mut commits: IndexMap<&str, Commits> = IndexMap::default();
+    for op in history {
+        let invoked = op.invoked.index;
+        match (&op.request, polled_messages(op)) {
             (Request::CommitOffsets { offsets }, _) => {
                 for (key, offset) in offsets {
                     commits.entry(key).or_default().record_attempt(invoked, *offset);
@@ -81,8 +69,8 @@ fn commits_by_key(history: &[Entry]) -> BTreeMap<&str, Commits> {
             }
             // A client commits the last offsets of each poll, as a part of the same operation.
             (_, Some(msgs)) => {
-                for (key, entries) in msgs {
-                    if let Some(offset) = max_offset(entries) {
+                for (key, messages) in msgs {
+                    if let Some(offset) = max_offset(messages) {
                         commits.entry(key).or_default().record_attempt(invoked, offset);
                     }
                 }
@@ -99,10 +87,12 @@ fn commits_by_key(history: &[Entry]) -> BTreeMap<&str, Commits> {
 }
 
 /// Returns a hint for two common bugs: reporting 0 or -1 for a key without commits, and reporting the committed offset plus 1.
-fn bug_hint(commits: &Commits, offset: i64, before: u64) -> &'static str {
-    if commits.offsets.values().all(|invoked| *invoked >= before) && (-1..=0).contains(&offset) {
+fn bug_hint(commits: &Commits, offset: i64, before_index: u64) -> &'static str {
+    let has_commit = commits.offsets.values().any(|invoked| *invoked < before_index);
+    let is_committed = |offset| commits.may_have_committed(offset, before_index, true);
+    if !has_commit && (-1..=0).contains(&offset) {
         "; leave a key out that has no committed offset"
-    } else if offset.checked_sub(1).is_some_and(|last| commits.may_have_committed(last, before, true)) {
+    } else if offset.checked_sub(1).is_some_and(is_committed) {
         "; return the offset that was committed, not the next one"
     } else {
         ""

@@ -2,10 +2,8 @@
 
 use super::log::KeyLog;
 use super::rules::{Finding, LogAnomaly};
-use super::{Kafka, Response};
-use crate::workload::{EntryOf, Outcome};
-
-type Entry = EntryOf<Kafka>;
+use super::{Entry, Response};
+use crate::workload::Outcome;
 
 /// Maximum number of skipped messages that a sentence lists.
 const MAX_LISTED_SKIPS: usize = 3;
@@ -14,88 +12,80 @@ const MAX_LISTED_SKIPS: usize = 3;
 pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     let Finding { kind, key, indexes, operation, .. } = finding;
     let index = indexes[0];
-    let message = |index: usize| log.payload(index);
-    let message_pair = || (format_with_offsets(log, index), format_with_offsets(log, indexes[1]));
-    let of_key = format!("of key {key:?}");
+    let message = log.payload(index);
+    let with_offsets = |position: usize| format_with_offsets(log, indexes[position]);
+    let (offsets, send) = (|| format_offsets(log, index), describe_send(log, index));
     let poll = operation.map_or(String::new(), |poll| {
         format!("{}'s poll of {} at {}", poll.client, poll.node, poll.invoked.at)
     });
     match kind {
         LogAnomaly::Invented => {
-            let location = format_offsets(log, index);
-            format!("{poll} shows message {} {of_key} at {location}, which no client sent", message(index))
+            format!("{poll} shows message {message} of key {key:?} at {}, which no client sent", offsets())
         }
         LogAnomaly::G1a => {
-            let send = describe_send(log, index);
-            format!("{poll} shows message {} {of_key}, although it was rejected: {send}", message(index))
+            format!("{poll} shows message {message} of key {key:?}, although it was rejected: {send}")
         }
-        LogAnomaly::G1cRealtime => {
-            let send = describe_send(log, index);
-            format!("{poll} shows message {} {of_key} before {send}", message(index))
-        }
+        LogAnomaly::G1cRealtime => format!("{poll} shows message {message} of key {key:?} before {send}"),
         LogAnomaly::InconsistentOffsets => {
-            let [a, b] = [index, indexes[1]].map(|index| &log.message(index).offsets);
-            let shared = a.iter().find(|offset| b.contains(offset));
-            let offset = shared.map_or(String::new(), i64::to_string);
-            let sends =
-                indexes.iter().map(|index| format!("{} ({})", message(*index), describe_send(log, *index)));
-            let sends: Vec<String> = sends.collect();
-            let sends = sends.join(" and ");
-            format!("offset {offset} {of_key} was given to {} messages: {sends}", indexes.len())
+            let (first_offsets, second_offsets) =
+                (&log.message(index).offsets, &log.message(indexes[1]).offsets);
+            let shared_offset = first_offsets.iter().find(|offset| second_offsets.contains(offset));
+            let offset = shared_offset.map_or(String::new(), i64::to_string);
+            let describe =
+                |index: &usize| format!("{} ({})", log.payload(*index), describe_send(log, *index));
+            let sends = indexes.iter().map(describe).collect::<Vec<_>>().join(" and ");
+            format!("offset {offset} of key {key:?} was given to {} messages: {sends}", indexes.len())
         }
         LogAnomaly::Duplicate => {
-            let (location, send) = (format_offsets(log, index), describe_send(log, index));
-            format!("message {} {of_key} was sent once, but has {location}: {send}", message(index))
+            format!("message {message} of key {key:?} was sent once, but has {}: {send}", offsets())
         }
-        LogAnomaly::LostWrite => {
-            let evidence = match log.message(index).own_ranks {
-                Some(_) => "later messages were polled",
-                None => "another message with the same offset was polled",
+        LogAnomaly::LostWrite | LogAnomaly::Unseen => {
+            let evidence = match log.message(index).owned_ranks {
+                _ if *kind == LogAnomaly::Unseen => "",
+                Some(_) => ", although later messages were polled",
+                None => ", although another message with the same offset was polled",
+            };
+            let ack = match log.message(index).send.map(|send| &send.outcome) {
+                Some(Outcome::Ok(Response::SendOk { offset })) => {
+                    format!(", which acknowledged offset {offset}")
+                }
+                _ => String::new(),
             };
             format!(
-                "message {} {of_key} is lost: {}, and no client ever polled it, although {evidence}",
-                message(index),
-                describe_ack(log, index)
+                "message {message} of key {key:?} is lost: {send}{ack}, and no client ever polled it{evidence}"
             )
         }
-        LogAnomaly::Unseen => format!(
-            "message {} {of_key} is lost: {}, and no client ever polled it",
-            message(index),
-            describe_ack(log, index)
-        ),
         LogAnomaly::NonmonotonicSend => {
             let client = operation.map_or(String::new(), |send| send.client.to_string());
-            let (first, second) = (message(index), message(indexes[1]));
-            let offsets = [index, indexes[1]].map(|index| format_offsets(log, index)).join(" and ");
-            format!("{client} sent message {first} {of_key} first and then {second}, but they have {offsets}")
+            let (second, offsets) =
+                (log.payload(indexes[1]), [offsets(), format_offsets(log, indexes[1])].join(" and "));
+            format!(
+                "{client} sent message {message} of key {key:?} first and then {second}, but they have {offsets}"
+            )
         }
         LogAnomaly::IntPollSkip => {
-            let (from, to) = message_pair();
-            format!("{poll} shows message {from} {of_key} and then {to}; {}", describe_skipped(log, indexes))
+            let (from, to, skipped) = (with_offsets(0), with_offsets(1), describe_skipped(log, indexes));
+            format!("{poll} shows message {from} of key {key:?} and then {to}; {skipped}")
         }
         LogAnomaly::PollSkip => {
-            let (from, to) = message_pair();
+            let (from, to, skipped) = (with_offsets(0), with_offsets(1), describe_skipped(log, indexes));
             format!(
-                "{poll} continues with message {to} {of_key}, although the last one that the client saw was {from}; {}",
-                describe_skipped(log, indexes)
+                "{poll} continues with message {to} of key {key:?}, although the last one that the client saw was {from}; {skipped}"
             )
         }
-        LogAnomaly::IntNonmonotonicPoll => {
-            let (from, to) = message_pair();
-            format!("{poll} shows message {from} {of_key} and then {to}, which comes before it in the log")
-        }
+        LogAnomaly::IntNonmonotonicPoll => format!(
+            "{poll} shows message {} of key {key:?} and then {}, which comes before it in the log",
+            with_offsets(0),
+            with_offsets(1)
+        ),
         LogAnomaly::NonmonotonicPoll if index == indexes[1] => {
-            format!(
-                "{poll} shows message {} {of_key} to the same client again",
-                format_with_offsets(log, index)
-            )
+            format!("{poll} shows message {} of key {key:?} to the same client again", with_offsets(0))
         }
-        LogAnomaly::NonmonotonicPoll => {
-            let (from, to) = message_pair();
-            format!(
-                "{poll} goes back to message {to} {of_key}, although the last one that the client saw was {from}"
-            )
-        }
+        LogAnomaly::NonmonotonicPoll => format!(
+            "{poll} goes back to message {} of key {key:?}, although the last one that the client saw was {}",
+            with_offsets(1),
+            with_offsets(0)
+        ),
     }
 }
 
@@ -122,28 +112,15 @@ fn describe_send(log: &KeyLog<'_>, index: usize) -> String {
     }
 }
 
-/// Describes a send and its acknowledgement, like "c1 sent it to n0 at 1.234s, which acknowledged offset 3".
-fn describe_ack(log: &KeyLog<'_>, index: usize) -> String {
-    let send = describe_send(log, index);
-    match log.message(index).send.map(|send| &send.outcome) {
-        Some(Outcome::Ok(Response::SendOk { offset })) => {
-            format!("{send}, which acknowledged offset {offset}")
-        }
-        _ => send,
-    }
-}
-
-/// Describes the messages that a poll skipped: those between the two messages at `indexes`.
+/// Describes the messages that a poll skipped between the two messages at `indexes`.
 fn describe_skipped(log: &KeyLog<'_>, indexes: &[usize]) -> String {
-    let skipped = log.between(indexes[0], indexes[1]);
-    let listed = skipped.iter().take(MAX_LISTED_SKIPS).map(|index| {
-        let send = describe_send(log, *index);
-        format!("{}: {send}", format_with_offsets(log, *index))
-    });
-    let listed: Vec<String> = listed.collect();
-    let more = match skipped.len().saturating_sub(MAX_LISTED_SKIPS) {
+    let skipped = log.messages_between(indexes[0], indexes[1]);
+    let describe =
+        |index: &usize| format!("{}: {}", format_with_offsets(log, *index), describe_send(log, *index));
+    let examples: Vec<String> = skipped.iter().take(MAX_LISTED_SKIPS).map(describe).collect();
+    let more_note = match skipped.len().saturating_sub(MAX_LISTED_SKIPS) {
         0 => String::new(),
-        more => format!(" and {more} more"),
+        count => format!(" and {count} more"),
     };
-    format!("it skips {}{more}", listed.join(", "))
+    format!("it skips {}{more_note}", examples.join(", "))
 }

@@ -7,20 +7,20 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Offsets, Request, effect};
+use super::{Kafka, Offsets, Request};
 use crate::base::id::{ClientId, Members};
 use crate::base::ratio::Chance;
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
-use crate::workload::Operation;
 use crate::workload::load::{ClientAssignment, Load};
+use crate::workload::{Operation, ReadOrWrite, Workload as _};
 
 /// Id of the random stream for client crashes.
 const CRASH_STREAM: u64 = 2;
-/// Maximum time between two crashes if there is one client. With n clients it is n times shorter.
+/// Maximum time between two crashes if there is one client. With n clients, the maximum is divided by n.
 const MAX_CRASH_INTERVAL: Span = Span::from_secs(60);
-/// Maximum number of keys in use. Each further key is drawn half as often, so more would practically never be drawn.
+/// Maximum number of keys in use. Each key is drawn half as often as the next, so further keys would practically never be drawn.
 const MAX_ACTIVE_LOGS: u32 = 32;
 
 /// Settings of the load and of the logs.
@@ -35,7 +35,7 @@ pub struct KafkaConfig {
 }
 
 /// The settings as they are in the scenario file.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct Written {
     /// Operations per second, over all clients together.
@@ -70,23 +70,14 @@ impl Default for KafkaConfig {
 impl From<Written> for KafkaConfig {
     fn from(flat: Written) -> KafkaConfig {
         let Written { rate, time_limit, workers, key_count, max_writes_per_key, assign } = flat;
-        KafkaConfig {
-            load: Load { rate, time_limit, workers, size: None },
-            key_count,
-            max_writes_per_key,
-            assign,
-        }
+        let load = Load { rate, time_limit, workers, size: None };
+        KafkaConfig { load, key_count, max_writes_per_key, assign }
     }
 }
 
 impl From<KafkaConfig> for Written {
-    fn from(config: KafkaConfig) -> Written {
-        let KafkaConfig {
-            load: Load { rate, time_limit, workers, .. },
-            key_count,
-            max_writes_per_key,
-            assign,
-        } = config;
+    fn from(KafkaConfig { load, key_count, max_writes_per_key, assign }: KafkaConfig) -> Written {
+        let Load { rate, time_limit, workers, .. } = load;
         Written { rate, time_limit, workers, key_count, max_writes_per_key, assign }
     }
 }
@@ -123,7 +114,7 @@ pub(super) fn draw(
     let mut keys = LogKeyPool::new(config);
     let mut operations = config.load.draw(members, clients, key, |stream| {
         let request = keys.draw_request(config.assign, stream);
-        let effect = effect(&request);
+        let effect = if Kafka::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
         (request, effect)
     });
     crash_clients(&mut operations, clients, &mut key.with(CRASH_STREAM).stream());

@@ -4,18 +4,17 @@
 //! acknowledged messages in the end. It relaxes one rule: after a failed poll, the client's next poll may skip messages, because the failed
 //! poll may have returned them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::descriptions::describe;
 use super::lag::lags;
 use super::log::KeyLogs;
-use super::results::{Figures, StrictKafkaFigures, verdict};
-use super::rules::{Finding, LogAnomaly, findings, missing_from_final_polls};
-use super::{Kafka, Request, committed};
+use super::results::{Figures, StrictKafkaFigures, maelstrom_verdict};
+use super::rules::{Finding, LogAnomaly, find_violations, missing_messages};
+use super::{Entry, Request, committed, polled_messages};
+use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::workload::validity::strict_verdict;
-use crate::workload::{EntryOf, Figure, Judged, Metric, Outcome, Problem, RunContext, Times};
+use crate::workload::{Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Times};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] = &[
@@ -56,44 +55,32 @@ pub(super) const METRICS: &[Figure] = &[
     ),
 ];
 
-/// Number of messages that clients sent, and how many of them nodes acknowledged.
-#[derive(Clone, Copy, Debug)]
-struct SendCounts {
-    attempts: u64,
-    acknowledged: u64,
-}
-
-impl SendCounts {
-    fn from_history(history: &[EntryOf<Kafka>]) -> SendCounts {
-        let sends = history.iter().filter(|entry| matches!(entry.request, Request::Send { .. }));
-        let acknowledged = sends.clone().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
-        SendCounts { attempts: sends.count() as u64, acknowledged: acknowledged.count() as u64 }
-    }
-}
-
 /// Findings that count as problems in the strict verdict, and the number of lost messages that are forgiven.
 struct StrictFindings<'a> {
     findings: Vec<&'a Finding<'a>>,
-    forgiven: u64,
+    forgiven_count: u64,
 }
 
 impl<'a> StrictFindings<'a> {
-    /// Keeps the findings that count in the strict verdict. Forgives a lost message if its node was killed just after acknowledging it.
+    /// Keeps the findings that count in the strict verdict. Forgives a lost message if a node was killed just after acknowledging the message.
     fn new(
         findings: &'a [Finding<'a>],
         logs: &KeyLogs<'_>,
         run_context: &RunContext<'_>,
     ) -> StrictFindings<'a> {
         let wipes = run_context.lost_disks();
-        let is_forgiven = |finding: &&Finding<'_>| {
+        let mut strict = StrictFindings { findings: Vec::new(), forgiven_count: 0 };
+        for finding in findings.iter().filter(|finding| finding.counts_in.includes_strict()) {
             let send = logs.log(finding.key).message(finding.indexes[0]).send;
-            matches!(finding.kind, LogAnomaly::LostWrite | LogAnomaly::Unseen)
-                && send.is_some_and(|send| run_context.is_in_grace(&wipes, send.node, send.completed.at))
-        };
-        let (forgiven, findings): (Vec<&Finding<'_>>, Vec<&Finding<'_>>) =
-            findings.iter().filter(|finding| finding.counts_in.includes_strict()).partition(is_forgiven);
-        let forgiven = forgiven.iter().filter(|finding| finding.kind == LogAnomaly::Unseen).count() as u64;
-        StrictFindings { findings, forgiven }
+            let is_forgiven = matches!(finding.kind, LogAnomaly::LostWrite | LogAnomaly::Unseen)
+                && send.is_some_and(|send| run_context.is_in_grace(&wipes, send.node, send.completed.at));
+            if !is_forgiven {
+                strict.findings.push(finding);
+            } else if finding.kind == LogAnomaly::Unseen {
+                strict.forgiven_count += 1;
+            }
+        }
+        strict
     }
 
     fn count(&self, kinds: &[LogAnomaly]) -> u64 {
@@ -102,112 +89,117 @@ impl<'a> StrictFindings<'a> {
 
     /// Describes each finding in a sentence, worst kinds first. A lost message appears only once, even if it breaks two rules.
     fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
-        let lost = self.findings.iter().filter(|finding| finding.kind == LogAnomaly::LostWrite);
-        let lost: BTreeSet<(&str, usize)> = lost.map(|finding| (finding.key, finding.indexes[0])).collect();
-        let repeats_lost_write = |finding: &Finding<'_>| {
-            finding.kind == LogAnomaly::Unseen && lost.contains(&(finding.key, finding.indexes[0]))
-        };
-        let mut reported = self.findings.clone();
-        reported.retain(|finding| !repeats_lost_write(finding));
-        sort::by_key(&mut reported, |finding| finding.kind);
-        let problem = |finding: &Finding<'_>| {
-            Problem::new(finding.kind.name(), describe(finding, logs.log(finding.key)))
-        };
-        reported.into_iter().map(problem).collect()
+        let mut findings = self.findings.clone();
+        sort::by_key(&mut findings, |finding| finding.kind);
+        let (mut problems, mut lost_writes) = (Vec::new(), IndexSet::default());
+        for finding in findings {
+            let message = (finding.key, finding.indexes[0]);
+            // `LostWrite` sorts before `Unseen`, so all lost writes are known by the first unseen message.
+            if finding.kind == LogAnomaly::LostWrite {
+                lost_writes.insert(message);
+            } else if finding.kind == LogAnomaly::Unseen && lost_writes.contains(&message) {
+                continue;
+            }
+            problems.push(Problem::new(finding.kind.name(), describe(finding, logs.log(finding.key))));
+        }
+        problems
     }
 }
 
 /// What the final polls show about the nodes.
 struct FinalPolls<'a> {
-    /// For each node whose final polls lack messages, those messages as `(key, message index)`.
-    behind: BTreeMap<NodeId, Vec<(&'a str, usize)>>,
+    /// The nodes whose final polls lack messages, in ascending order, each with the missing messages as `(key, message index)`.
+    behind: Vec<(NodeId, Vec<(&'a str, usize)>)>,
     /// Surviving nodes that did not answer their final poll.
     silent: Vec<NodeId>,
 }
 
 impl<'a> FinalPolls<'a> {
-    /// Finds the surviving nodes whose final polls lack messages, and the nodes that did not answer.
-    fn new(
-        history: &'a [EntryOf<Kafka>],
-        logs: &KeyLogs<'a>,
-        run_context: &RunContext<'_>,
-    ) -> FinalPolls<'a> {
-        let mut behind = missing_from_final_polls(history, logs);
-        let silent = run_context.survivors().iter().filter(|node| !behind.contains_key(node)).collect();
-        behind.retain(|_, missing| !missing.is_empty());
-        FinalPolls { behind, silent }
+    /// Finds the nodes whose final polls lack messages, and the surviving nodes that did not answer.
+    fn new(history: &'a [Entry], logs: &KeyLogs<'a>, run_context: &RunContext<'_>) -> FinalPolls<'a> {
+        let is_final_poll = |op: &&Entry| op.phase == Phase::Final && polled_messages(op).is_some();
+        let mut polls: Vec<&Entry> = history.iter().filter(is_final_poll).collect();
+        sort::by_key(&mut polls, |poll| poll.node);
+        let mut behind = Vec::new();
+        for node_polls in polls.chunk_by(|a, b| a.node == b.node) {
+            let missing = missing_messages(node_polls, logs);
+            if !missing.is_empty() {
+                behind.push((node_polls[0].node, missing));
+            }
+        }
+        let is_silent = |node: &NodeId| polls.binary_search_by_key(node, |poll| poll.node).is_err();
+        FinalPolls { behind, silent: run_context.survivors().iter().filter(is_silent).collect() }
     }
 
-    fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
-        let behind = self.behind.iter().map(|(node, missing)| {
+    /// Adds a problem for each node that is behind or silent.
+    fn add_problems(&self, logs: &KeyLogs<'_>, problems: &mut Vec<Problem>) {
+        for (node, missing) in &self.behind {
             let (key, index) = missing[0];
-            let (first, count) = (logs.log(key).payload(index), missing.len());
-            let example = format!("message {first} of key {key:?}");
-            let text = match count {
+            let example = format!("message {} of key {key:?}", logs.log(key).payload(index));
+            let text = match missing.len() {
                 1 => format!("the final polls of {node} lack {example}, which other polls showed"),
-                _ => format!(
+                count => format!(
                     "the final polls of {node} lack {count} messages that other polls showed, for example {example}"
                 ),
             };
-            ("behind", text)
-        });
-        let silent =
-            self.silent.iter().map(|node| ("silent", format!("{node} did not answer its final poll")));
-        behind.chain(silent).map(|(kind, text)| Problem::new(kind, text)).collect()
+            problems.push(Problem::new("behind", text));
+        }
+        for node in &self.silent {
+            problems.push(Problem::new("silent", format!("{node} did not answer its final poll")));
+        }
     }
 }
 
 /// Judges the history of a kafka run by Maelstrom's rules and by the strict rules.
-pub(super) fn judge(history: &[EntryOf<Kafka>], run_context: &RunContext<'_>) -> Judged<Figures> {
-    let (logs, sends, lags) =
-        (KeyLogs::from_history(history), SendCounts::from_history(history), lags(history));
-    let all_findings = findings(history, &logs);
+pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<Figures> {
+    let (logs, lags) = (KeyLogs::from_history(history), lags(history));
+    let all_findings = find_violations(history, &logs);
     let violations = StrictFindings::new(&all_findings, &logs, run_context);
     let final_polls = FinalPolls::new(history, &logs, run_context);
     let lag_times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
-    let problems = violations.problems(&logs).into_iter().chain(committed::problems(history, &logs));
-    let problems: Vec<Problem> = problems.chain(final_polls.problems(&logs)).collect();
-    let strict = strict_verdict(problems.len(), sends.acknowledged);
-    let strict_figures = StrictKafkaFigures {
-        attempt_count: sends.attempts,
-        acknowledged_count: sends.acknowledged,
+    let mut problems = violations.problems(&logs);
+    problems.append(&mut committed::problems(history, &logs));
+    final_polls.add_problems(&logs, &mut problems);
+    let sends = || history.iter().filter(|op| matches!(op.request, Request::Send { .. }));
+    let counts = StrictKafkaFigures {
+        attempt_count: sends().count() as u64,
+        acknowledged_count: sends().filter(|send| matches!(send.outcome, Outcome::Ok(_))).count() as u64,
         invented_count: violations.count(&[LogAnomaly::Invented]),
-        forgiven_count: violations.forgiven,
-        behind: final_polls.behind.iter().map(|(node, missing)| (*node, missing.len() as u64)).collect(),
-        silent: final_polls.silent.clone(),
+        forgiven_count: violations.forgiven_count,
+        behind: final_polls.behind.iter().map(|(node, missing)| (*node, missing.len())).collect(),
+        silent: final_polls.silent,
     };
     Judged {
-        strict,
-        maelstrom: verdict(&all_findings, &logs),
+        strict: strict_verdict(problems.len(), counts.acknowledged_count),
+        maelstrom: maelstrom_verdict(&all_findings, &logs),
         problems,
-        metrics: metrics(sends, &violations, &final_polls, &lag_times),
-        rows: rows(sends, &violations, &lag_times, run_context),
+        metrics: metrics(&counts, &violations, &lag_times),
+        rows: rows(&counts, &violations, &lag_times, run_context),
         times: vec![lag_times],
-        figures: Figures::new(&all_findings, &logs, &lags, history, strict_figures),
+        figures: Figures::new(&all_findings, &logs, &lags, history, counts),
     }
 }
 
 fn metrics(
-    sends: SendCounts,
+    counts: &StrictKafkaFigures,
     violations: &StrictFindings<'_>,
-    final_polls: &FinalPolls<'_>,
     lag_times: &Times,
 ) -> Vec<(&'static str, Metric)> {
     let count = |kinds: &[LogAnomaly]| Metric::Count(violations.count(kinds));
     let nonmonotonic =
         [LogAnomaly::NonmonotonicSend, LogAnomaly::IntNonmonotonicPoll, LogAnomaly::NonmonotonicPoll];
     vec![
-        ("attempts", Metric::Count(sends.attempts)),
-        ("acknowledged", Metric::Count(sends.acknowledged)),
+        ("attempts", Metric::Count(counts.attempt_count)),
+        ("acknowledged", Metric::Count(counts.acknowledged_count)),
         ("lost", count(&[LogAnomaly::Unseen])),
-        ("forgiven", Metric::Count(violations.forgiven)),
+        ("forgiven", Metric::Count(counts.forgiven_count)),
         ("invented", count(&[LogAnomaly::Invented])),
         ("duplicated", count(&[LogAnomaly::Duplicate])),
         ("reused_offsets", count(&[LogAnomaly::InconsistentOffsets])),
         ("skips", count(&[LogAnomaly::IntPollSkip, LogAnomaly::PollSkip])),
         ("steps_back", count(&nonmonotonic)),
-        ("behind", Metric::Count(final_polls.behind.len() as u64)),
-        ("silent", Metric::Count(final_polls.silent.len() as u64)),
+        ("behind", Metric::Count(counts.behind.len() as u64)),
+        ("silent", Metric::Count(counts.silent.len() as u64)),
         ("lag_p50", lag_times.quantile(500)),
         ("lag_p99", lag_times.quantile(990)),
         ("lag_max", lag_times.quantile(1_000)),
@@ -216,17 +208,16 @@ fn metrics(
 
 /// Returns the report lines about messages and consumer lag, each as `(label, text)`.
 fn rows(
-    sends: SendCounts,
+    counts: &StrictKafkaFigures,
     violations: &StrictFindings<'_>,
     lag_times: &Times,
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
-    let SendCounts { attempts, acknowledged } = sends;
+    let StrictKafkaFigures { attempt_count, acknowledged_count, forgiven_count, .. } = counts;
     let lost = violations.count(&[LogAnomaly::Unseen]);
-    let mut summary = format!("{attempts} sent, {acknowledged} acknowledged, {lost} lost");
-    if violations.forgiven > 0 {
-        summary +=
-            &format!(", {} forgiven ({})", violations.forgiven, run_context.forgiveness_reason("had them"));
+    let mut summary = format!("{attempt_count} sent, {acknowledged_count} acknowledged, {lost} lost");
+    if *forgiven_count > 0 {
+        summary += &format!(", {forgiven_count} forgiven ({})", run_context.forgiveness_reason("had them"));
     }
     let [p50, p99, max] = [500, 990, 1_000].map(|permille| lag_times.quantile(permille));
     let lag = match lag_times.count() {

@@ -1,50 +1,49 @@
 //! Consumer lag: the age, at the start of a poll, of the first message that the poll did not return.
 //!
-//! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). The age of a message counts from the first response, to any client,
-//! with the message's offset or a later offset of the same log.
+//! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). The age of a message starts when any client first receives the
+//! message's offset, or a later offset of the same log.
 
-use std::collections::BTreeMap;
-
-use super::{Kafka, Request, Response, max_offset, polled_messages};
+use super::{Entry, Request, Response, max_offset, polled_messages};
+use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
-use crate::workload::{EntryOf, Outcome};
+use crate::workload::Outcome;
 
 /// Staleness of a poll for one of its keys.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lag<'a> {
-    /// When the client sent the poll.
-    pub(super) time: Time,
+    pub(super) polled_at: Time,
     pub(super) client: ClientId,
     pub(super) key: &'a str,
     pub(super) lag: Span,
 }
 
 /// For each key, the highest offset known to any client over time: `(time, offset)` pairs, ascending in both.
-struct HighWatermarks<'a>(BTreeMap<&'a str, Vec<(Time, i64)>>);
+struct HighWatermarks<'a>(IndexMap<&'a str, Vec<(Time, i64)>>);
 
 impl<'a> HighWatermarks<'a> {
-    fn from_history(history: &'a [EntryOf<Kafka>]) -> HighWatermarks<'a> {
-        let mut watermarks: BTreeMap<&str, Vec<(Time, i64)>> = BTreeMap::new();
-        for entry in history {
+    fn from_history(history: &'a [Entry]) -> HighWatermarks<'a> {
+        let mut watermarks: IndexMap<&str, Vec<(Time, i64)>> = IndexMap::default();
+        for op in history {
             if let (Request::Send { key, .. }, Outcome::Ok(Response::SendOk { offset })) =
-                (&entry.request, &entry.outcome)
+                (&op.request, &op.outcome)
             {
-                watermarks.entry(key).or_default().push((entry.completed.at, *offset));
+                watermarks.entry(key).or_default().push((op.completed.at, *offset));
             }
-            for (key, entries) in polled_messages(entry).into_iter().flatten() {
-                let last = max_offset(entries);
-                watermarks.entry(key).or_default().extend(last.map(|last| (entry.completed.at, last)));
+            for (key, messages) in polled_messages(op).into_iter().flatten() {
+                if let Some(offset) = max_offset(messages) {
+                    watermarks.entry(key).or_default().push((op.completed.at, offset));
+                }
             }
         }
         // Keep only the observations that raise the watermark.
-        for steps in watermarks.values_mut() {
-            steps.sort_unstable();
+        for observations in watermarks.values_mut() {
+            sort::by(observations, Ord::cmp);
             let mut max = None;
-            steps.retain(|(_, offset)| {
-                let grows = max < Some(*offset);
+            observations.retain(|(_, offset)| {
+                let is_new_max = max < Some(*offset);
                 max = max.max(Some(*offset));
-                grows
+                is_new_max
             });
         }
         HighWatermarks(watermarks)
@@ -52,27 +51,29 @@ impl<'a> HighWatermarks<'a> {
 
     /// Returns when the high-water mark of `key` first exceeded `offset`.
     fn time_exceeded(&self, key: &str, offset: i64) -> Option<Time> {
-        let steps = self.0.get(key)?;
-        steps.get(steps.partition_point(|(_, watermark)| *watermark <= offset)).map(|(time, _)| *time)
+        let observations = self.0.get(key)?;
+        let index = observations.partition_point(|(_, watermark)| *watermark <= offset);
+        observations.get(index).map(|(time, _)| *time)
     }
 }
 
 /// Returns the lag of each answered poll, separately for each key that it requested.
-pub(super) fn lags(history: &[EntryOf<Kafka>]) -> Vec<Lag<'_>> {
+pub(super) fn lags(history: &[Entry]) -> Vec<Lag<'_>> {
     let watermarks = HighWatermarks::from_history(history);
     let mut lags = Vec::new();
-    for entry in history {
-        let (Request::Poll { offsets }, Some(msgs)) = (&entry.request, polled_messages(entry)) else {
+    for op in history {
+        let (Request::Poll { offsets }, Some(msgs)) = (&op.request, polled_messages(op)) else {
             continue;
         };
         for (key, start_offset) in offsets {
             let max_polled = msgs.get(key).and_then(max_offset);
             let last_seen = max_polled.unwrap_or(start_offset.saturating_sub(1));
-            let time = entry.invoked.at;
-            let stale_since =
-                watermarks.time_exceeded(key, last_seen).filter(|exceeded_at| *exceeded_at < time);
-            let lag = stale_since.map_or(Span::ZERO, |stale_since| time.since(stale_since));
-            lags.push(Lag { time, client: entry.client, key, lag });
+            let polled_at = op.invoked.at;
+            let lag = match watermarks.time_exceeded(key, last_seen) {
+                Some(stale_since) if stale_since < polled_at => polled_at.since(stale_since),
+                Some(_) | None => Span::ZERO,
+            };
+            lags.push(Lag { polled_at, client: op.client, key, lag });
         }
     }
     lags

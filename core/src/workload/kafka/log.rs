@@ -1,30 +1,24 @@
 //! Everything that clients learned about each log: the offset of each message, which client sent it, and which poll showed it.
 //!
-//! Offsets may have gaps. So messages are compared by *rank*: their position in the log if empty offsets are not counted. This
-//! module applies no rule.
+//! Offsets may have gaps, so messages are compared by *rank*: their position among the used offsets. This module applies no rule.
 
-use std::collections::BTreeMap;
-
-use indexmap::IndexMap;
-
-use super::{Request, Response, polled_messages};
-use crate::base::hash::BuildWordHasher;
+use super::{Entry, Request, Response, polled_messages};
+use crate::base::hash::IndexMap;
+use crate::base::sort;
 use crate::base::value::Value;
-use crate::workload::{EntryOf, Outcome};
-
-type Entry = EntryOf<super::Kafka>;
+use crate::workload::Outcome;
 
 /// The logs of all keys, in the order in which clients first used them.
-#[derive(Debug, Default)]
-pub(super) struct KeyLogs<'a>(IndexMap<&'a str, KeyLog<'a>, BuildWordHasher>);
+#[derive(Default)]
+pub(super) struct KeyLogs<'a>(IndexMap<&'a str, KeyLog<'a>>);
 
 /// Everything that is known about the log of one key.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct KeyLog<'a> {
     /// The distinct messages, in order of first appearance in the history. A *message index* is an index into this map.
-    messages: IndexMap<&'a Value, LogMessage<'a>, BuildWordHasher>,
-    /// Maps each offset to the indexes of the messages seen there. A correct log has one message per offset.
-    offsets: BTreeMap<i64, Vec<usize>>,
+    messages: IndexMap<&'a Value, LogMessage<'a>>,
+    /// Each distinct `(offset, message index)` that clients saw, sorted by offset. A correct log has one message per offset.
+    placements: Vec<(i64, usize)>,
     /// The log without gaps: for each used offset in ascending order, the index of the first message seen there.
     ranked: Vec<usize>,
     /// Whether any poll response has this key, even with an empty list.
@@ -32,7 +26,7 @@ pub(super) struct KeyLog<'a> {
 }
 
 /// Everything that is known about a message.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct LogMessage<'a> {
     /// The request that sent the message. `None` if no client sent it.
     pub(super) send: Option<&'a Entry>,
@@ -41,7 +35,7 @@ pub(super) struct LogMessage<'a> {
     /// Offsets at which clients saw the message. In a correct log there is only one.
     pub(super) offsets: Vec<i64>,
     /// Lowest and highest rank of the offsets that this message owns. An offset belongs to the first message that was seen there.
-    pub(super) own_ranks: Option<(usize, usize)>,
+    pub(super) owned_ranks: Option<(usize, usize)>,
     /// Lowest and highest rank of all offsets of the message, including offsets that another message owns.
     pub(super) all_ranks: Option<(usize, usize)>,
 }
@@ -50,24 +44,24 @@ impl<'a> KeyLogs<'a> {
     /// Collects the messages and offsets of each key from all sends and polls.
     pub(super) fn from_history(history: &'a [Entry]) -> KeyLogs<'a> {
         let mut logs = KeyLogs::default();
-        for entry in history {
-            if let Request::Send { key, msg } = &entry.request {
+        for op in history {
+            if let Request::Send { key, msg } = &op.request {
                 let log = logs.0.entry(key).or_default();
                 let index = log.intern(msg);
-                log.messages[index].send.get_or_insert(entry);
-                if let Outcome::Ok(Response::SendOk { offset }) = entry.outcome {
+                log.messages[index].send.get_or_insert(op);
+                if let Outcome::Ok(Response::SendOk { offset }) = op.outcome {
                     log.add_offset(index, offset);
                 }
             }
-            for (key, entries) in polled_messages(entry).into_iter().flatten() {
+            for (key, messages) in polled_messages(op).into_iter().flatten() {
                 let log = logs.0.entry(key).or_default();
                 log.is_polled = true;
-                for (offset, message) in entries {
+                for (offset, message) in messages {
                     let index = log.intern(message);
                     log.add_offset(index, *offset);
-                    let earliest_poll = log.messages[index].poll.get_or_insert(entry);
-                    if entry.completed < earliest_poll.completed {
-                        *earliest_poll = entry;
+                    let earliest_poll = log.messages[index].poll.get_or_insert(op);
+                    if op.completed < earliest_poll.completed {
+                        *earliest_poll = op;
                     }
                 }
             }
@@ -82,7 +76,8 @@ impl<'a> KeyLogs<'a> {
 
     /// Returns whether clients saw a message at this offset of a key.
     pub(super) fn has_offset(&self, key: &str, offset: i64) -> bool {
-        self.0.get(key).is_some_and(|log| log.offsets.contains_key(&offset))
+        let Some(log) = self.0.get(key) else { return false };
+        log.placements.binary_search_by_key(&offset, |(offset, _)| *offset).is_ok()
     }
 
     /// Returns the log of a key. Panics if the history does not mention the key.
@@ -94,9 +89,9 @@ impl<'a> KeyLogs<'a> {
 impl<'a> KeyLog<'a> {
     /// Returns the index of `message`, inserting it if it is new.
     fn intern(&mut self, message: &'a Value) -> usize {
-        let entry = self.messages.entry(message);
-        let index = entry.index();
-        entry.or_default();
+        let map_entry = self.messages.entry(message);
+        let index = map_entry.index();
+        map_entry.or_default();
         index
     }
 
@@ -105,7 +100,7 @@ impl<'a> KeyLog<'a> {
         let message = &mut self.messages[index];
         if !message.offsets.contains(&offset) {
             message.offsets.push(offset);
-            self.offsets.entry(offset).or_default().push(index);
+            self.placements.push((offset, index));
         }
     }
 
@@ -114,10 +109,12 @@ impl<'a> KeyLog<'a> {
         let widen_range = |range: &mut Option<(usize, usize)>, rank| {
             *range = Some((range.map_or(rank, |(first, _)| first), rank));
         };
-        self.ranked = self.offsets.values().map(|indexes| indexes[0]).collect();
-        for (rank, indexes) in self.offsets.values().enumerate() {
-            widen_range(&mut self.messages[indexes[0]].own_ranks, rank);
-            indexes.iter().for_each(|index| widen_range(&mut self.messages[*index].all_ranks, rank));
+        sort::by_key(&mut self.placements, |(offset, _)| *offset);
+        for (rank, same_offset) in self.placements.chunk_by(|a, b| a.0 == b.0).enumerate() {
+            let (_, owner) = same_offset[0];
+            self.ranked.push(owner);
+            widen_range(&mut self.messages[owner].owned_ranks, rank);
+            same_offset.iter().for_each(|(_, index)| widen_range(&mut self.messages[*index].all_ranks, rank));
         }
     }
 
@@ -126,9 +123,11 @@ impl<'a> KeyLog<'a> {
         self.messages.values().enumerate()
     }
 
-    /// Returns each used offset with the indexes of the messages seen there.
-    pub(super) fn offsets(&self) -> impl Iterator<Item = (i64, &[usize])> {
-        self.offsets.iter().map(|(offset, indexes)| (*offset, &indexes[..]))
+    /// Returns the message indexes of each offset at which clients saw several messages.
+    pub(super) fn offset_collisions(&self) -> impl Iterator<Item = Vec<usize>> {
+        let collisions =
+            self.placements.chunk_by(|a, b| a.0 == b.0).filter(|same_offset| same_offset.len() > 1);
+        collisions.map(|same_offset| same_offset.iter().map(|(_, index)| *index).collect())
     }
 
     /// Returns the index of a message. Panics if the history does not mention it.
@@ -148,15 +147,15 @@ impl<'a> KeyLog<'a> {
     /// Returns how many log positions the message `to` is after the message `from`, ignoring gaps between offsets.
     /// Returns 1, as for adjacent messages, if the position of either message is unknown.
     pub(super) fn distance(&self, from: usize, to: usize) -> i64 {
-        match (self.messages[from].own_ranks, self.messages[to].own_ranks) {
+        match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {
             (Some((_, from)), Some((_, to))) => to as i64 - from as i64,
             (None, _) | (_, None) => 1,
         }
     }
 
     /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log order.
-    pub(super) fn between(&self, from: usize, to: usize) -> &[usize] {
-        match (self.messages[from].own_ranks, self.messages[to].own_ranks) {
+    pub(super) fn messages_between(&self, from: usize, to: usize) -> &[usize] {
+        match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {
             (Some((_, from)), Some((_, to))) if from < to => &self.ranked[from + 1..to],
             _ => &[],
         }

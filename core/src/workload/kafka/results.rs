@@ -1,19 +1,19 @@
 //! JSON results of a kafka run: the fields that Maelstrom prints, and our own.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
 
-use super::Kafka;
+use super::Entry;
 use super::descriptions::describe;
 use super::lag::Lag;
 use super::log::{KeyLog, KeyLogs};
 use super::rules::{Finding, LogAnomaly};
-use crate::base::id::{ClientId, NodeId};
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::validity::Validity;
-use crate::workload::{EntryOf, Outcome, Reason, Verdict};
+use crate::workload::{Outcome, Reason, Verdict};
 
 /// Maximum number of examples for each kind of error.
 const MAX_ERROR_EXAMPLES: usize = 8;
@@ -35,7 +35,7 @@ pub struct Figures {
     #[serde(skip_serializing_if = "Option::is_none")]
     unseen: Option<Unseen>,
     #[serde(flatten)]
-    kinds: BTreeMap<String, ErrorsOfKind>,
+    errors_by_kind: IndexMap<String, ErrorsOfKind>,
     strict: StrictKafkaFigures,
 }
 
@@ -46,8 +46,8 @@ pub(super) struct StrictKafkaFigures {
     pub(super) acknowledged_count: u64,
     pub(super) invented_count: u64,
     pub(super) forgiven_count: u64,
-    /// Number of acknowledged messages that each node did not show in the end.
-    pub(super) behind: BTreeMap<NodeId, u64>,
+    /// For each node whose final polls lack messages, the number of missing messages.
+    pub(super) behind: IndexMap<NodeId, usize>,
     pub(super) silent: Vec<NodeId>,
 }
 
@@ -62,7 +62,7 @@ struct WorstLag {
 /// Findings of one kind.
 #[derive(Clone, Debug, Serialize)]
 struct ErrorsOfKind {
-    count: u64,
+    count: usize,
     errs: Vec<Example>,
 }
 
@@ -76,12 +76,12 @@ struct Example {
 #[derive(Clone, Debug, Serialize)]
 struct Unseen {
     at_ns: u64,
-    unseen: BTreeMap<String, u64>,
-    messages: BTreeMap<String, Vec<Value>>,
+    unseen: IndexMap<String, usize>,
+    messages: IndexMap<String, Vec<Value>>,
 }
 
 /// Returns Maelstrom's verdict: unknown if Maelstrom's checker would crash, otherwise fail if it has any finding.
-pub(super) fn verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Verdict {
+pub(super) fn maelstrom_verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Verdict {
     if checker_crash_reason(findings, logs).is_some() {
         return Verdict::Unknown;
     }
@@ -106,49 +106,50 @@ impl Figures {
         findings: &[Finding<'_>],
         logs: &KeyLogs<'_>,
         lags: &[Lag<'_>],
-        history: &[EntryOf<Kafka>],
+        history: &[Entry],
         strict: StrictKafkaFigures,
     ) -> Figures {
-        let (valid, error) = (verdict(findings, logs).into(), checker_crash_reason(findings, logs));
-        let findings: Vec<&Finding<'_>> =
-            findings.iter().filter(|finding| finding.counts_in.includes_maelstrom()).collect();
-        let mut kinds: Vec<LogAnomaly> = findings.iter().map(|finding| finding.kind).collect();
-        kinds.sort_unstable();
-        kinds.dedup();
-        let maelstrom_kinds = kinds.iter().filter(|kind| **kind != LogAnomaly::Invented);
-        let mut names: Vec<&'static str> = maelstrom_kinds.map(|kind| kind.name()).collect();
-        if kinds.contains(&LogAnomaly::G1cRealtime) {
-            // Maelstrom reports a real-time G1c cycle under this second name, too.
-            names.push("strong-PL-2-cycle-exists");
+        let (valid, error) = (maelstrom_verdict(findings, logs).into(), checker_crash_reason(findings, logs));
+        let is_reported = |finding: &&Finding<'_>| {
+            finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented
+        };
+        let mut findings: Vec<&Finding<'_>> = findings.iter().filter(is_reported).collect();
+        sort::by_key(&mut findings, |finding| finding.kind.name());
+        let (mut error_types, mut unseen, mut errors_by_kind) = (Vec::new(), None, IndexMap::default());
+        for same_kind in findings.chunk_by(|a, b| a.kind == b.kind) {
+            let kind = same_kind[0].kind;
+            error_types.push(kind.name());
+            if kind == LogAnomaly::G1cRealtime {
+                // Maelstrom reports a real-time G1c cycle under this second name, too.
+                error_types.push("strong-PL-2-cycle-exists");
+            }
+            if kind == LogAnomaly::Unseen {
+                let end = history.iter().map(|op| op.completed.at).max().unwrap_or(Time::ZERO);
+                unseen = Some(Unseen::new(same_kind.to_vec(), logs, end));
+            } else {
+                errors_by_kind.insert(kind.name().replace('-', "_"), ErrorsOfKind::new(same_kind, logs));
+            }
         }
-        names.sort_unstable();
-        let of_kind = |kind: LogAnomaly| findings.iter().copied().filter(move |finding| finding.kind == kind);
-        let kinds_with_examples =
-            kinds.iter().filter(|kind| ![LogAnomaly::Invented, LogAnomaly::Unseen].contains(kind));
-        let end = history.iter().map(|entry| entry.completed.at).max().unwrap_or(Time::ZERO);
+        error_types.sort_unstable();
         Figures {
             valid,
             error,
             worst_realtime_lag: WorstLag::from_lags(lags),
-            bad_error_types: names.clone(),
-            error_types: names,
+            bad_error_types: error_types.clone(),
+            error_types,
             info_txn_causes: info_causes(history),
-            unseen: kinds
-                .contains(&LogAnomaly::Unseen)
-                .then(|| Unseen::new(of_kind(LogAnomaly::Unseen), logs, end)),
-            kinds: kinds_with_examples
-                .map(|kind| (kind.name().replace('-', "_"), ErrorsOfKind::new(of_kind(*kind), logs)))
-                .collect(),
+            unseen,
+            errors_by_kind,
             strict,
         }
     }
 }
 
-/// Returns the distinct reasons why operations ended with info, in the order of the history.
-fn info_causes(history: &[EntryOf<Kafka>]) -> Vec<String> {
+/// Returns the distinct reasons why operations had an unknown outcome, in the order of the history.
+fn info_causes(history: &[Entry]) -> Vec<String> {
     let mut causes: Vec<String> = Vec::new();
-    for entry in history {
-        let Outcome::Info(reason) = &entry.outcome else { continue };
+    for op in history {
+        let Outcome::Info(reason) = &op.outcome else { continue };
         let cause = match reason {
             Reason::TimedOut => "timeout",
             Reason::Rejected(rejection) => &rejection.text,
@@ -164,34 +165,34 @@ fn info_causes(history: &[EntryOf<Kafka>]) -> Vec<String> {
 impl WorstLag {
     fn from_lags(lags: &[Lag<'_>]) -> Option<WorstLag> {
         // `max_by_key` returns the last of equal maxima, so reverse the list to get the first.
-        let worst = lags.iter().rev().max_by_key(|lag| lag.lag)?;
-        let Lag { time, client: ClientId(process), key, lag } = *worst;
-        Some(WorstLag { at_ns: time.as_nanos(), process, key: key.to_owned(), lag_ns: lag.as_nanos() })
+        let Lag { polled_at, client, key, lag } = *lags.iter().rev().max_by_key(|lag| lag.lag)?;
+        let (at_ns, lag_ns) = (polled_at.as_nanos(), lag.as_nanos());
+        Some(WorstLag { at_ns, process: client.0, key: key.to_owned(), lag_ns })
     }
 }
 
 impl ErrorsOfKind {
-    fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>> + Clone, logs: &KeyLogs<'_>) -> ErrorsOfKind {
-        let example = |finding: &Finding<'_>| {
-            let log = logs.log(finding.key);
-            let messages = finding.indexes.iter().map(|index| log.payload(*index).clone());
-            Example { key: finding.key.to_owned(), messages: messages.collect() }
-        };
-        let count = findings.clone().count() as u64;
-        ErrorsOfKind { count, errs: findings.take(MAX_ERROR_EXAMPLES).map(example).collect() }
+    fn new(findings: &[&Finding<'_>], logs: &KeyLogs<'_>) -> ErrorsOfKind {
+        let mut examples = Vec::new();
+        for Finding { key, indexes, .. } in findings.iter().take(MAX_ERROR_EXAMPLES) {
+            let messages = indexes.iter().map(|index| logs.log(key).payload(*index).clone()).collect();
+            examples.push(Example { key: (*key).to_owned(), messages });
+        }
+        ErrorsOfKind { count: findings.len(), errs: examples }
     }
 }
 
 impl Unseen {
-    fn new<'a>(findings: impl Iterator<Item = &'a Finding<'a>>, logs: &KeyLogs<'_>, end: Time) -> Unseen {
-        let mut result = Unseen { at_ns: end.as_nanos(), unseen: BTreeMap::new(), messages: BTreeMap::new() };
-        for finding in findings {
-            *result.unseen.entry(finding.key.to_owned()).or_default() += 1;
-            let messages = result.messages.entry(finding.key.to_owned()).or_default();
-            if messages.len() < MAX_LISTED_UNSEEN {
-                messages.push(logs.log(finding.key).payload(finding.indexes[0]).clone());
-            }
+    /// Groups the unseen messages by key, in ascending order. `end` is the time of the last completion.
+    fn new(mut findings: Vec<&Finding<'_>>, logs: &KeyLogs<'_>, end: Time) -> Unseen {
+        sort::by_key(&mut findings, |finding| finding.key);
+        let (mut counts, mut messages) = (IndexMap::default(), IndexMap::default());
+        for same_key in findings.chunk_by(|a, b| a.key == b.key) {
+            let key = same_key[0].key;
+            let payload = |finding: &&Finding<'_>| logs.log(key).payload(finding.indexes[0]).clone();
+            counts.insert(key.to_owned(), same_key.len());
+            messages.insert(key.to_owned(), same_key.iter().take(MAX_LISTED_UNSEEN).map(payload).collect());
         }
-        result
+        Unseen { at_ns: end.as_nanos(), unseen: counts, messages }
     }
 }

@@ -5,20 +5,14 @@
 //! No dependency graph is needed. Maelstrom's graph has only two kinds of edges: from a send to the polls that show its message, and
 //! real-time order. So every cycle contains a message that was polled before it was sent, and it suffices to look for such a message.
 
-use std::collections::BTreeMap;
-
-use indexmap::IndexMap;
-
 use super::log::{KeyLog, KeyLogs, LogMessage};
-use super::{Kafka, Request, polled_messages};
-use crate::base::hash::BuildWordHasher;
-use crate::base::id::{ClientId, NodeId};
-use crate::workload::{EntryOf, Outcome, Phase};
-
-type Entry = EntryOf<Kafka>;
+use super::{Entry, Request, polled_messages};
+use crate::base::hash::IndexMap;
+use crate::base::id::ClientId;
+use crate::workload::Outcome;
 
 /// A kind of violation, worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum LogAnomaly {
     /// A poll shows a message that no client sent. Maelstrom's checker crashes in this case.
     Invented,
@@ -67,7 +61,6 @@ impl LogAnomaly {
 }
 
 /// A violation of a rule.
-#[derive(Clone, Debug)]
 pub(super) struct Finding<'a> {
     pub(super) kind: LogAnomaly,
     pub(super) key: &'a str,
@@ -79,7 +72,7 @@ pub(super) struct Finding<'a> {
 }
 
 /// Which verdict counts a violation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum CountsIn {
     Both,
     /// Only Maelstrom's verdict. For example, a failed poll may have returned the messages that seem to be skipped.
@@ -99,38 +92,36 @@ impl CountsIn {
 }
 
 /// Returns all violations in the order in which they are found.
-pub(super) fn findings<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> Vec<Finding<'a>> {
+pub(super) fn find_violations<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> Vec<Finding<'a>> {
     let mut findings = Vec::new();
     for (key, log) in logs.iter() {
         check_log(key, log, &mut findings);
     }
     check_clients(history, logs, &mut findings);
-    mimic_false_unseen(history, logs, &mut findings);
+    mimic_false_positive(history, logs, &mut findings);
     findings
 }
 
 /// Reproduces a false positive of Maelstrom's checker.
 /// If a key first appears in the last successful operation, and that operation is a poll, Maelstrom reports its messages as unseen.
-fn mimic_false_unseen<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
-    let is_acknowledged = |entry: &&Entry| {
-        matches!(entry.request, Request::Send { .. } | Request::Poll { .. })
-            && matches!(entry.outcome, Outcome::Ok(_))
+fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
+    let is_acknowledged = |op: &&Entry| {
+        matches!(op.request, Request::Send { .. } | Request::Poll { .. })
+            && matches!(op.outcome, Outcome::Ok(_))
     };
-    let operations = || history.iter().filter(is_acknowledged);
-    let Some(last) = operations().max_by_key(|entry| entry.completed) else { return };
-    for (key, entries) in polled_messages(last).into_iter().flatten() {
-        let mentions_key = |entry: &Entry| match &entry.request {
-            Request::Send { key: other, .. } => other == key,
-            _ => polled_messages(entry).is_some_and(|msgs| msgs.contains_key(key)),
+    let acknowledged_ops = || history.iter().filter(is_acknowledged);
+    let Some(last) = acknowledged_ops().max_by_key(|op| op.completed) else { return };
+    for (key, messages) in polled_messages(last).into_iter().flatten() {
+        let mentions_key = |op: &Entry| match &op.request {
+            Request::Send { key: sent_key, .. } => sent_key == key,
+            _ => polled_messages(op).is_some_and(|msgs| msgs.contains_key(key)),
         };
-        if operations().all(|entry| entry.completed == last.completed || !mentions_key(entry)) {
-            findings.extend(entries.iter().map(|(_, message)| Finding {
-                kind: LogAnomaly::Unseen,
-                key,
-                indexes: vec![logs.log(key).index_of(message)],
-                operation: None,
-                counts_in: CountsIn::Maelstrom,
-            }));
+        if acknowledged_ops().all(|op| op.completed == last.completed || !mentions_key(op)) {
+            for (_, message) in messages {
+                let (kind, indexes) = (LogAnomaly::Unseen, vec![logs.log(key).index_of(message)]);
+                let counts_in = CountsIn::Maelstrom;
+                findings.push(Finding { kind, key, indexes, operation: None, counts_in });
+            }
         }
     }
 }
@@ -140,8 +131,8 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
     let mut report = |kind, indexes, operation| {
         findings.push(Finding { kind, key, indexes, operation, counts_in: CountsIn::Both });
     };
-    for (_, indexes) in log.offsets().filter(|(_, indexes)| indexes.len() > 1) {
-        report(LogAnomaly::InconsistentOffsets, indexes.to_vec(), None);
+    for indexes in log.offset_collisions() {
+        report(LogAnomaly::InconsistentOffsets, indexes, None);
     }
     let max_polled_rank = log.max_polled_rank();
     for (index, message) in log.messages() {
@@ -171,11 +162,11 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
     }
 }
 
-/// For each key, the indexes of the last message that a client polled and of the last one that it sent.
-#[derive(Debug, Default)]
+/// The position of one client in each log: the message indexes that the client last polled and last sent.
+#[derive(Default)]
 struct ClientCursors<'a> {
-    polled: BTreeMap<&'a str, usize>,
-    sent: BTreeMap<&'a str, usize>,
+    last_polled: IndexMap<&'a str, usize>,
+    last_sent: IndexMap<&'a str, usize>,
     /// Keys whose cursor may be out of date. A failed poll may have returned messages and failed only in its commit.
     uncertain_keys: Vec<&'a str>,
     /// Keys for which the last poll returned an empty list. Maelstrom's checker misses a skip or rewind in the poll after that.
@@ -184,29 +175,29 @@ struct ClientCursors<'a> {
 
 /// Checks the order in which each client saw and sent messages.
 fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
-    let mut clients: IndexMap<ClientId, ClientCursors<'a>, BuildWordHasher> = IndexMap::default();
-    for entry in history {
-        let client = clients.entry(entry.client).or_default();
-        match (&entry.request, &entry.outcome) {
+    let mut clients: IndexMap<ClientId, ClientCursors<'a>> = IndexMap::default();
+    for op in history {
+        let client = clients.entry(op.client).or_default();
+        match (&op.request, &op.outcome) {
             (Request::Send { key, msg }, Outcome::Ok(_) | Outcome::Info(_)) => {
                 let log = logs.log(key);
                 let index = log.index_of(msg);
-                if let Some(previous) = client.sent.insert(key, index)
+                if let Some(previous) = client.last_sent.insert(key, index)
                     && log.distance(previous, index) < 1
                 {
                     let (kind, indexes) = (LogAnomaly::NonmonotonicSend, vec![previous, index]);
                     let counts_in = CountsIn::Both;
-                    findings.push(Finding { kind, key, indexes, operation: Some(entry), counts_in });
+                    findings.push(Finding { kind, key, indexes, operation: Some(op), counts_in });
                 }
             }
             (Request::ListCommittedOffsets { keys }, Outcome::Ok(_)) => {
-                let follows = |key: &str| keys.iter().any(|other| other == key);
-                client.polled.retain(|key, _| follows(key));
-                client.sent.retain(|key, _| follows(key));
+                let is_followed = |key: &str| keys.iter().any(|followed_key| followed_key == key);
+                client.last_polled.retain(|key, _| is_followed(key));
+                client.last_sent.retain(|key, _| is_followed(key));
             }
-            (Request::Poll { .. }, Outcome::Ok(_)) => client.check_poll(entry, logs, findings),
+            (Request::Poll { .. }, Outcome::Ok(_)) => client.check_poll(op, logs, findings),
             (Request::Poll { .. }, Outcome::Fail(_)) => {
-                client.uncertain_keys = client.polled.keys().copied().collect()
+                client.uncertain_keys = client.last_polled.keys().copied().collect()
             }
             _ => {}
         }
@@ -215,82 +206,66 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
 
 impl<'a> ClientCursors<'a> {
     /// Reports where a poll skips messages or goes backwards, and advances the cursors.
-    /// Each message is compared with the one before it. For the first message, that is the last message of the client's previous poll.
-    fn check_poll(&mut self, entry: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
-        for (key, entries) in polled_messages(entry).into_iter().flatten() {
+    /// Each message is compared with its predecessor. The predecessor of the first message is the last message of the client's previous poll.
+    fn check_poll(&mut self, op: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
+        for (key, messages) in polled_messages(op).into_iter().flatten() {
             let log = logs.log(key);
-            let mut previous = self.polled.get(key.as_str()).copied();
+            let mut previous = self.last_polled.get(key.as_str()).copied();
             let is_uncertain = self.uncertain_keys.contains(&key.as_str());
             let was_empty = self.empty_keys.contains(&key.as_str());
-            self.empty_keys.retain(|other| other != key);
-            if entries.is_empty() {
+            self.empty_keys.retain(|empty_key| empty_key != key);
+            if messages.is_empty() {
                 self.empty_keys.push(key);
             }
-            for (position, (_, message)) in entries.iter().enumerate() {
+            for (position, (_, message)) in messages.iter().enumerate() {
                 let index = log.index_of(message);
-                if let Some(from) = previous {
-                    let spans_polls = position == 0;
-                    let kind = match log.distance(from, index) {
-                        1 => None,
-                        2.. if spans_polls => Some(LogAnomaly::PollSkip),
-                        2.. => Some(LogAnomaly::IntPollSkip),
-                        _ if spans_polls => Some(LogAnomaly::NonmonotonicPoll),
-                        _ => Some(LogAnomaly::IntNonmonotonicPoll),
-                    };
-                    let strict_excuses = is_uncertain && kind == Some(LogAnomaly::PollSkip);
-                    let maelstrom_misses = was_empty && spans_polls;
-                    let counts_in = match (strict_excuses, maelstrom_misses) {
-                        (false, false) => Some(CountsIn::Both),
-                        (true, false) => Some(CountsIn::Maelstrom),
-                        (false, true) => Some(CountsIn::Strict),
-                        (true, true) => None,
-                    };
-                    findings.extend(kind.zip(counts_in).map(|(kind, counts_in)| Finding {
-                        kind,
-                        key,
-                        indexes: vec![from, index],
-                        operation: Some(entry),
-                        counts_in,
-                    }));
-                }
-                previous = Some(index);
+                let Some(from) = previous.replace(index) else { continue };
+                let is_first_in_poll = position == 0;
+                let kind = match log.distance(from, index) {
+                    1 => continue,
+                    2.. if is_first_in_poll => LogAnomaly::PollSkip,
+                    2.. => LogAnomaly::IntPollSkip,
+                    _ if is_first_in_poll => LogAnomaly::NonmonotonicPoll,
+                    _ => LogAnomaly::IntNonmonotonicPoll,
+                };
+                let is_allowed_by_strict = is_uncertain && kind == LogAnomaly::PollSkip;
+                let is_missed_by_maelstrom = was_empty && is_first_in_poll;
+                let counts_in = match (is_allowed_by_strict, is_missed_by_maelstrom) {
+                    (false, false) => CountsIn::Both,
+                    (true, false) => CountsIn::Maelstrom,
+                    (false, true) => CountsIn::Strict,
+                    (true, true) => continue,
+                };
+                let indexes = vec![from, index];
+                findings.push(Finding { kind, key, indexes, operation: Some(op), counts_in });
             }
             if let Some(last) = previous {
-                self.polled.insert(key, last);
-                self.uncertain_keys.retain(|other| other != key);
+                self.last_polled.insert(key, last);
+                self.uncertain_keys.retain(|uncertain_key| uncertain_key != key);
             }
         }
     }
 }
 
-/// Returns the messages that each node's final polls lack although another poll returned them, as `(key, message index)`.
-/// Nodes that answered no final poll have no entry. Rejected and invented messages are ignored.
-pub(super) fn missing_from_final_polls<'a>(
-    history: &'a [Entry],
-    logs: &KeyLogs<'a>,
-) -> BTreeMap<NodeId, Vec<(&'a str, usize)>> {
-    let mut seen_by_node: BTreeMap<_, IndexMap<&str, Vec<bool>, BuildWordHasher>> = BTreeMap::new();
-    for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
-        let Some(polled) = polled_messages(entry) else { continue };
-        let seen_by_key = seen_by_node.entry(entry.node).or_default();
-        for (key, entries) in polled {
+/// Returns the messages that some poll returned but `final_polls` lack, as `(key, message index)`. Ignores rejected and invented messages.
+pub(super) fn missing_messages<'a>(final_polls: &[&'a Entry], logs: &KeyLogs<'a>) -> Vec<(&'a str, usize)> {
+    let mut seen_by_key: IndexMap<&str, Vec<bool>> = IndexMap::default();
+    for poll in final_polls {
+        for (key, messages) in polled_messages(poll).into_iter().flatten() {
             let log = logs.log(key);
             let seen = seen_by_key.entry(key).or_insert_with(|| vec![false; log.messages().count()]);
-            entries.iter().for_each(|(_, message)| seen[log.index_of(message)] = true);
+            messages.iter().for_each(|(_, message)| seen[log.index_of(message)] = true);
         }
     }
-    let missing_from = |seen_by_key: IndexMap<&str, Vec<bool>, BuildWordHasher>| {
-        let mut missing = Vec::new();
-        for (key, log) in logs.iter() {
-            for (index, message) in log.messages() {
-                let was_sent = message.send.is_some_and(|send| !matches!(send.outcome, Outcome::Fail(_)));
-                let is_seen = || seen_by_key.get(key).is_some_and(|seen| seen[index]);
-                if was_sent && message.poll.is_some() && !is_seen() {
-                    missing.push((key, index));
-                }
+    let mut missing = Vec::new();
+    for (key, log) in logs.iter() {
+        let seen = seen_by_key.get(key);
+        for (index, message) in log.messages() {
+            let was_sent = message.send.is_some_and(|send| !matches!(send.outcome, Outcome::Fail(_)));
+            if was_sent && message.poll.is_some() && !seen.is_some_and(|seen| seen[index]) {
+                missing.push((key, index));
             }
         }
-        missing
-    };
-    seen_by_node.into_iter().map(|(node, seen_by_key)| (node, missing_from(seen_by_key))).collect()
+    }
+    missing
 }

@@ -9,7 +9,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::workload::load::Load;
-use crate::workload::{Entry, HistoryIndex, Metric, Phase, Reason, Verdict};
+use crate::workload::{HistoryIndex, Metric, Phase, ReadOrWrite, Reason, Verdict};
 
 mod definition;
 
@@ -24,12 +24,12 @@ mod definition;
 /// final c1 n1 poll k@0 =       a poll of the final phase that shows nothing
 /// 5ms..30ms c0 n0 send k 1 = 0
 /// ```
-fn history(text: &str) -> Vec<EntryOf<Kafka>> {
+fn history(text: &str) -> Vec<Entry> {
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     lines.enumerate().map(|(index, line)| parse_entry(index as u64, line)).collect()
 }
 
-fn parse_entry(index: u64, line: &str) -> EntryOf<Kafka> {
+fn parse_entry(index: u64, line: &str) -> Entry {
     let (call, result) = line.split_once(" =").map_or((line, None), |(call, result)| (call, Some(result)));
     let mut words: Vec<&str> = call.split_whitespace().collect();
     let start = Time::ZERO + Span::from_millis(10 * (index + 1));
@@ -98,12 +98,10 @@ fn parse_messages(text: &str) -> BTreeMap<String, Entries> {
 }
 
 fn judge_text(text: &str) -> Judged<Figures> {
-    let members = Members::all(1);
-    let run_context = RunContext::new(&members);
-    Kafka::judge(&history(text), &(), &run_context)
+    Kafka::judge(&history(text), &(), &RunContext::new(&Members::all(1)))
 }
 
-/// Judges a history and a final poll of n0. Returns both verdicts and the problems.
+/// Judges a history. Returns both verdicts and the problems.
 fn verdicts(text: &str) -> (Verdict, Verdict, Vec<String>) {
     let judged = judge_text(text);
     let describe = |problem: &crate::workload::Problem| format!("{}: {}", problem.kind, problem.text);
@@ -135,8 +133,7 @@ fn assert_fails(operations: &str, expected: expect_test::Expect) {
 
 #[track_caller]
 fn assert_passes(operations: &str) {
-    let (maelstrom, strict, problems) = verdicts_with(operations);
-    assert_eq!((maelstrom, strict, problems), (PASS.0, PASS.1, vec![]));
+    assert_eq!(verdicts_with(operations), (PASS.0, PASS.1, vec![]));
 }
 
 #[test]
@@ -305,9 +302,8 @@ fn a_poll_must_continue_from_the_previous_one() {
 
 #[test]
 fn a_skip_after_a_failed_poll_passes_strictly() {
-    let (maelstrom, strict, problems) =
-        verdicts_with("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@2 = k 4:3");
-    assert_eq!((maelstrom, strict, problems), (Verdict::Fail, Verdict::Pass, vec![]));
+    let judgement = verdicts_with("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@2 = k 4:3");
+    assert_eq!(judgement, (Verdict::Fail, Verdict::Pass, vec![]));
 }
 
 #[test]
@@ -322,10 +318,8 @@ fn sends_of_one_client_must_get_increasing_offsets() {
 
 #[test]
 fn final_polls_of_every_node_must_show_all_messages() {
-    let members = Members::all(3);
-    let run_context = RunContext::new(&members);
     let text = format!("{THREE_SENDS}\n{FINAL_POLL}\n final c10 n1 poll k@0 = k 0:1 1:2");
-    let judged = Kafka::judge(&history(&text), &(), &run_context);
+    let judged = Kafka::judge(&history(&text), &(), &RunContext::new(&Members::all(3)));
     assert_eq!((judged.maelstrom, judged.strict), (Verdict::Pass, Verdict::Fail));
     let texts: Vec<String> = judged.problems.into_iter().map(|problem| problem.text).collect();
     expect![[r#"
@@ -350,8 +344,8 @@ fn a_loss_within_the_grace_period_is_forgiven() {
 
 #[test]
 fn without_an_acknowledged_message_the_strict_verdict_is_unknown() {
-    let (maelstrom, strict, problems) = verdicts("c0 n0 send k 1 info\n final c9 n0 poll =");
-    assert_eq!((maelstrom, strict, problems), (Verdict::Pass, Verdict::Unknown, vec![]));
+    let judgement = verdicts("c0 n0 send k 1 info\n final c9 n0 poll =");
+    assert_eq!(judgement, (Verdict::Pass, Verdict::Unknown, vec![]));
 }
 
 #[test]
