@@ -16,7 +16,8 @@ use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{
-    EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict, Workload,
+    Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict,
+    Workload,
 };
 
 /// The echo workload.
@@ -108,75 +109,49 @@ impl Workload for Echo {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<Echo>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
-        let (answers, rejected) = (answered_requests(history), rejected_requests(history));
-        let wrong: Vec<&EchoExchange<'_>> =
-            answers.iter().filter(|answer| answer.sent != answer.received).collect();
-        let (attempts, acknowledged) = (history.len() as u64, answers.len() as u64);
+        let (attempts, mut acknowledged) = (history.len() as u64, 0);
+        let (mut wrong, mut rejected, mut problems) = (Vec::new(), Vec::new(), Vec::new());
+        for Entry { node, request: Request::Echo { echo: sent }, invoked, completed, outcome, .. } in history
+        {
+            let mismatch = |received| Mismatch { expected: sent.clone(), received, node: *node };
+            match outcome {
+                Outcome::Ok(Response::EchoOk { echo: received }) => {
+                    acknowledged += 1;
+                    if sent != received {
+                        wrong.push(mismatch(Some(received.clone())));
+                        let text = format!(
+                            "{node} was asked at {} to echo {sent}, and answered {received} at {}",
+                            invoked.at, completed.at
+                        );
+                        problems.push(Problem::new("wrong", text));
+                    }
+                }
+                Outcome::Fail(_) => rejected.push(mismatch(None)),
+                Outcome::Open | Outcome::Info(_) => {}
+            }
+        }
         let maelstrom = if wrong.is_empty() && rejected.is_empty() { Verdict::Pass } else { Verdict::Fail };
-        let strict = strict_verdict(wrong.len(), acknowledged);
-        let mut row = format!("{attempts} sent, {acknowledged} answered, {} wrong", wrong.len());
+        let mut summary = format!("{attempts} sent, {acknowledged} answered, {} wrong", wrong.len());
         if !rejected.is_empty() {
-            row += &format!(", {} rejected (which Maelstrom counts as wrong)", rejected.len());
+            summary += &format!(", {} rejected (which Maelstrom counts as wrong)", rejected.len());
         }
         Judged {
-            strict,
+            strict: strict_verdict(wrong.len(), acknowledged),
             maelstrom,
-            problems: wrong.iter().map(|answer| answer.problem()).collect(),
+            problems,
             metrics: vec![
                 ("attempts", Metric::Count(attempts)),
                 ("acknowledged", Metric::Count(acknowledged)),
                 ("wrong", Metric::Count(wrong.len() as u64)),
             ],
             times: Vec::new(),
-            rows: vec![("echoes", row)],
+            rows: vec![("echoes", summary)],
             figures: Figures {
                 valid: maelstrom.into(),
-                errors: wrong.iter().map(|answer| answer.mismatch()).chain(rejected).collect(),
+                errors: [wrong, rejected].concat(),
                 strict: StrictEchoFigures { attempt_count: attempts, acknowledged_count: acknowledged },
             },
         }
-    }
-}
-
-/// An answered request, with the value that the client sent and the value that came back.
-struct EchoExchange<'a> {
-    entry: &'a EntryOf<Echo>,
-    sent: &'a Value,
-    received: &'a Value,
-}
-
-fn answered_requests(history: &[EntryOf<Echo>]) -> Vec<EchoExchange<'_>> {
-    let answers = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
-        (Request::Echo { echo: sent }, Outcome::Ok(Response::EchoOk { echo: received })) => {
-            Some(EchoExchange { entry, sent, received })
-        }
-        (Request::Echo { .. }, Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) => None,
-    });
-    answers.collect()
-}
-
-/// Returns the requests that certainly failed. Maelstrom counts them as errors.
-fn rejected_requests(history: &[EntryOf<Echo>]) -> Vec<Mismatch> {
-    let rejected = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
-        (Request::Echo { echo }, Outcome::Fail(_)) => {
-            Some(Mismatch { expected: echo.clone(), received: None, node: entry.node })
-        }
-        (Request::Echo { .. }, Outcome::Open | Outcome::Ok(_) | Outcome::Info(_)) => None,
-    });
-    rejected.collect()
-}
-
-impl EchoExchange<'_> {
-    fn problem(&self) -> Problem {
-        let EchoExchange { entry, sent, received } = self;
-        let (node, invoked, completed) = (entry.node, entry.invoked.at, entry.completed.at);
-        let text =
-            format!("{node} was asked at {invoked} to echo {sent}, and answered {received} at {completed}");
-        Problem::new("wrong", text)
-    }
-
-    fn mismatch(&self) -> Mismatch {
-        Mismatch { expected: self.sent.clone(), received: Some(self.received.clone()), node: self.entry.node }
     }
 }
 
@@ -187,7 +162,7 @@ mod tests {
     use super::*;
     use crate::base::id::ClientId;
     use crate::base::time::Span;
-    use crate::workload::{Entry, HistoryIndex, Phase, Reason};
+    use crate::workload::{HistoryIndex, Phase, Reason};
 
     fn value(text: &str) -> Value {
         Value::parse(text).unwrap()
@@ -221,9 +196,7 @@ mod tests {
     }
 
     fn judge(text: &str) -> Judged<Figures> {
-        let members = Members::all(3);
-        let run_context = RunContext::new(&members);
-        Echo::judge(&history(text), &(), &run_context)
+        Echo::judge(&history(text), &(), &RunContext::new(&Members::all(3)))
     }
 
     fn verdicts(text: &str) -> (Verdict, Verdict) {

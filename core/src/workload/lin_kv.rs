@@ -132,8 +132,3 @@ impl Workload for LinKv {
         figures::judge(history)
     }
 }
-
-/// Returns whether a drawn request can change a key.
-fn effect(request: &Request) -> ReadOrWrite {
-    if LinKv::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
-}

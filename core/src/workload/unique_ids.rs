@@ -5,11 +5,10 @@
 
 use std::cmp::{Ordering, Reverse};
 
-use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::sort;
@@ -92,14 +91,26 @@ impl Workload for UniqueIds {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<UniqueIds>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
-        let ids = ReceivedIds::from_history(history);
-        let duplicates = ids.duplicates();
+        let mut receipts_by_id: IndexMap<&Value, Vec<IdReceipt>> = IndexMap::default();
+        let (attempts, mut acknowledged) = (history.len() as u64, 0);
+        for op in history {
+            if let Outcome::Ok(Response::GenerateOk { id }) = &op.outcome {
+                let receipt = IdReceipt { node: op.node, received: op.completed };
+                receipts_by_id.entry(id).or_default().push(receipt);
+                acknowledged += 1;
+            }
+        }
+        let duplicates = find_duplicates(&receipts_by_id);
         let verdict = if duplicates.is_empty() { Verdict::Pass } else { Verdict::Fail };
-        let (attempts, acknowledged) = (history.len() as u64, ids.acknowledged());
-        let (range, is_comparable) = ids.range();
+        let (range, is_comparable) = id_range(&receipts_by_id);
         // Jepsen's checker crashes when it compares ids of different types.
         let maelstrom = if is_comparable { verdict } else { Verdict::Unknown };
-        let duplicated = duplicates.len() as u64;
+        let duplicated_count = duplicates.len() as u64;
+        let duplicated =
+            duplicates.iter().map(|(id, receipts)| ((*id).clone(), receipts.len() as u64)).collect();
+        let summary = format!(
+            "{attempts} requested, {acknowledged} received, {duplicated_count} ids received more than once"
+        );
         let range_text = range.as_ref().map_or("-".to_owned(), |(min, max)| format!("{min} to {max}"));
         Judged {
             strict: if acknowledged == 0 { Verdict::Unknown } else { verdict },
@@ -109,93 +120,63 @@ impl Workload for UniqueIds {
                 valid: maelstrom.into(),
                 attempted_count: attempts,
                 acknowledged_count: acknowledged,
-                duplicated_count: duplicated,
-                duplicated: duplicates
-                    .iter()
-                    .map(|(id, receipts)| ((*id).clone(), receipts.len() as u64))
-                    .collect(),
+                duplicated_count,
+                duplicated,
                 range,
             },
             metrics: vec![
                 ("attempts", Metric::Count(attempts)),
                 ("acknowledged", Metric::Count(acknowledged)),
-                ("duplicated", Metric::Count(duplicated)),
+                ("duplicated", Metric::Count(duplicated_count)),
             ],
             times: Vec::new(),
-            rows: vec![
-                (
-                    "ids",
-                    format!(
-                        "{attempts} requested, {acknowledged} received, {duplicated} ids received more than once"
-                    ),
-                ),
-                ("range", range_text),
-            ],
+            rows: vec![("ids", summary), ("range", range_text)],
         }
     }
 }
 
 /// One delivery of an id: the node that generated it, and when the client received it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 struct IdReceipt {
     node: NodeId,
     received: HistoryIndex,
 }
 
-/// The ids that clients received, each with its deliveries in order of time.
-struct ReceivedIds<'a>(IndexMap<&'a Value, Vec<IdReceipt>, BuildWordHasher>);
+/// Returns the ids that were handed out more than once: most frequent first, then by the time of the first repetition.
+/// The receipts of each id are in order of time.
+fn find_duplicates<'a>(
+    receipts_by_id: &IndexMap<&'a Value, Vec<IdReceipt>>,
+) -> Vec<(&'a Value, Vec<IdReceipt>)> {
+    let mut duplicates = Vec::new();
+    for (id, receipts) in receipts_by_id.iter().filter(|(_, receipts)| receipts.len() > 1) {
+        let mut receipts = receipts.clone();
+        sort::by_key(&mut receipts, |receipt| receipt.received);
+        duplicates.push((*id, receipts));
+    }
+    sort::by_key(&mut duplicates, |(_, receipts)| (Reverse(receipts.len()), receipts[1].received));
+    duplicates
+}
 
-impl<'a> ReceivedIds<'a> {
-    fn from_history(history: &'a [EntryOf<UniqueIds>]) -> ReceivedIds<'a> {
-        let mut ids: IndexMap<&Value, Vec<IdReceipt>, BuildWordHasher> = IndexMap::default();
-        for entry in history {
-            match &entry.outcome {
-                Outcome::Ok(Response::GenerateOk { id }) => {
-                    ids.entry(id)
-                        .or_default()
-                        .push(IdReceipt { node: entry.node, received: entry.completed });
-                }
-                Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {}
-            }
+/// Returns the smallest and the greatest id, and whether all ids are comparable in Jepsen's checker.
+fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value, Value)>, bool) {
+    let mut ids = receipts_by_id.keys().map(|id| (*id, id.read::<Json>().unwrap_or_default()));
+    let Some(first) = ids.next() else { return (None, true) };
+    let ((mut min, mut min_json), (mut max, mut max_json)) = (first.clone(), first);
+    let mut is_comparable = true;
+    for (id, json) in ids {
+        let (order_to_min, order_to_max) = (compare_ids(&json, &min_json), compare_ids(&json, &max_json));
+        is_comparable &= order_to_min.is_some() && order_to_max.is_some();
+        if order_to_min.unwrap_or_else(|| compare_types(&json, &min_json)).is_lt() {
+            (min, min_json) = (id, json);
+        } else if order_to_max.unwrap_or_else(|| compare_types(&json, &max_json)).is_gt() {
+            (max, max_json) = (id, json);
         }
-        ids.values_mut().for_each(|receipts| receipts.sort_by_key(|receipt| receipt.received));
-        ReceivedIds(ids)
     }
-
-    fn acknowledged(&self) -> u64 {
-        self.0.values().map(|receipts| receipts.len() as u64).sum()
-    }
-
-    /// Returns the ids that were handed out more than once: most frequent first, then by the time of the first repetition.
-    fn duplicates(&self) -> Vec<(&'a Value, &[IdReceipt])> {
-        let duplicates = self.0.iter().filter(|(_, receipts)| receipts.len() > 1);
-        let mut duplicates: Vec<(&Value, &[IdReceipt])> =
-            duplicates.map(|(id, receipts)| (*id, &receipts[..])).collect();
-        sort::by_key(&mut duplicates, |(_, receipts)| (Reverse(receipts.len()), receipts[1].received));
-        duplicates
-    }
-
-    /// Returns the smallest and the greatest id, and whether all ids are comparable in Jepsen's checker.
-    fn range(&self) -> (Option<(Value, Value)>, bool) {
-        let mut ids = self.0.keys().map(|id| (*id, id.read::<Json>().unwrap_or_default()));
-        let Some(first) = ids.next() else { return (None, true) };
-        let ((mut min, mut min_json), (mut max, mut max_json)) = (first.clone(), first);
-        let mut is_comparable = true;
-        for (id, json) in ids {
-            let (to_min, to_max) = (compare(&json, &min_json), compare(&json, &max_json));
-            is_comparable &= to_min.is_some() && to_max.is_some();
-            if to_min.unwrap_or_else(|| compare_types(&json, &min_json)).is_lt() {
-                (min, min_json) = (id, json);
-            } else if to_max.unwrap_or_else(|| compare_types(&json, &max_json)).is_gt() {
-                (max, max_json) = (id, json);
-            }
-        }
-        (Some((min.clone(), max.clone())), is_comparable)
-    }
+    (Some((min.clone(), max.clone())), is_comparable)
 }
 
 /// Compares two ids like Clojure's `compare`, which Jepsen's checker uses. Returns `None` if that function throws an exception.
-fn compare(a: &Json, b: &Json) -> Option<Ordering> {
+fn compare_ids(a: &Json, b: &Json) -> Option<Ordering> {
     match (a, b) {
         (Json::Null, _) | (_, Json::Null) => Some(compare_types(a, b)),
         (Json::Bool(a), Json::Bool(b)) => Some(a.cmp(b)),
@@ -205,7 +186,7 @@ fn compare(a: &Json, b: &Json) -> Option<Ordering> {
         },
         (Json::String(a), Json::String(b)) => Some(a.cmp(b)),
         (Json::Array(a), Json::Array(b)) if a.len() == b.len() => {
-            let mut orders = a.iter().zip(b).map(|(a, b)| compare(a, b));
+            let mut orders = a.iter().zip(b).map(|(a, b)| compare_ids(a, b));
             orders.find(|order| *order != Some(Ordering::Equal)).unwrap_or(Some(Ordering::Equal))
         }
         (Json::Array(a), Json::Array(b)) => Some(a.len().cmp(&b.len())),
@@ -245,8 +226,7 @@ mod tests {
 
     use super::*;
     use crate::base::id::ClientId;
-    use crate::base::time::Span;
-    use crate::base::time::Time;
+    use crate::base::time::{Span, Time};
     use crate::workload::{Entry, Phase, Reason};
 
     fn value(text: &str) -> Value {
@@ -257,10 +237,8 @@ mod tests {
     /// 12ms 7".
     fn history(text: &str) -> Vec<EntryOf<UniqueIds>> {
         let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
-        let entry = |range_text: Vec<&str>| {
-            let [invoked, node, outcome, completed, id @ ..] = &range_text[..] else {
-                panic!("{range_text:?}")
-            };
+        let entry = |words: Vec<&str>| {
+            let [invoked, node, outcome, completed, id @ ..] = &words[..] else { panic!("{words:?}") };
             // The index is derived from the time, so that both have the same order.
             let stamp = |at: &str| {
                 let at: Time = at.parse().unwrap();
@@ -285,9 +263,7 @@ mod tests {
     }
 
     fn judge(text: &str) -> Judged<Figures> {
-        let members = Members::all(3);
-        let run_context = RunContext::new(&members);
-        UniqueIds::judge(&history(text), &(), &run_context)
+        UniqueIds::judge(&history(text), &(), &RunContext::new(&Members::all(3)))
     }
 
     fn verdicts(text: &str) -> (Verdict, Verdict) {
@@ -332,8 +308,8 @@ mod tests {
 
     #[test]
     fn a_duplicate_id_from_any_node_fails() {
-        for (second, node) in [("n0", "n0"), ("n2", "n2")] {
-            let text = format!("10ms n0 ok 12ms 7\n 11ms n1 ok 13ms 8\n 2s {second} ok 2.5s 7");
+        for node in ["n0", "n2"] {
+            let text = format!("10ms n0 ok 12ms 7\n 11ms n1 ok 13ms 8\n 2s {node} ok 2.5s 7");
             assert_eq!(verdicts(&text), (Verdict::Fail, Verdict::Fail));
             let expected =
                 format!("id 7 was given twice, first by n0 at 0.012s and again by {node} at 2.500s");
@@ -347,9 +323,7 @@ mod tests {
         let mut history = history("10ms n0 ok 12ms 1\n 10ms n1 ok 12ms 2");
         history[0].outcome = Outcome::Ok(Response::GenerateOk { id: value("[7,8]") });
         history[1].outcome = Outcome::Ok(Response::GenerateOk { id: value("[ 7, 8 ]") });
-        let members = Members::all(3);
-        let run_context = RunContext::new(&members);
-        assert_eq!(UniqueIds::judge(&history, &(), &run_context).strict, Verdict::Fail);
+        assert_eq!(UniqueIds::judge(&history, &(), &RunContext::new(&Members::all(3))).strict, Verdict::Fail);
     }
 
     #[test]

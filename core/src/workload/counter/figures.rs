@@ -6,8 +6,6 @@
 //! The strict verdict also requires that every node answers its final read, and that all final reads agree. It allows a *forgiven* add to
 //! be missing: an add whose node lost its disk before any other node knew the add.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
 
 use super::ledger::Ledger;
@@ -15,6 +13,7 @@ use super::sums::Sums;
 use super::{Request, Response};
 use crate::base::figure::concat;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
+use crate::base::sort;
 use crate::base::time::Span;
 use crate::workload::time_to_all::{self, PropagationTimes, header_line};
 use crate::workload::validity::{Validity, strict_verdict};
@@ -97,16 +96,14 @@ struct Adds {
 impl Adds {
     /// Returns a hint for the error message if rejected adds would explain the final read `value`. Otherwise returns "".
     fn rejected_adds_hint(&self, value: i64) -> &'static str {
-        match !self.rejected.is_empty() && self.maelstrom_sums().contains(value) {
-            true => {
-                "; it would be possible if adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if \
-                 the outcome is unknown"
-            }
-            false => "",
+        if self.rejected.is_empty() || !self.maelstrom_sums().contains(value) {
+            return "";
         }
+        "; it would be possible if adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if the \
+         outcome is unknown"
     }
 
-    /// Sorts the adds by outcome, and looks up in `ledger` how long each acknowledged add took to reach all nodes.
+    /// Groups the adds by outcome, and looks up in `ledger` how long each acknowledged add took to reach all nodes.
     fn from_history(
         history: &[Entry<Request, Response>],
         ledger: &Ledger,
@@ -114,21 +111,21 @@ impl Adds {
     ) -> Adds {
         let mut adds = Adds::default();
         let wipes = run_context.lost_disks();
-        for entry in history {
-            let Request::Add { delta } = entry.request else { continue };
+        for op in history {
+            let Request::Add { delta } = op.request else { continue };
             adds.attempts += 1;
-            match entry.outcome {
+            match op.outcome {
                 Outcome::Ok(_) => {
                     adds.acknowledged += 1;
                     adds.sum += i128::from(delta);
-                    let interval = (entry.invoked.at, entry.completed.at);
-                    if ledger.is_lost(entry.node, delta, interval, &wipes)
-                        || run_context.is_in_grace(&wipes, entry.node, entry.completed.at)
+                    let interval = (op.invoked.at, op.completed.at);
+                    if ledger.is_lost(op.node, delta, interval, &wipes)
+                        || run_context.is_in_grace(&wipes, op.node, op.completed.at)
                     {
-                        adds.forgiven.push(ForgivenAdd { delta, node: entry.node });
+                        adds.forgiven.push(ForgivenAdd { delta, node: op.node });
                     } else if delta != 0 {
-                        adds.to_all.extend(ledger.time_to_all(entry.node, delta, interval));
-                        adds.elapsed.extend(ledger.elapsed_to_all(entry.node, delta, interval));
+                        adds.to_all.extend(ledger.time_to_all(op.node, delta, interval));
+                        adds.elapsed.extend(ledger.elapsed_to_all(op.node, delta, interval));
                     }
                 }
                 Outcome::Info(_) | Outcome::Open => adds.indeterminate.push(delta),
@@ -140,14 +137,17 @@ impl Adds {
 
     /// Returns the sums that Maelstrom accepts in a final read. Maelstrom treats rejected adds as indeterminate.
     fn maelstrom_sums(&self) -> Sums {
-        Sums::reachable(self.sum, self.indeterminate.iter().chain(&self.rejected).copied())
+        Sums::reachable(self.sum, [&self.indeterminate[..], &self.rejected].concat())
     }
 
     /// Returns the sums that the strict verdict accepts in a final read: forgiven adds may be missing.
     fn strict_sums(&self) -> Sums {
-        let forgiven = || self.forgiven.iter().map(|add| add.delta);
-        let definite = self.sum - forgiven().map(i128::from).sum::<i128>();
-        Sums::reachable(definite, self.indeterminate.iter().copied().chain(forgiven()))
+        let (mut definite, mut optional) = (self.sum, self.indeterminate.clone());
+        for ForgivenAdd { delta, .. } in &self.forgiven {
+            definite -= i128::from(*delta);
+            optional.push(*delta);
+        }
+        Sums::reachable(definite, optional)
     }
 }
 
@@ -155,41 +155,43 @@ impl Adds {
 struct FinalReads {
     /// Values of the final reads, in the order of the requests.
     values: Vec<i64>,
-    /// Each value with the nodes that showed it.
-    by_value: BTreeMap<i64, Vec<NodeId>>,
+    /// The distinct values in ascending order.
+    by_value: Vec<FinalValue>,
     /// Nodes that did not answer their final read.
     silent: Vec<NodeId>,
 }
 
 impl FinalReads {
     fn from_history(history: &[Entry<Request, Response>], members: &Members) -> FinalReads {
-        let mut finals = FinalReads { values: Vec::new(), by_value: BTreeMap::new(), silent: Vec::new() };
-        for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
-            if let Outcome::Ok(Response::ReadOk { value }) = entry.outcome {
-                finals.values.push(value);
-                finals.by_value.entry(value).or_default().push(entry.node);
+        let mut reads: Vec<(i64, NodeId)> = Vec::new();
+        for op in history.iter().filter(|op| op.phase == Phase::Final) {
+            if let Outcome::Ok(Response::ReadOk { value }) = op.outcome {
+                reads.push((value, op.node));
             }
         }
-        finals.by_value.values_mut().for_each(|nodes| {
-            nodes.sort_unstable();
-            nodes.dedup();
-        });
-        let has_answered = |node: &NodeId| finals.by_value.values().any(|nodes| nodes.contains(node));
-        finals.silent = members.iter().filter(|node| !has_answered(node)).collect();
-        finals
+        let values = reads.iter().map(|(value, _)| *value).collect();
+        sort::by(&mut reads, Ord::cmp);
+        reads.dedup();
+        let mut by_value = Vec::new();
+        for same_value in reads.chunk_by(|a, b| a.0 == b.0) {
+            let nodes = same_value.iter().map(|(_, node)| *node).collect();
+            by_value.push(FinalValue { value: same_value[0].0, nodes });
+        }
+        let has_answered = |node: &NodeId| by_value.iter().any(|read| read.nodes.contains(node));
+        let silent = members.iter().filter(|node| !has_answered(node)).collect();
+        FinalReads { values, by_value, silent }
     }
 
     /// Formats the values like "3 at n0, 5 at n1".
     fn describe_values(&self) -> String {
         let describe =
-            |(value, nodes): (&i64, &Vec<NodeId>)| format!("{value} at {}", abbreviate_nodes(nodes));
-        join_truncated(self.by_value.iter().map(describe))
+            |FinalValue { value, nodes }: &FinalValue| format!("{value} at {}", abbreviate_nodes(nodes));
+        join_truncated(self.by_value.iter().map(describe).collect())
     }
 
     /// Returns the values of final reads that are not in `sums`, with the nodes that showed them.
     fn values_outside(&self, sums: &Sums) -> Vec<FinalValue> {
-        let invalid = self.by_value.iter().filter(|(value, _)| !sums.contains(**value));
-        invalid.map(|(value, nodes)| FinalValue { value: *value, nodes: nodes.clone() }).collect()
+        self.by_value.iter().filter(|final_value| !sums.contains(final_value.value)).cloned().collect()
     }
 }
 
@@ -200,28 +202,32 @@ pub(super) fn judge(
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
     let adds = Adds::from_history(history, ledger, run_context);
-    let finals = FinalReads::from_history(history, &run_context.survivors());
+    let reads = FinalReads::from_history(history, &run_context.survivors());
     let (maelstrom_sums, strict_sums) = (adds.maelstrom_sums(), adds.strict_sums());
     let (maelstrom_errors, strict_errors) =
-        (finals.values_outside(&maelstrom_sums), finals.values_outside(&strict_sums));
+        (reads.values_outside(&maelstrom_sums), reads.values_outside(&strict_sums));
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
-    let problems = problems(&adds, &finals, &strict_errors, &strict_sums);
-    let to_all = PropagationTimes::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
-    let latency_rows = to_all.rows("add");
-    let header = (!latency_rows.is_empty()).then(header_line);
-    let count_rows = rows(&adds, &finals, &strict_sums, run_context);
+    let problems = problems(&adds, &reads, &strict_errors, &strict_sums);
+    let propagation = PropagationTimes::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
+    let mut rows = propagation.rows("add");
+    if !rows.is_empty() {
+        rows.insert(0, header_line());
+    }
+    rows.append(&mut count_rows(&adds, &reads, &strict_sums, run_context));
+    let mut metrics = propagation.metrics();
+    metrics.append(&mut count_metrics(&adds, &reads, &strict_errors));
     Judged {
         strict: strict_verdict(problems.len(), adds.acknowledged),
         maelstrom,
         problems,
-        metrics: to_all.metrics().into_iter().chain(metrics(&adds, &finals, &strict_errors)).collect(),
-        rows: header.into_iter().chain(latency_rows).chain(count_rows).collect(),
-        times: to_all.times(),
+        metrics,
+        rows,
+        times: propagation.times(),
         figures: Figures {
             valid: maelstrom.into(),
             errors: (!maelstrom_errors.is_empty()).then_some(maelstrom_errors),
-            final_reads: finals.values,
+            final_reads: reads.values,
             acceptable: maelstrom_sums.clamped().collect(),
             strict: StrictCounterFigures {
                 attempt_count: adds.attempts,
@@ -230,16 +236,15 @@ pub(super) fn judge(
                 errors: strict_errors,
                 acceptable: strict_sums.clamped().collect(),
                 forgiven: adds.forgiven,
-                silent: finals.silent,
+                silent: reads.silent,
             },
         },
     }
 }
 
 /// Reports final reads that show an impossible sum, disagree, or were not answered.
-fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable: &Sums) -> Vec<Problem> {
+fn problems(adds: &Adds, reads: &FinalReads, invalid: &[FinalValue], acceptable: &Sums) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let mut report = |kind: &'static str, text| problems.push(Problem::new(kind, text));
     for FinalValue { value, nodes } in invalid {
         let text = format!(
             "the final read of {} shows {value}, but the acknowledged adds sum up to {}; acceptable: {}{}",
@@ -248,18 +253,18 @@ fn problems(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue], acceptable
             format_ranges(acceptable),
             adds.rejected_adds_hint(*value)
         );
-        report("unacceptable", text);
+        problems.push(Problem::new("unacceptable", text));
     }
-    if finals.by_value.len() > 1 {
-        report("disagree", format!("final reads disagree: {}", finals.describe_values()));
+    if reads.by_value.len() > 1 {
+        problems.push(Problem::new("disagree", format!("final reads disagree: {}", reads.describe_values())));
     }
-    for node in &finals.silent {
-        report("silent", format!("{node} did not answer its final read"));
+    for node in &reads.silent {
+        problems.push(Problem::new("silent", format!("{node} did not answer its final read")));
     }
     problems
 }
 
-fn metrics(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'static str, Metric)> {
+fn count_metrics(adds: &Adds, reads: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'static str, Metric)> {
     let count = |count: usize| Metric::Count(count as u64);
     vec![
         ("attempts", Metric::Count(adds.attempts)),
@@ -267,15 +272,15 @@ fn metrics(adds: &Adds, finals: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'s
         ("indeterminate", count(adds.indeterminate.len())),
         ("forgiven", count(adds.forgiven.len())),
         ("unacceptable", count(invalid.iter().map(|error| error.nodes.len()).sum())),
-        ("final_values", count(finals.by_value.len())),
-        ("silent", count(finals.silent.len())),
+        ("final_values", count(reads.by_value.len())),
+        ("silent", count(reads.silent.len())),
     ]
 }
 
 /// Returns the report lines about adds and final reads, each as `(label, text)`.
-fn rows(
+fn count_rows(
     adds: &Adds,
-    finals: &FinalReads,
+    reads: &FinalReads,
     acceptable: &Sums,
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
@@ -283,35 +288,30 @@ fn rows(
     let mut summary =
         format!("{} sent, {} acknowledged, {unanswered} without an answer", adds.attempts, adds.acknowledged);
     if !adds.forgiven.is_empty() {
-        summary += &format!(
-            ", {} forgiven ({})",
-            adds.forgiven.len(),
-            run_context.forgiveness_reason("knew of them")
-        );
+        let reason = run_context.forgiveness_reason("knew of them");
+        summary += &format!(", {} forgiven ({reason})", adds.forgiven.len());
     }
-    let values = if finals.by_value.is_empty() { "none".to_owned() } else { finals.describe_values() };
+    let values = if reads.by_value.is_empty() { "none".to_owned() } else { reads.describe_values() };
     let (sum, ranges) = (adds.sum, format_ranges(acceptable));
-    let final_reads = format!("{values}; acknowledged adds sum up to {sum}, acceptable: {ranges}");
-    vec![("adds", summary), ("final reads", final_reads)]
+    let reads_summary = format!("{values}; acknowledged adds sum up to {sum}, acceptable: {ranges}");
+    vec![("adds", summary), ("final reads", reads_summary)]
 }
 
 /// Formats the sums like "3, 5 to 8".
 fn format_ranges(sums: &Sums) -> String {
-    join_truncated(sums.clamped().map(|(min, max)| match min == max {
-        true => min.to_string(),
-        false => format!("{min} to {max}"),
-    }))
+    let format_range =
+        |(min, max): (i64, i64)| if min == max { min.to_string() } else { format!("{min} to {max}") };
+    join_truncated(sums.clamped().map(format_range).collect())
 }
 
-/// Joins the first [`MAX_LISTED_ITEMS`] items with commas, followed by "N more" for the rest.
-fn join_truncated(items: impl Iterator<Item = String>) -> String {
-    let mut items: Vec<String> = items.collect();
-    if items.len() > MAX_LISTED_ITEMS {
-        let count = items.len() - MAX_LISTED_ITEMS;
-        items.truncate(MAX_LISTED_ITEMS);
-        items.push(format!("{count} more"));
+/// Joins the first [`MAX_LISTED_ITEMS`] texts with commas, followed by "N more" for the rest.
+fn join_truncated(mut texts: Vec<String>) -> String {
+    if texts.len() > MAX_LISTED_ITEMS {
+        let count = texts.len() - MAX_LISTED_ITEMS;
+        texts.truncate(MAX_LISTED_ITEMS);
+        texts.push(format!("{count} more"));
     }
-    items.join(", ")
+    texts.join(", ")
 }
 
 /// Maximum number of items of a list that reports show.

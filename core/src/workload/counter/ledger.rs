@@ -1,10 +1,8 @@
 //! Log of which node accepted each add, and when other nodes learned of it. The judge uses it to decide whether a lost add is forgiven.
 //! An *extent* is the running sum of `|delta|` over the adds of a slot, and serves as the slot's version number.
 
-use indexmap::IndexMap;
-
 use super::{Event, Slot};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::workload::time_to_all::{Arrivals, Uptimes};
@@ -14,12 +12,12 @@ use crate::workload::{DowntimeIndex, EventCollector};
 #[derive(Clone, Debug)]
 pub struct Ledger {
     members: Members,
-    /// Number of nodes that an add must reach: the members that are not in `gone`.
+    /// Number of nodes that an add must reach: the members that are not permanently down.
     survivor_count: u32,
     /// Nodes that go down and never return.
-    gone: NodeSet,
+    permanently_down: NodeSet,
     uptimes: Uptimes,
-    slots: IndexMap<Slot, SlotLog, BuildWordHasher>,
+    slots: IndexMap<Slot, SlotLog>,
     /// Time of the last event, and the number of messages that nodes had sent by then.
     last_update: Option<(Time, u64)>,
 }
@@ -27,11 +25,10 @@ pub struct Ledger {
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
     adds: Vec<AcceptedAdd>,
-    /// Replication progress, as `(time, version)`: the newest version of the slot that a node other than its owner had learned by that time.
-    /// Sorted by both time and version.
+    /// Replication progress, as `(time, extent)`: each new highest extent that a node other than the slot's owner learned. Ascending in both.
     replicated: Vec<(Time, u64)>,
     /// For each other node, the length of the prefix of `adds` that it has learned.
-    learned_counts: IndexMap<NodeId, usize, BuildWordHasher>,
+    learned_counts: IndexMap<NodeId, usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -44,6 +41,11 @@ struct AcceptedAdd {
 }
 
 impl SlotLog {
+    /// Returns the adds of `delta` that the slot's owner accepted in `from..=until`.
+    fn matching_adds(&self, delta: i64, from: Time, until: Time) -> impl Iterator<Item = &AcceptedAdd> {
+        self.adds.iter().filter(move |add| add.delta == delta && from <= add.time && add.time <= until)
+    }
+
     /// Returns the highest extent (slot version) that any other node had learned by `time`, or 0 if none had.
     fn replicated_extent(&self, time: Time) -> u64 {
         let count = self.replicated.partition_point(|(since, _)| *since <= time);
@@ -72,9 +74,9 @@ impl EventCollector<Event> for Ledger {
         self.last_update
     }
 
-    fn leave_out(&mut self, gone: &NodeSet) {
-        self.survivor_count = self.members.clone().without(gone).present_count();
-        self.gone = gone.clone();
+    fn leave_out(&mut self, permanently_down: &NodeSet) {
+        self.survivor_count = self.members.clone().without(permanently_down).present_count();
+        self.permanently_down = permanently_down.clone();
     }
 
     fn rise(&mut self, time: Time, node: NodeId) {
@@ -88,7 +90,7 @@ impl Ledger {
         Ledger {
             members: members.clone(),
             survivor_count: members.present_count(),
-            gone: NodeSet::default(),
+            permanently_down: NodeSet::default(),
             uptimes: Uptimes::default(),
             slots: IndexMap::default(),
             last_update: None,
@@ -98,7 +100,7 @@ impl Ledger {
     /// Records that the slot's owner accepted an add of `delta`. `extent` is the slot's new version: its running sum of `|delta|`.
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
         let mut arrivals = Arrivals::from(time);
-        if !self.gone.contains(slot.node) {
+        if !self.permanently_down.contains(slot.node) {
             arrivals.record_arrival(time, self.uptimes.of(slot.node));
         }
         self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
@@ -113,7 +115,7 @@ impl Ledger {
         if replicated.last().is_none_or(|(_, max_extent)| *max_extent < extent) {
             replicated.push((time, extent));
         }
-        if self.gone.contains(node) {
+        if self.permanently_down.contains(node) {
             return;
         }
         let learned = learned_counts.entry(node).or_default();
@@ -153,15 +155,18 @@ impl Ledger {
 
     /// Returns the arrival times of the first add of `delta` that `node` accepted in `from..=until`.
     fn arrivals(&self, node: NodeId, delta: i64, (from, until): (Time, Time)) -> Option<&Arrivals> {
-        let logs = self.slots.iter().filter(|(slot, _)| slot.node == node).map(|(_, log)| log);
-        let mut adds = logs.flat_map(|log| &log.adds);
-        let add = adds.find(|add| add.delta == delta && from <= add.time && add.time <= until)?;
+        let add = self.slot_logs(node).find_map(|log| log.matching_adds(delta, from, until).next())?;
         Some(&add.arrivals)
+    }
+
+    /// Returns the logs of the slots that `node` owns.
+    fn slot_logs(&self, node: NodeId) -> impl Iterator<Item = &SlotLog> {
+        self.slots.iter().filter(move |(slot, _)| slot.node == node).map(|(_, log)| log)
     }
 
     /// Returns whether `node` lost its disk before an add of `delta` was replicated. `interval` is the add's `(invoked, acknowledged)`.
     ///
-    /// If the node accepted the same number twice in that time, it is enough that one of the two was lost. A wipe comes before all
+    /// If the node accepted the same number twice in that time, losing either add counts. A wipe comes before all
     /// other events of the same time, so an add that was accepted at the time of the wipe is not lost.
     pub fn was_wiped_before_replication(
         &self,
@@ -181,9 +186,8 @@ impl Ledger {
         (from, until): (Time, Time),
         wipes: &DowntimeIndex,
     ) -> bool {
-        self.slots.iter().filter(|(slot, _)| slot.node == node).any(|(_, log)| {
-            let is_match = |add: &&AcceptedAdd| add.delta == delta && from <= add.time && add.time <= until;
-            log.adds.iter().filter(is_match).any(|add| {
+        self.slot_logs(node).any(|log| {
+            log.matching_adds(delta, from, until).any(|add| {
                 // A wipe at the same instant comes before the add, so search from one nanosecond later.
                 let wiped_at = wipes.next(node, add.time + Span::from_nanos(1));
                 wiped_at.is_some_and(|time| log.replicated_extent(time) < add.extent)

@@ -1,34 +1,42 @@
 //! The set of sums that are possible when it is unknown whether some adds took effect.
 
+use crate::base::sort;
+
 /// A set of integers, as sorted disjoint ranges. Both ends are included, and there is a gap between any two ranges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sums {
     ranges: Vec<(i128, i128)>,
 }
 
-/// Maximum number of separate ranges. Above it, neighbouring ranges are merged, so the set also contains impossible sums. The small deltas
-/// that clients draw need only one or two ranges.
+/// Maximum number of separate ranges. Above this limit, neighbouring ranges are merged, so the set also contains impossible sums. The small
+/// deltas that clients draw need only one or two ranges.
 const MAX_SUM_RANGES: usize = 1 << 14;
 
 impl Sums {
     /// Returns every sum of `definite` and a subset of `optional`. Takes time proportional to the number of deltas times the number of
     /// ranges.
     pub fn reachable(definite: i128, optional: impl IntoIterator<Item = i64>) -> Sums {
-        let mut optional: Vec<i64> = optional.into_iter().collect();
+        Sums::from_deltas(definite, optional.into_iter().collect())
+    }
+
+    /// The non-generic body of [`Sums::reachable`].
+    fn from_deltas(definite: i128, mut optional: Vec<i64>) -> Sums {
         // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.
-        optional.sort_unstable_by_key(|delta| delta.unsigned_abs());
+        sort::by_key(&mut optional, |delta| delta.unsigned_abs());
         let mut sums = Sums { ranges: vec![(definite, definite)] };
-        optional.into_iter().for_each(|delta| sums.add_optional(delta.into()));
+        optional.iter().for_each(|delta| sums.add_optional((*delta).into()));
         sums
     }
 
     /// Replaces the set by its union with a copy shifted by `delta`.
     fn add_optional(&mut self, delta: i128) {
-        let shifted: Vec<(i128, i128)> =
-            self.ranges.iter().map(|(min, max)| (min + delta, max + delta)).collect();
         let mut unmerged = std::mem::take(&mut self.ranges);
-        unmerged.extend(shifted);
-        unmerged.sort_unstable();
+        for index in 0..unmerged.len() {
+            let (min, max) = unmerged[index];
+            unmerged.push((min + delta, max + delta));
+        }
+        // The list consists of two sorted runs, which a stable sort merges in linear time.
+        sort::by(&mut unmerged, Ord::cmp);
         for (min, max) in unmerged {
             match self.ranges.last_mut() {
                 Some((_, end)) if min <= *end + 1 => *end = (*end).max(max),

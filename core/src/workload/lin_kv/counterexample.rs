@@ -1,8 +1,7 @@
 //! Shrinks a non-linearizable history to a minimal counterexample.
 //!
-//! An operation is left out if the history stays non-linearizable when that operation becomes optional. The result is minimal: without any
-//! one of its operations there would be a linearization. To help the reader, the writers of the values that were read are then added. This
-//! module knows no client and creates no text.
+//! The counterexample keeps only the operations that the contradiction needs: making any one of them optional would allow a linearization.
+//! To help the reader, the writers of the values that were read are then added. This module knows no client and creates no text.
 
 use super::register::{Certainty, Linearization, NULL, Op, search};
 use crate::base::sort;
@@ -16,11 +15,11 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     let Some(end) = ops[failing_op].ended else { return vec![failing_op] };
     let is_candidate =
         |op: &Op| op.certainty == Certainty::Definite && op.ended.is_some_and(|ended| ended < end);
-    let mut candidates: Vec<usize> = (0..ops.len()).filter(|i| is_candidate(&ops[*i])).collect();
+    let mut candidates: Vec<usize> = (0..ops.len()).filter(|index| is_candidate(&ops[*index])).collect();
     // Start with the operations that ended last, because they are closest to the contradiction.
-    candidates.sort_unstable_by_key(|i| std::cmp::Reverse(ops[*i].ended));
+    sort::by_key(&mut candidates, |index| std::cmp::Reverse(ops[*index].ended));
     let is_impossible =
-        |conflict: &[usize], extra: &[usize]| has_no_linearization(ops, &[conflict, extra].concat(), end);
+        |conflict: &[usize], extra: &[usize]| is_contradictory(ops, &[conflict, extra].concat(), end);
     // Exponential search for a prefix of `candidates` that already contradicts the failing operation.
     let prefix_lens = std::iter::successors(Some(1), |count| Some(count * 2))
         .take_while(|count| *count < 2 * candidates.len());
@@ -45,9 +44,10 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     with_writers(ops, conflict)
 }
 
-/// Returns whether `ops` up to the history index `end` has no linearization, even if all operations outside `required` are optional.
-fn has_no_linearization(ops: &[Op], required: &[usize], end: u64) -> bool {
-    let make_optional = |(i, op): (usize, &Op)| match required.contains(&i) {
+/// Returns whether the operations in `required` contradict each other, even if all other operations are optional. Considers the history
+/// up to the index `end`.
+fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
+    let make_optional = |(index, op): (usize, &Op)| match required.contains(&index) {
         true => Some(*op),
         false if op.invoked > end || op.action.is_read_only() => None,
         false => {
@@ -59,24 +59,23 @@ fn has_no_linearization(ops: &[Op], required: &[usize], end: u64) -> bool {
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
-/// Adds to `conflict` the latest possible writer of each value that is read in it, unless a writer is already included.
+/// For each value that an operation in `conflict` read, adds the latest possible writer, unless `conflict` already has a writer.
 /// `conflict` holds indexes into `ops`. The result is sorted by invocation.
 fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     for reader in conflict.clone() {
         let Some(observed) = ops[reader].action.required_value().filter(|value| *value != NULL) else {
             continue;
         };
-        let writes_value = |other: &usize| {
-            let op = &ops[*other];
-            *other != reader
+        let writes_value = |candidate: &usize| {
+            let op = &ops[*candidate];
+            *candidate != reader
                 && op.action.written_value() == Some(observed)
                 && !op.action.is_read_only()
                 && Some(op.invoked) < ops[reader].ended
         };
         if !conflict.iter().any(writes_value) {
-            let latest_writer =
-                (0..ops.len()).filter(writes_value).max_by_key(|other| ops[*other].ended.unwrap_or(u64::MAX));
-            conflict.extend(latest_writer);
+            let writers = (0..ops.len()).filter(writes_value);
+            conflict.extend(writers.max_by_key(|writer| ops[*writer].ended.unwrap_or(u64::MAX)));
         }
     }
     sort::by_key(&mut conflict, |index| ops[*index].invoked);
@@ -86,7 +85,10 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
 /// Returns whether any client had tried to write the value that an operation read, before that operation ended.
 pub(super) fn was_ever_written(ops: &[Op], index: usize) -> bool {
     let Some(observed) = ops[index].action.required_value() else { return true };
-    let mut others =
-        ops.iter().enumerate().filter(|(other, op)| *other != index && Some(op.invoked) < ops[index].ended);
-    observed == NULL || others.any(|(_, op)| op.action.written_value() == Some(observed))
+    let is_writer = |(candidate, op): (usize, &Op)| {
+        candidate != index
+            && Some(op.invoked) < ops[index].ended
+            && op.action.written_value() == Some(observed)
+    };
+    observed == NULL || ops.iter().enumerate().any(is_writer)
 }

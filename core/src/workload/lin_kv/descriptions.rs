@@ -43,7 +43,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) ->
     }
     let conflict = minimal_conflict(&history.ops, failing_op);
     let mut lines: Vec<String> =
-        conflict.iter().take(MAX_LISTED_OPS).map(|i| describe_op(history.entries[*i])).collect();
+        conflict.iter().take(MAX_LISTED_OPS).map(|index| describe_op(history.entries[*index])).collect();
     if conflict.len() > MAX_LISTED_OPS {
         lines.push(format!("and {} more", conflict.len() - MAX_LISTED_OPS));
     }

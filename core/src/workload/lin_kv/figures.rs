@@ -3,7 +3,6 @@
 //! Maelstrom's judge (maelstrom/src/maelstrom/workload/lin_kv.clj, with Knossos) accepts a read of null at any time. The strict verdict
 //! accepts null only if the key was not written yet, or if a client wrote null. A key-does-not-exist error counts as a read of null.
 
-use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::descriptions::describe_violation;
@@ -11,10 +10,9 @@ use super::keys::KeyHistory;
 use super::register::{Certainty, Linearization, search};
 use super::{Request, Response};
 use crate::base::figure::Times;
-use crate::base::hash::BuildWordHasher;
-use crate::base::sort;
+use crate::base::hash::IndexMap;
 use crate::base::value::Value;
-use crate::workload::validity::Validity;
+use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Problem, Verdict};
 
 /// Maximum number of search steps for each key. This takes about one second and 200 MB.
@@ -58,7 +56,7 @@ pub(super) const METRICS: &[Figure] = &[
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
-    results: IndexMap<String, KeyResult, BuildWordHasher>,
+    results: IndexMap<String, KeyResult>,
     failures: Vec<Value>,
     strict: StrictLinKvFigures,
 }
@@ -74,7 +72,7 @@ struct KeyResult {
 #[derive(Clone, Debug, Serialize)]
 struct Linearizable {
     valid: Validity,
-    /// Values that the register may hold at the end. Maelstrom shows up to ten.
+    /// A value that the register may hold at the end, if the key is linearizable. Maelstrom shows up to ten.
     configs: Vec<KnossosConfig>,
 }
 
@@ -89,60 +87,33 @@ struct Timeline {
     valid: Validity,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 struct StrictLinKvFigures {
     attempt_count: u64,
     acknowledged_count: u64,
     indeterminate_count: u64,
+    /// Keys that are not linearizable.
     failures: Vec<Value>,
     undecided: Vec<Value>,
 }
 
-/// The outcome of the linearizability check for one key.
-struct KeyVerdict {
-    key: Value,
-    strict: Verdict,
-    maelstrom: Verdict,
-    final_value: Option<Value>,
-    problem: Option<Problem>,
-}
-
-impl KeyVerdict {
-    /// Searches for a linearization of the key's history, and describes the problem if there is none.
-    fn judge_key(history: &KeyHistory<'_>) -> KeyVerdict {
-        let result = search(&history.ops, MAX_SEARCH_STEPS);
-        let (strict, maelstrom, problem) = match &result {
-            Linearization::Valid(_) => (Verdict::Pass, Verdict::Pass, None),
-            Linearization::Invalid(failing_op) => {
-                (Verdict::Fail, maelstrom_verdict(history), Some(describe_violation(history, *failing_op)))
-            }
-            Linearization::GaveUp(_) => {
-                (Verdict::Unknown, Verdict::Unknown, Some(undecided_problem(history.key)))
-            }
-        };
-        let final_value = match result {
-            Linearization::Valid(value) => Some(history.value(value).clone()),
-            Linearization::Invalid(_) | Linearization::GaveUp(_) => None,
-        };
-        KeyVerdict { key: history.key.clone(), strict, maelstrom, final_value, problem }
-    }
-
-    fn to_result(&self) -> KeyResult {
-        let configs = self.final_value.iter().map(|value| KnossosConfig { value: value.clone() }).collect();
-        let linearizable = Linearizable { valid: self.maelstrom.into(), configs };
+impl KeyResult {
+    fn new(maelstrom: Verdict, final_value: Option<&Value>) -> KeyResult {
+        let configs = final_value.map_or(Vec::new(), |value| vec![KnossosConfig { value: value.clone() }]);
+        let linearizable = Linearizable { valid: maelstrom.into(), configs };
         let timeline = Timeline { valid: Verdict::Pass.into() };
-        KeyResult { linearizable, timeline, valid: self.maelstrom.into() }
+        KeyResult { linearizable, timeline, valid: maelstrom.into() }
     }
 }
 
 /// Returns Maelstrom's verdict on a key that failed the strict check.
 /// Maelstrom accepts a read of null at any time, so the search is repeated without those reads.
 fn maelstrom_verdict(history: &KeyHistory<'_>) -> Verdict {
-    let lenient = history.without_null_reads();
-    if lenient.len() == history.ops.len() {
+    let lenient_ops = history.without_null_reads();
+    if lenient_ops.len() == history.ops.len() {
         return Verdict::Fail;
     }
-    match search(&lenient, MAX_SEARCH_STEPS) {
+    match search(&lenient_ops, MAX_SEARCH_STEPS) {
         Linearization::Valid(_) => Verdict::Pass,
         Linearization::Invalid(_) => Verdict::Fail,
         Linearization::GaveUp(_) => Verdict::Unknown,
@@ -160,103 +131,81 @@ fn undecided_problem(key: &Value) -> Problem {
 /// Checks each key for linearizability. The verdict of the run is the worst verdict of any key.
 pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
     let keys = KeyHistory::split_by_key(history);
-    let mut verdicts: Vec<KeyVerdict> = keys.iter().map(KeyVerdict::judge_key).collect();
-    // Violations come before keys that are undecided.
-    let mut problems: Vec<(Verdict, Problem)> =
-        verdicts.iter_mut().filter_map(|key| Some((key.strict, key.problem.take()?))).collect();
-    sort::by_key(&mut problems, |(verdict, _)| std::cmp::Reverse(*verdict));
     let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let latencies = acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at)));
-    let stats = LinKvStats {
-        attempts: history.len() as u64,
-        indeterminate: keys
-            .iter()
-            .flat_map(|history| &history.ops)
-            .filter(|op| op.certainty == Certainty::Indeterminate)
-            .count() as u64,
-        latencies: Times::new("time_to_answer", latencies),
-        keys: verdicts.len() as u64,
-        impossible: keys_with_strict_verdict(&verdicts, Verdict::Fail),
-        undecided: keys_with_strict_verdict(&verdicts, Verdict::Unknown),
+    let latencies = Times::new("time_to_answer", latencies);
+    let mut strict = StrictLinKvFigures {
+        attempt_count: history.len() as u64,
+        acknowledged_count: latencies.count() as u64,
+        ..StrictLinKvFigures::default()
     };
-    let worst =
-        |verdict: fn(&KeyVerdict) -> Verdict| verdicts.iter().map(verdict).max().unwrap_or(Verdict::Pass);
-    let maelstrom = worst(|key| key.maelstrom);
-    // A run in which no operation was acknowledged proves nothing.
-    let best_possible = if stats.latencies.count() == 0 { Verdict::Unknown } else { Verdict::Pass };
+    let (mut maelstrom, mut maelstrom_failures) = (Verdict::Pass, Vec::new());
+    let (mut results, mut problems) = (IndexMap::default(), Vec::new());
+    for key_history in &keys {
+        let KeyHistory { key, ops, .. } = key_history;
+        strict.indeterminate_count +=
+            ops.iter().filter(|op| op.certainty == Certainty::Indeterminate).count() as u64;
+        let (key_verdict, final_value) = match search(ops, MAX_SEARCH_STEPS) {
+            Linearization::Valid(value) => (Verdict::Pass, Some(key_history.value(value))),
+            Linearization::Invalid(failing_op) => {
+                strict.failures.push((*key).clone());
+                problems.push(describe_violation(key_history, failing_op));
+                (maelstrom_verdict(key_history), None)
+            }
+            Linearization::GaveUp(_) => {
+                strict.undecided.push((*key).clone());
+                (Verdict::Unknown, None)
+            }
+        };
+        if key_verdict != Verdict::Pass {
+            maelstrom_failures.push((*key).clone());
+        }
+        maelstrom = maelstrom.max(key_verdict);
+        results.insert(key.text().trim_matches('"').to_owned(), KeyResult::new(key_verdict, final_value));
+    }
+    // Violations come before keys that are undecided.
+    strict.undecided.iter().for_each(|key| problems.push(undecided_problem(key)));
+    let best_possible = if strict.undecided.is_empty() { Verdict::Pass } else { Verdict::Unknown };
     Judged {
-        strict: worst(|key| key.strict).max(best_possible),
+        // A run in which no operation was acknowledged proves nothing.
+        strict: strict_verdict(strict.failures.len(), strict.acknowledged_count).max(best_possible),
         maelstrom,
-        problems: problems.into_iter().map(|(_, problem)| problem).collect(),
-        metrics: stats.metrics(),
-        rows: stats.rows(),
-        figures: Figures {
-            valid: maelstrom.into(),
-            results: verdicts.iter().map(|key| (field_name(&key.key), key.to_result())).collect(),
-            failures: verdicts
-                .iter()
-                .filter(|key| key.maelstrom != Verdict::Pass)
-                .map(|key| key.key.clone())
-                .collect(),
-            strict: StrictLinKvFigures {
-                attempt_count: stats.attempts,
-                acknowledged_count: stats.latencies.count() as u64,
-                indeterminate_count: stats.indeterminate,
-                failures: stats.impossible,
-                undecided: stats.undecided,
-            },
-        },
-        times: vec![stats.latencies],
+        problems,
+        metrics: strict.metrics(keys.len(), &latencies),
+        rows: strict.rows(keys.len(), &latencies),
+        figures: Figures { valid: maelstrom.into(), results, failures: maelstrom_failures, strict },
+        times: vec![latencies],
     }
 }
 
-fn keys_with_strict_verdict(verdicts: &[KeyVerdict], strict: Verdict) -> Vec<Value> {
-    verdicts.iter().filter(|verdict| verdict.strict == strict).map(|verdict| verdict.key.clone()).collect()
-}
-
-/// Formats a key as the name of a JSON field.
-fn field_name(key: &Value) -> String {
-    key.text().trim_matches('"').to_owned()
-}
-
-/// Counts for the figures and the report.
-struct LinKvStats {
-    attempts: u64,
-    indeterminate: u64,
-    latencies: Times,
-    keys: u64,
-    /// Keys that are not linearizable.
-    impossible: Vec<Value>,
-    undecided: Vec<Value>,
-}
-
-impl LinKvStats {
-    fn metrics(&self) -> Vec<(&'static str, Metric)> {
+impl StrictLinKvFigures {
+    fn metrics(&self, key_count: usize, latencies: &Times) -> Vec<(&'static str, Metric)> {
         vec![
-            ("attempts", Metric::Count(self.attempts)),
-            ("acknowledged", Metric::Count(self.latencies.count() as u64)),
-            ("indeterminate", Metric::Count(self.indeterminate)),
-            ("keys", Metric::Count(self.keys)),
-            ("impossible", Metric::Count(self.impossible.len() as u64)),
+            ("attempts", Metric::Count(self.attempt_count)),
+            ("acknowledged", Metric::Count(self.acknowledged_count)),
+            ("indeterminate", Metric::Count(self.indeterminate_count)),
+            ("keys", Metric::Count(key_count as u64)),
+            ("impossible", Metric::Count(self.failures.len() as u64)),
             ("undecided", Metric::Count(self.undecided.len() as u64)),
-            ("time_to_answer_p50", self.latencies.quantile(500)),
-            ("time_to_answer_p99", self.latencies.quantile(990)),
-            ("time_to_answer_max", self.latencies.quantile(1_000)),
+            ("time_to_answer_p50", latencies.quantile(500)),
+            ("time_to_answer_p99", latencies.quantile(990)),
+            ("time_to_answer_max", latencies.quantile(1_000)),
         ]
     }
 
-    fn rows(&self) -> Vec<(&'static str, String)> {
-        let LinKvStats { attempts, indeterminate, latencies, keys, impossible, undecided } = self;
-        let mut summary =
-            format!("{keys}, {} of them linearizable", *keys as usize - impossible.len() - undecided.len());
-        if !undecided.is_empty() {
-            summary += &format!(", {} undecided", undecided.len());
+    /// Returns the report lines about keys, requests and latency, each as `(label, text)`.
+    fn rows(&self, key_count: usize, latencies: &Times) -> Vec<(&'static str, String)> {
+        let linearizable_count = key_count - self.failures.len() - self.undecided.len();
+        let mut summary = format!("{key_count}, {linearizable_count} of them linearizable");
+        if !self.undecided.is_empty() {
+            summary += &format!(", {} undecided", self.undecided.len());
         }
-        let acknowledged = latencies.count();
-        let requests =
-            format!("{attempts} sent, {acknowledged} acknowledged, {indeterminate} with unknown outcome");
+        let StrictLinKvFigures { attempt_count, acknowledged_count, indeterminate_count, .. } = self;
+        let requests = format!(
+            "{attempt_count} sent, {acknowledged_count} acknowledged, {indeterminate_count} with unknown outcome"
+        );
         let mut rows = vec![("keys", summary), ("requests", requests)];
-        if acknowledged > 0 {
+        if *acknowledged_count > 0 {
             let [p50, p99, max] = [500, 990, 1_000].map(|permille| latencies.quantile(permille));
             rows.push(("answers", format!("50 % within {p50}, 99 % within {p99}, all within {max}")));
         }

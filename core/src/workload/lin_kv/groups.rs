@@ -6,12 +6,12 @@
 //! Maelstrom gives a group a new key when too many of its requests got no response. Here all requests are drawn before the run, so a group
 //! gets a new key after a fixed number of requests.
 
-use super::{Request, effect};
+use super::{LinKv, Request};
 use crate::base::id::Members;
 use crate::base::rng::{Key, Stream};
 use crate::base::value::Value;
 use crate::workload::load::Load;
-use crate::workload::{Operation, ReadOrWrite};
+use crate::workload::{Operation, ReadOrWrite, Workload as _};
 
 /// Number of requests for one key before its group gets a new key.
 const REQUESTS_PER_KEY: usize = 100;
@@ -20,7 +20,6 @@ const REQUESTS_PER_KEY: usize = 100;
 const VALUE_COUNT: u64 = 5;
 
 /// The kinds of requests that a client sends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
     Reader,
     Writer,
@@ -34,53 +33,54 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
     let group_count = (clients / group_size).max(1);
     // Every operation takes three random draws, so that later draws do not depend on the role of the client.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
-    let mut key_uses = vec![0; group_count as usize];
+    let mut key_request_counts = vec![0; group_count as usize];
     let mut keys: Vec<i64> = (0..i64::from(group_count)).collect();
     let mut next_key = i64::from(group_count);
-    let assign_key_and_request = |op: Operation<RequestDraws>| {
-        let group = (op.client.0 / group_size).min(group_count - 1);
+    let mut operations = Vec::with_capacity(drafts.len());
+    for Operation { at, client, node, request: draws, phase, .. } in drafts {
+        let group = (client.0 / group_size).min(group_count - 1);
         // The first half of a group reads, and the second half writes. Left-over clients join the last group.
-        let role = match (op.client.0 - group * group_size) / members.id_count() {
+        let role = match (client.0 - group * group_size) / members.id_count() {
             _ if clients < group_size => Role::Any,
             0 => Role::Reader,
             1 => Role::Writer,
             _ => Role::Any,
         };
         let group = group as usize;
-        if key_uses[group] == REQUESTS_PER_KEY {
-            (key_uses[group], keys[group]) = (0, next_key);
+        if key_request_counts[group] == REQUESTS_PER_KEY {
+            (key_request_counts[group], keys[group]) = (0, next_key);
             next_key += 1;
         }
-        key_uses[group] += 1;
-        let request = op.request.to_request(role, Value::from(keys[group]));
-        let effect = effect(&request);
-        Operation { at: op.at, client: op.client, node: op.node, effect, request, phase: op.phase }
-    };
-    drafts.into_iter().map(assign_key_and_request).collect()
+        key_request_counts[group] += 1;
+        let request = draws.to_request(role, Value::from(keys[group]));
+        let effect = if LinKv::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
+        operations.push(Operation { at, client, node, effect, request, phase });
+    }
+    operations
 }
 
 /// The random numbers for one request. They become a request once the role of its client is known.
 struct RequestDraws {
-    /// Selects the request type: 0 to 2 read, 3 write, 4 and 5 compare-and-set.
-    kind: u64,
+    /// 0 to 2 select a read, 3 a write, and 4 and 5 a compare-and-set.
+    request_type: u64,
     values: [i64; 2],
 }
 
 impl RequestDraws {
     fn new(stream: &mut Stream) -> RequestDraws {
-        let kind = stream.below(6);
-        RequestDraws { kind, values: [(); 2].map(|()| stream.below(VALUE_COUNT) as i64) }
+        let request_type = stream.below(6);
+        RequestDraws { request_type, values: [(); 2].map(|()| stream.below(VALUE_COUNT) as i64) }
     }
 
     fn to_request(&self, role: Role, key: Value) -> Request {
         let [value, to] = self.values.map(Value::from);
         // A writer maps the draw to 3..=5: one third writes, two thirds compare-and-sets.
-        let kind = match role {
+        let request_type = match role {
             Role::Reader => 0,
-            Role::Writer => 3 + self.kind % 3,
-            Role::Any => self.kind,
+            Role::Writer => 3 + self.request_type % 3,
+            Role::Any => self.request_type,
         };
-        match kind {
+        match request_type {
             0..=2 => Request::Read { key },
             3 => Request::Write { key, value },
             _ => Request::Cas { key, from: value, to },
@@ -95,8 +95,6 @@ mod tests {
     use super::*;
     use crate::base::id::NodeId;
     use crate::base::time::Span;
-    use crate::workload::Workload as _;
-    use crate::workload::lin_kv::LinKv;
 
     fn draw_operations(nodes: u32, clients: u32) -> Vec<Operation<Request>> {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(60), ..Load::default() };

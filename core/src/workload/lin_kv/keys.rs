@@ -1,13 +1,11 @@
 //! Converts the history of each key into input for the linearizability checker: operations on one register, with interned values.
 //!
-//! Operations that certainly had no effect are left out, and so are reads without a response. A write without a response may have
-//! taken effect at any time after its invocation, or never.
-
-use indexmap::{IndexMap, IndexSet};
+//! Failed updates and reads without a response are left out. A write without a response may have taken effect at any time after its
+//! invocation, or never.
 
 use super::register::{Certainty, NULL, Op, RegisterAction};
 use super::{Request, Response};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::value::Value;
 use crate::node::ErrorCode;
 use crate::workload::{Entry, Outcome, Reason};
@@ -20,13 +18,13 @@ pub(super) struct KeyHistory<'a> {
     /// The history entry of each operation.
     pub(super) entries: Vec<&'a Entry<Request, Response>>,
     /// Interned values: a value's id is its index. Null has id 0.
-    values: IndexSet<Value, BuildWordHasher>,
+    values: IndexSet<Value>,
 }
 
 impl<'a> KeyHistory<'a> {
     /// Returns the history of every key, in the order in which clients first used the keys.
     pub(super) fn split_by_key(history: &'a [Entry<Request, Response>]) -> Vec<KeyHistory<'a>> {
-        let mut keys: IndexMap<&Value, KeyHistory<'a>, BuildWordHasher> = IndexMap::default();
+        let mut keys: IndexMap<&Value, KeyHistory<'a>> = IndexMap::default();
         for entry in history {
             let key = entry.request.key();
             keys.entry(key).or_insert_with(|| KeyHistory::new(key)).add(entry);
@@ -35,11 +33,12 @@ impl<'a> KeyHistory<'a> {
     }
 
     fn new(key: &'a Value) -> KeyHistory<'a> {
-        let values = std::iter::once(null()).collect();
+        let mut values = IndexSet::default();
+        values.insert(Value::parse("null").expect("null is JSON"));
         KeyHistory { key, ops: Vec::new(), entries: Vec::new(), values }
     }
 
-    /// Appends the entry as a register operation. Skips operations that neither read a value nor may have changed the register.
+    /// Appends the entry as a register operation. Skips unanswered reads and failed updates.
     fn add(&mut self, entry: &'a Entry<Request, Response>) {
         let action = match (&entry.request, &entry.outcome) {
             (Request::Read { .. }, Outcome::Ok(Response::ReadOk { value })) => {
@@ -71,10 +70,6 @@ impl<'a> KeyHistory<'a> {
     pub(super) fn without_null_reads(&self) -> Vec<Op> {
         self.ops.iter().filter(|op| op.action != RegisterAction::Read(NULL)).copied().collect()
     }
-}
-
-fn null() -> Value {
-    Value::parse("null").expect("null is JSON")
 }
 
 /// Returns whether a node answered that the key does not exist. This counts as a read of null.

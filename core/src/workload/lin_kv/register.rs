@@ -8,10 +8,8 @@
 //! An operation is *pending* between its invocation and its end, and *placed* once it is in the order. Each pending operation has a *slot*,
 //! a small index that is reused after its end, so that sets of pending operations are small bit sets.
 
-use indexmap::IndexMap;
-
 use super::search_paths::{ParetoFrontier, SearchPath, SlotSet};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::sort;
 
 /// Effect of an operation. Values are interned ids. A register initially holds [`NULL`].
@@ -87,7 +85,7 @@ pub(super) enum Linearization {
     Valid(u32),
     /// The history is not linearizable up to the end of the operation with this index.
     Invalid(usize),
-    /// The search hit its step limit. Holds the index of the furthest operation whose end it reached.
+    /// The search hit its step limit. The index is that of the furthest operation reached.
     GaveUp(usize),
 }
 
@@ -102,7 +100,7 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     let used_unended = vec![0; unended.len()].into();
     let path = SearchPath { placed_reads: no_slots.clone(), used_updates: no_slots, used_unended };
     let mut stack = vec![SearchNode { next_end: 0, state: start, path }];
-    let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier, BuildWordHasher> = IndexMap::default();
+    let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier> = IndexMap::default();
     let (mut steps, mut furthest_end) = (0, 0);
     while let Some(mut node) = stack.pop() {
         let Some(end) = ends.get(node.next_end) else { return Linearization::Valid(node.state.value) };
@@ -152,7 +150,6 @@ impl SearchNode {
 }
 
 /// Operations with the same action that never completed. Each may take effect at any time after its invocation, or never.
-#[derive(Clone, Debug)]
 struct UnendedOps {
     action: RegisterAction,
     /// History index of each invocation, ascending.
@@ -236,8 +233,8 @@ impl OpEnd {
         if !is_placed {
             let first_new = stack.len();
             self.push_placements(unended, &node, stack);
-            // The stack is popped from the end. Try first the states that hold the value which this operation must read, and definite
-            // updates before indeterminate ones.
+            // The top of the stack is tried first. Prefer states that hold this operation's required value. Next, prefer definite updates
+            // to indeterminate ones.
             stack[first_new..].reverse();
             stack[first_new..].sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
@@ -252,7 +249,7 @@ impl OpEnd {
     }
 
     /// Pushes one successor of `node` for each update that can be linearized next.
-    /// An update that need not take effect is skipped unless some operation needs its value.
+    /// An optional update is tried only if some operation needs its value.
     fn push_placements(&self, unended: &[UnendedOps], node: &SearchNode, stack: &mut Vec<SearchNode>) {
         let current = node.state.value;
         let unplaced: Vec<_> =
@@ -264,7 +261,9 @@ impl OpEnd {
             let PendingUpdate { action, certainty, slot, .. } = **update;
             let Some(value) = action.apply(current) else { continue };
             // Of equal operations, only the one that ends first is tried.
-            if unplaced[..index].iter().any(|other| other.action == action && other.certainty == certainty) {
+            let is_equal =
+                |earlier: &&PendingUpdate| (earlier.action, earlier.certainty) == (action, certainty);
+            if unplaced[..index].iter().any(is_equal) {
                 continue;
             }
             if self.is_always_tried(update) || is_useful(value) {
@@ -278,7 +277,7 @@ impl OpEnd {
         }
         for (group, action) in available {
             let Some(value) = action.apply(current) else { continue };
-            // Use an unended operation only if no pending update has the same action.
+            // A pending update with the same action takes precedence over an operation that never completed.
             if is_useful(value) && unplaced.iter().all(|update| update.action != action) {
                 let mut next = node.with_value(value);
                 next.path.used_unended[group] += 1;
@@ -287,20 +286,22 @@ impl OpEnd {
         }
     }
 
-    /// Returns whether `update` is tried even if no operation needs its value. This holds for definite updates and for the one that ends
-    /// here.
+    /// Returns whether `update` is definite or ends here. Such an update is tried whether or not an operation needs its value.
     fn is_always_tried(&self, update: &PendingUpdate) -> bool {
         update.certainty == Certainty::Definite || update.slot == self.slot
     }
 
-    /// Returns `(group index, action)` for each group of never-completed operations that has an invoked operation which `path` has not
-    /// used.
+    /// Returns `(group index, action)` for each group of never-completed operations that `path` can still use: the group's next unused
+    /// operation was invoked before this end.
     fn available_unended(&self, groups: &[UnendedOps], path: &SearchPath) -> Vec<(usize, RegisterAction)> {
-        let available = groups.iter().enumerate().filter_map(|(index, group)| {
-            let invoked = *group.invoked.get(path.used_unended[index] as usize)?;
-            (invoked < self.time).then_some((index, group.action))
-        });
-        available.collect()
+        let mut available = Vec::new();
+        for (index, group) in groups.iter().enumerate() {
+            let next_invoked = group.invoked.get(path.used_unended[index] as usize);
+            if next_invoked.is_some_and(|invoked| *invoked < self.time) {
+                available.push((index, group.action));
+            }
+        }
+        available
     }
 
     /// Returns the values that pending operations must still read, and the values that lead to them through compare-and-sets.
@@ -321,22 +322,24 @@ impl OpEnd {
     }
 }
 
-/// Groups the updates that never completed by their action. Drops the groups that cannot lead to any value that was read.
+/// Groups the updates that never completed by their action. Keeps only the groups that can lead to a value that was read.
 fn unended_ops(ops: &[Op]) -> Vec<UnendedOps> {
     let mut updates: Vec<&Op> =
         ops.iter().filter(|op| op.ended.is_none() && !op.action.is_read_only()).collect();
     sort::by_key(&mut updates, |op| (op.action, op.invoked));
-    let groups = || updates.chunk_by(|a, b| a.action == b.action);
-    let actions: Vec<RegisterAction> = groups().map(|group| group[0].action).collect();
+    let (mut groups, mut actions) = (Vec::new(), Vec::new());
+    for group in updates.chunk_by(|a, b| a.action == b.action) {
+        let action = group[0].action;
+        groups.push(UnendedOps { action, invoked: group.iter().map(|op| op.invoked).collect() });
+        actions.push(action);
+    }
     let ended = ops.iter().filter(|op| op.ended.is_some());
     let mut needed: Vec<u32> = ended.filter_map(|op| op.action.required_value()).collect();
     needed.sort_unstable();
     needed.dedup();
     add_predecessors(&mut needed, &actions);
-    groups()
-        .filter(|ops| ops[0].action.writes_one_of(&needed))
-        .map(|ops| UnendedOps { action: ops[0].action, invoked: ops.iter().map(|op| op.invoked).collect() })
-        .collect()
+    groups.retain(|group| group.action.writes_one_of(&needed));
+    groups
 }
 
 /// Adds every value from which a chain of these actions leads to a value in `needed`.

@@ -1,7 +1,7 @@
 //! The best search paths to a state, as a Pareto frontier. This module knows no register.
 //!
-//! Path A *dominates* path B if A has completed all reads that B has completed, and B has used all operations that A has
-//! used. Every continuation of B is then also possible from A.
+//! Path A *dominates* path B if A has placed a superset of B's reads, and has used a subset of B's optional updates. Every continuation of
+//! B is then also possible from A.
 
 /// A bit set of pending operations, indexed by slot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -31,7 +31,7 @@ impl SlotSet {
 }
 
 /// The choices by which two search paths to the same register state can differ.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct SearchPath {
     /// Slots of the pending read-only operations that are already linearized.
     pub(super) placed_reads: SlotSet,
@@ -52,7 +52,7 @@ impl SearchPath {
 }
 
 /// Paths to one state, none of which dominates another.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub(super) struct ParetoFrontier(Vec<SearchPath>);
 
 pub(super) struct FrontierInsertion {
@@ -63,12 +63,12 @@ pub(super) struct FrontierInsertion {
 }
 
 impl ParetoFrontier {
-    /// Inserts `path` unless a known path dominates it, and removes the paths that it dominates.
+    /// Inserts `path` unless a known path is at least as good. Removes the known paths that `path` dominates.
     pub(super) fn add(&mut self, path: &SearchPath) -> FrontierInsertion {
         let comparisons = self.0.len() as u64;
-        let is_new = !self.0.iter().any(|other| other.dominates(path));
+        let is_new = !self.0.iter().any(|known| known.dominates(path));
         if is_new {
-            self.0.retain(|other| !path.dominates(other));
+            self.0.retain(|known| !path.dominates(known));
             self.0.push(path.clone());
         }
         FrontierInsertion { is_new, comparisons }

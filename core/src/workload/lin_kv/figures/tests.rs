@@ -48,9 +48,7 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
 }
 
 fn judge(text: &str) -> Judged<Figures> {
-    let members = Members::all(3);
-    let run_context = RunContext::new(&members);
-    LinKv::judge(&history(text), &(), &run_context)
+    LinKv::judge(&history(text), &(), &RunContext::new(&Members::all(3)))
 }
 
 /// Returns Maelstrom's verdict and the strict one.
