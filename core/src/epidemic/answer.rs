@@ -21,10 +21,10 @@ pub struct Answer {
     pub expected_answers: f64,
     /// The state after round 0, 1, 2 and so on.
     ///
-    /// The list ends early if nothing can change any more; [`Answer::after`] takes that into account. It is empty for large clusters
-    /// without a round limit, for which only the final state is known.
+    /// The list ends early if nothing can change any more; [`Answer::after`] then returns the last state. The list is empty for large
+    /// clusters without a round limit, for which only the final state is known.
     pub rounds: Vec<Round>,
-    /// The number of rounds until all nodes are informed, if rounds go on without a limit. `None` if this is not almost certain to happen,
+    /// The number of rounds until all nodes are informed, if rounds go on without a limit. `None` if some node may never be informed,
     /// or if the tail of the distribution is too long to compute.
     pub rounds_to_all: Option<RoundsToAll>,
     /// The number of rounds until all nodes are informed, conditional on this happening within the round limit. Monte Carlo simulation

@@ -5,7 +5,7 @@
 //! 1. *Early*: few nodes are informed and random effects are large, so the distribution is computed exactly.
 //! 2. *Middle*: the distribution is a mixture of normal distributions. Each round maps a normal distribution to a new one with the exact
 //!    mean and variance.
-//! 3. *Late*: few nodes are uninformed, and their number is tracked exactly again. Each is missed nearly independently of the others.
+//! 3. *Late*: few nodes are uninformed, and their number is tracked exactly again. Each node is missed nearly independently of the others.
 
 mod early_phase;
 mod mixture;
@@ -54,29 +54,28 @@ pub(super) fn answer_with_budget(
     }
     let rounds = setting.rounds.ok_or(NoAnswer::Endless)?;
     let mut epidemic = EpidemicState::new(setting)?;
-    let mut states = vec![epidemic.state()];
-    let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
-    while !cannot_spread && states.len() <= rounds as usize && epidemic.state().p_not_all > 0.0 {
+    let mut states = vec![epidemic.summarize()];
+    while setting.can_spread() && states.len() <= rounds as usize && epidemic.summarize().p_not_all > 0.0 {
         epidemic.step(budget)?;
-        states.push(epidemic.state());
+        states.push(epidemic.summarize());
     }
-    let end = epidemic.state();
-    let Round { per_node_miss, p_not_all, .. } = end.to_round(setting.nodes);
-    let var_informed = epidemic.second_moment(end.informed);
+    let final_state = epidemic.summarize();
+    let Round { per_node_miss, p_not_all, .. } = final_state.to_round(setting.nodes);
+    let var_informed = epidemic.second_moment(final_state.informed);
     let computed_rounds = states.len().min(rounds as usize);
     // Every informed node sends in every round. Rounds that were not computed repeat the final state.
     let total_senders = states[..computed_rounds].iter().map(|state| state.informed).sum::<f64>()
-        + f64::from(rounds - computed_rounds as u32) * end.informed;
+        + f64::from(rounds - computed_rounds as u32) * final_state.informed;
     Ok(Answer {
         per_node_miss,
         p_not_all,
-        mean_informed: end.informed,
+        mean_informed: final_state.informed,
         var_informed,
         expected_messages: setting.contacts() as f64 * total_senders,
         expected_answers: 0.0,
         rounds: states.iter().map(|state| state.to_round(setting.nodes)).collect(),
         rounds_to_all: match detail {
-            AnswerDetail::All if !cannot_spread => epidemic.run_to_completion(states.clone(), budget),
+            AnswerDetail::All if setting.can_spread() => epidemic.run_to_completion(states.clone(), budget),
             AnswerDetail::All | AnswerDetail::End => None,
         },
         rounds_to_all_if_reached: rounds_to_all(&states),
@@ -98,17 +97,17 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     }
     let model = PushModel::new(setting);
     let nodes = setting.nodes as f64;
-    // Track both counts, because `nodes - missed` would lose precision: an `f64` cannot distinguish 2^60 from 2^60 - 1.
-    let (mut informed, mut missed) = (1.0, nodes - 1.0);
+    // Track both counts, because `nodes - uninformed` would lose precision: an `f64` cannot distinguish 2^60 from 2^60 - 1.
+    let (mut informed, mut uninformed) = (1.0, nodes - 1.0);
     let computed_rounds = rounds.min(1_000_000);
     for _ in 0..computed_rounds {
-        let after = model.after_round(informed, missed);
-        (informed, missed) = (informed + after.newly_informed, after.missed);
+        let moments = model.after_round(informed, uninformed);
+        (informed, uninformed) = (informed + moments.newly_informed, moments.uninformed);
     }
     if rounds > computed_rounds {
-        missed *= model.p_missed_by(nodes * f64::from(rounds - computed_rounds));
+        uninformed *= model.p_missed_by(nodes * f64::from(rounds - computed_rounds));
     }
-    Some(missed / (nodes - 1.0))
+    Some(uninformed / (nodes - 1.0))
 }
 
 #[cfg(test)]
@@ -136,14 +135,11 @@ mod tests {
         assert_close(a.mean, b.mean, 1e-4);
         assert_close(a.variance, b.variance, 1e-3);
         assert_eq!((a.p50, a.p90, a.p99), (b.p50, b.p90, b.p99), "{setting:?}");
-        assert_eq!(approximate.rounds.len() > rounds_of(setting), exact.rounds.len() > rounds_of(setting));
+        let rounds = setting.rounds.unwrap() as usize;
+        assert_eq!(approximate.rounds.len() > rounds, exact.rounds.len() > rounds);
         let relative = |a: f64, b: f64| (a / b - 1.0).abs();
         let per_node_error = relative(approximate.per_node_miss, exact.per_node_miss);
         (per_node_error, relative(approximate.p_not_all, exact.p_not_all))
-    }
-
-    fn rounds_of(setting: &Setting) -> usize {
-        setting.rounds.unwrap() as usize
     }
 
     #[test]
@@ -158,8 +154,8 @@ mod tests {
     fn a_large_fanout_needs_no_exact_first_phase() {
         // After the first round 1 + K nodes are informed. A node stays uninformed if all of them miss it in the second round.
         let answer = answer(&push(1_000_000, 2_143, 2, 0.0)).unwrap();
-        let missed = libm::exp(2_145.0 * libm::log1p(-2_143.0 / 999_999.0));
-        assert!((answer.per_node_miss / missed - 1.0).abs() < 1e-10, "{} {missed}", answer.per_node_miss);
+        let p_miss = libm::exp(2_145.0 * libm::log1p(-2_143.0 / 999_999.0));
+        assert!((answer.per_node_miss / p_miss - 1.0).abs() < 1e-10, "{} {p_miss}", answer.per_node_miss);
     }
 
     #[test]

@@ -37,7 +37,7 @@ impl Estimate {
 pub struct Moments {
     count: u64,
     sum: u128,
-    squares: u128,
+    sum_of_squares: u128,
 }
 
 impl Moments {
@@ -45,18 +45,18 @@ impl Moments {
         self.add_times(value, 1);
     }
 
-    /// Adds `value` to the sample `times` times.
-    pub fn add_times(&mut self, value: u64, times: u64) {
-        let (value, weight) = (u128::from(value), u128::from(times));
-        self.count += times;
+    /// Adds several occurrences of `value` to the sample.
+    pub fn add_times(&mut self, value: u64, occurrences: u64) {
+        let (value, weight) = (u128::from(value), u128::from(occurrences));
+        self.count += occurrences;
         self.sum += value * weight;
-        self.squares += value * value * weight;
+        self.sum_of_squares += value * value * weight;
     }
 
     pub fn merge(&mut self, other: Moments) {
         self.count += other.count;
         self.sum += other.sum;
-        self.squares += other.squares;
+        self.sum_of_squares += other.sum_of_squares;
     }
 
     /// Returns the mean and its standard error, or `None` if no value was added.
@@ -68,12 +68,12 @@ impl Moments {
 
     /// Computes the standard error of the mean.
     ///
-    /// Sums the squared deviations from the mean rounded down, which is exact in integers and avoids cancellation. Then subtracts
+    /// First sums the squared deviations from `floor(mean)`, which is exact in integers and avoids cancellation. Then subtracts
     /// `remainder^2 / count` to get the squared deviations from the exact mean.
     fn standard_error(self) -> f64 {
         let count = u128::from(self.count);
         let (floor, remainder) = (self.sum / count, self.sum % count);
-        let squares_about_floor = self.squares - floor * self.sum - floor * remainder;
+        let squares_about_floor = self.sum_of_squares - floor * self.sum - floor * remainder;
         let squares_about_mean =
             squares_about_floor as f64 - remainder as f64 * remainder as f64 / count as f64;
         (squares_about_mean / (count as f64 * (count - 1) as f64)).sqrt()

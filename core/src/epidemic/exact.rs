@@ -5,11 +5,11 @@
 
 mod ages;
 mod chain;
-pub(in crate::epidemic) mod kernel;
-pub(in crate::epidemic) mod mass;
+pub(crate) mod kernel;
+pub(crate) mod mass;
 mod once;
 mod quiescence;
-pub(in crate::epidemic) mod trajectory;
+pub(crate) mod trajectory;
 mod work;
 
 pub use work::Work;
@@ -17,10 +17,10 @@ pub use work::Work;
 use self::trajectory::{SpreadState, Trajectory};
 use super::{Answer, Mode, NoAnswer, Sender, Setting};
 
-/// Maximum number of nodes.
+/// Maximum cluster size for exact answers.
 const MAX_EXACT_NODES: u64 = 4_000_000;
 
-/// Maximum multiply-adds for computing the per-round states in addition to a final state that is already known.
+/// Maximum multiply-adds for the optional per-round states, when the final state is already known.
 const MAX_WORK_FOR_ROUNDS: u64 = 300_000_000;
 
 /// Computes the exact answer, within [`Work::DEFAULT`].
@@ -103,8 +103,8 @@ fn run_to_quiescence(
     detail: AnswerDetail,
     budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
-    let (end, relative_error) = quiescence::final_distribution(setting, budget)?;
-    // The per-round states are optional: on any error they are left out. `End` does not want them, and returns an error to skip the work.
+    let (final_mass, relative_error) = quiescence::final_distribution(setting, budget)?;
+    // The per-round states are optional: on any error they are left out. `AnswerDetail::End` skips the work by returning an error.
     let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
         (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
         (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
@@ -113,18 +113,17 @@ fn run_to_quiescence(
         }
     });
     let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
-    // `end` is the distribution of the number of uninformed nodes. Every informed node except the source has forwarded the rumour.
-    let mean_forwarders = (setting.nodes - 1) as f64 - end.mean();
+    // `final_mass` is the distribution of the number of uninformed nodes. Every informed node except the source has forwarded the rumour.
+    let mean_forwarders = (setting.nodes - 1) as f64 - final_mass.mean();
     let messages = messages_per_node(setting, None, SenderRole::Source)
         + messages_per_node(setting, None, SenderRole::Forwarder) * mean_forwarders;
-    Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
+    Ok(Trajectory { states, final_mass, messages, responses: 0.0, relative_error, rounds_to_all: None })
 }
 
 /// Returns the mean total number of messages for push-once and limited, from the number of nodes informed in each round.
 fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadState]) -> f64 {
-    let rounds_left =
-        |informed_after: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(informed_after as u64));
-    let newly_informed = states.windows(2).map(|pair| pair[0].missed - pair[1].missed).zip(1..);
+    let rounds_left = |round: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(round as u64));
+    let newly_informed = states.windows(2).map(|pair| pair[0].uninformed - pair[1].uninformed).zip(1..);
     let forwarded = newly_informed
         .map(|(count, round)| count * messages_per_node(setting, rounds_left(round), SenderRole::Forwarder));
     messages_per_node(setting, rounds_left(0), SenderRole::Source) + forwarded.sum::<f64>()
@@ -139,7 +138,7 @@ enum SenderRole {
 /// Returns how many messages a newly informed node sends in the remaining rounds. `None` means unlimited rounds.
 fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRole) -> f64 {
     let contacts = setting.contacts();
-    let sent = match setting.mode {
+    let message_count = match setting.mode {
         Mode::PushOnce(Sender::LeftOut) if matches!(role, SenderRole::Forwarder) => {
             contacts.min(setting.nodes - 2)
         }
@@ -149,5 +148,5 @@ fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRo
         Mode::Limited { .. } => 0,
         Mode::PushOnce(_) | Mode::Push | Mode::Pull | Mode::PushPull => contacts,
     };
-    if rounds_left == Some(0) { 0.0 } else { sent as f64 }
+    if rounds_left == Some(0) { 0.0 } else { message_count as f64 }
 }

@@ -21,15 +21,15 @@ pub struct MinFanout {
 ///
 /// A fanout above `nodes - 1` has the same effect as `nodes - 1`. The result is 1 for 0 rounds, and 0 if there is no node but the source.
 pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
-    let others = nodes.saturating_sub(1);
-    let not_contacted = others.saturating_sub(fanout);
-    match (others, rounds, not_contacted) {
+    let peer_count = nodes.saturating_sub(1);
+    let not_contacted = peer_count.saturating_sub(fanout);
+    match (peer_count, rounds, not_contacted) {
         (0, _, _) => 0.0,
         (_, 0, _) => 1.0,
         (_, _, 0) => 0.0,
         // With many rounds the rounding error of the quotient would grow with the exponent, so the logarithm is used.
-        (_, 1..1_000, _) => libm::pow(not_contacted as f64 / others as f64, f64::from(rounds)),
-        _ => libm::exp(f64::from(rounds) * libm::log1p(-(fanout as f64) / others as f64)),
+        (_, 1..1_000, _) => libm::pow(not_contacted as f64 / peer_count as f64, f64::from(rounds)),
+        _ => libm::exp(f64::from(rounds) * libm::log1p(-(fanout as f64) / peer_count as f64)),
     }
 }
 
@@ -40,24 +40,24 @@ pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
 /// # Errors
 /// [`NoAnswer::NoRounds`] if there are 0 rounds, at least two nodes, and a target above 0.
 pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, NoAnswer> {
-    let others = nodes.saturating_sub(1);
-    let result = |fanout: u64| MinFanout {
+    let peer_count = nodes.saturating_sub(1);
+    let with_fanout = |fanout: u64| MinFanout {
         fanout,
         miss: miss(nodes, fanout, rounds),
         miss_below: fanout.checked_sub(1).map(|below| miss(nodes, below, rounds)),
     };
-    if others == 0 || target == Chance::NEVER {
-        return Ok(result(0));
+    if peer_count == 0 || target == Chance::NEVER {
+        return Ok(with_fanout(0));
     }
     if rounds == 0 {
         return Err(NoAnswer::NoRounds);
     }
     // A miss probability that underflows to 0 is still positive. Only a fanout of `nodes - 1` is certain to reach all nodes.
     if target == Chance::ALWAYS {
-        return Ok(result(others));
+        return Ok(with_fanout(peer_count));
     }
     let max_miss = max_failure(target);
-    let (mut low, mut high) = (0, others);
+    let (mut low, mut high) = (0, peer_count);
     while high - low > 1 {
         let middle = low + (high - low) / 2;
         match miss(nodes, middle, rounds) <= max_miss {
@@ -65,12 +65,12 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
             false => low = middle,
         }
     }
-    Ok(result(if miss(nodes, 0, rounds) <= max_miss { 0 } else { high }))
+    Ok(with_fanout(if miss(nodes, 0, rounds) <= max_miss { 0 } else { high }))
 }
 
 /// Returns the highest probability of failure that a target allows.
 ///
-/// It includes a tolerance for rounding, because the target can be reached exactly (N = 101, target 0.99, one round: K = 99).
+/// The result includes a tolerance for rounding, so that an exact tie counts as success. Example: one round, N = 101, K = 99, target 0.99.
 pub(super) fn max_failure(target: Chance) -> f64 {
     (1.0 - target.as_f64()) * (1.0 + 1e-12)
 }

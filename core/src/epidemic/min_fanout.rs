@@ -36,7 +36,7 @@ pub struct MinFanout {
     pub fanout: u64,
     /// The answer for this fanout, without [`Answer::informed`] and [`Answer::rounds_to_all`].
     pub at: Answer,
-    /// The answer for K - 1. `None` if K is 0, or if it takes too much work and the search did not need it.
+    /// The answer for K - 1. `None` if K is 0, or if computing this answer takes too much work.
     pub below: Option<Answer>,
 }
 
@@ -105,10 +105,10 @@ struct FanoutSearch {
 impl FanoutSearch {
     /// Returns the largest useful fanout. A larger one has the same effect.
     fn max_fanout(&self) -> u64 {
-        let others = self.setting.nodes.saturating_sub(1);
+        let peer_count = self.setting.nodes.saturating_sub(1);
         match self.setting.mode {
-            Mode::Limited { copies } => others.min(u64::from(copies)),
-            Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => others,
+            Mode::Limited { copies } => peer_count.min(u64::from(copies)),
+            Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => peer_count,
         }
     }
 
@@ -117,7 +117,7 @@ impl FanoutSearch {
         match self.target {
             _ if self.setting.rounds == Some(0) => Some(NoAnswer::NoRounds),
             _ if self.setting.loss == Chance::ALWAYS => Some(NoAnswer::AllLost),
-            Chance::ALWAYS if !self.always_informs_all(max_fanout) => Some(NoAnswer::AllNotEnough),
+            Chance::ALWAYS if !self.is_certain_to_inform_all(max_fanout) => Some(NoAnswer::AllNotEnough),
             _ => None,
         }
     }
@@ -126,7 +126,7 @@ impl FanoutSearch {
         match self.target {
             Chance::NEVER => Ok(true),
             // A computed failure probability of nearly 0 does not prove that it is 0.
-            Chance::ALWAYS => Ok(self.always_informs_all(fanout)),
+            Chance::ALWAYS => Ok(self.is_certain_to_inform_all(fanout)),
             target if self.is_ruled_out_by_mean_field(fanout, target) => Ok(false),
             target => Ok(self.criterion.failure(self.cached_answer(fanout)?) <= max_failure(target)),
         }
@@ -137,32 +137,33 @@ impl FanoutSearch {
         let setting = Setting { fanout, ..self.setting };
         // The bound holds for both criteria, because the probability to miss any node is at least the probability to miss a given node.
         setting.mode == Mode::Push
-            && mean_field(&setting).is_some_and(|missed| missed > 1.000_001 * max_failure(target))
+            && mean_field(&setting).is_some_and(|p_miss| p_miss > 1.000_001 * max_failure(target))
     }
 
     /// Returns whether this fanout informs all nodes, regardless of which peers are drawn.
-    fn always_informs_all(&self, fanout: u64) -> bool {
+    fn is_certain_to_inform_all(&self, fanout: u64) -> bool {
         let Setting { nodes, rounds, mode, .. } = self.setting;
-        let (others, has_second_round) = (nodes.saturating_sub(1), rounds.is_none_or(|rounds| rounds >= 2));
-        if others == 0 {
+        let (peer_count, has_second_round) =
+            (nodes.saturating_sub(1), rounds.is_none_or(|rounds| rounds >= 2));
+        if peer_count == 0 {
             return true;
         }
         if self.setting.loss != Chance::NEVER || rounds == Some(0) {
             return false;
         }
-        fanout >= others
+        fanout >= peer_count
             || match mode {
                 // The source misses at most one node. In round 2, each node that it informed contacts all nodes except the source.
-                Mode::PushOnce(Sender::LeftOut) => has_second_round && fanout > 0 && fanout + 1 >= others,
+                Mode::PushOnce(Sender::LeftOut) => has_second_round && fanout > 0 && fanout + 1 >= peer_count,
                 // In round 2 the fanout exceeds the number of other uninformed nodes, so each node pulls from an informed one.
-                Mode::PushPull => has_second_round && fanout >= others - fanout,
+                Mode::PushPull => has_second_round && fanout >= peer_count - fanout,
                 Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Limited { .. } | Mode::Pull => false,
             }
     }
 
     /// Returns the answer for `fanout`, computing it only on first use.
     fn cached_answer(&mut self, fanout: u64) -> Result<&Answer, NoAnswer> {
-        if let Some(index) = self.cache.iter().position(|&(key, _)| key == fanout) {
+        if let Some(index) = self.cache.iter().position(|&(cached_fanout, _)| cached_fanout == fanout) {
             return Ok(&self.cache[index].1);
         }
         let mut answer =
@@ -175,9 +176,9 @@ impl FanoutSearch {
 
     /// Returns the result of the search: `fanout` with its answer, and the answer for the next smaller fanout.
     fn finish(mut self, fanout: u64) -> Result<MinFanout, NoAnswer> {
-        let at = self.cached_answer(fanout)?.clone();
+        let answer = self.cached_answer(fanout)?.clone();
         let below = fanout.checked_sub(1).and_then(|below| self.cached_answer(below).cloned().ok());
-        Ok(MinFanout { fanout, at, below })
+        Ok(MinFanout { fanout, at: answer, below })
     }
 }
 
@@ -255,14 +256,8 @@ mod tests {
             assert_eq!(fanouts(mode, 25, 0, 1.0, 0.0), [Ok(0); 2]);
             assert_eq!(fanouts(mode, 25, 0, 0.0, 0.5), [Err(NoAnswer::NoRounds); 2]);
             assert_eq!(fanouts(mode, 25, 5, 1.0, 0.5), [Err(NoAnswer::AllLost); 2]);
-            assert_eq!(
-                fanouts(mode, 25, 1, 0.5, 0.99),
-                match mode {
-                    // Even push and pull together miss a node too often.
-                    Mode::PushPull => [Err(NoAnswer::AllNotEnough); 2],
-                    _ => [Err(NoAnswer::AllNotEnough); 2],
-                }
-            );
+            // Even push and pull together miss a node too often.
+            assert_eq!(fanouts(mode, 25, 1, 0.5, 0.99), [Err(NoAnswer::AllNotEnough); 2]);
             assert_eq!(fanouts(mode, 25, 5, 0.1, 1.0), [Err(NoAnswer::AllNotEnough); 2]);
             assert_eq!(fanouts(mode, 2, 1, 0.0, 0.5), [Ok(1); 2]);
         }
@@ -296,12 +291,10 @@ mod tests {
         let huge = search(Mode::Push, 1_000_000_000_000, 20, 0.1, 0.99, Criterion::PerNode).unwrap();
         assert_eq!(huge.fanout, 4);
         let target = Chance::new(0.99).unwrap();
-        let over_budget = min_fanout_within(&huge_push(), target, Criterion::PerNode, Work::new(1_000_000));
+        let push =
+            Setting { nodes: 1_000_000, fanout: 0, rounds: Some(20), loss: Chance::NEVER, mode: Mode::Push };
+        let over_budget = min_fanout_within(&push, target, Criterion::PerNode, Work::new(1_000_000));
         assert_eq!(over_budget.err(), Some(NoAnswer::TooLarge));
         assert_eq!(fanouts(Mode::Pull, 1_000_000_000_000, 20, 0.1, 0.99), [Err(NoAnswer::TooLarge); 2]);
-    }
-
-    fn huge_push() -> Setting {
-        Setting { nodes: 1_000_000, fanout: 0, rounds: Some(20), loss: Chance::NEVER, mode: Mode::Push }
     }
 }

@@ -67,11 +67,11 @@ pub struct Setting {
 }
 
 impl Mode {
-    /// Returns memberlist's mode for a cluster of this size: `mult * ceil(log10(nodes + 1))` copies, with `mult` as its `RetransmitMult`.
-    pub fn limited(mult: u32, nodes: u64) -> Mode {
-        // This logarithm is the number of decimal digits of `nodes`: 1 for up to 9 nodes, 2 for up to 99.
+    /// Returns memberlist's mode for a cluster of this size: `retransmit_mult * ceil(log10(nodes + 1))` copies.
+    pub fn limited(retransmit_mult: u32, nodes: u64) -> Mode {
+        // `ceil(log10(nodes + 1))` is the number of decimal digits of `nodes`: 1 for up to 9 nodes, 2 for up to 99.
         let digits = nodes.checked_ilog10().map_or(0, |log| log + 1);
-        Mode::Limited { copies: mult.saturating_mul(digits) }
+        Mode::Limited { copies: retransmit_mult.saturating_mul(digits) }
     }
 }
 
@@ -79,6 +79,11 @@ impl Setting {
     /// Returns the number of distinct peers that a node contacts in each round.
     pub fn contacts(&self) -> u64 {
         self.fanout.min(self.nodes.saturating_sub(1))
+    }
+
+    /// Returns whether any message can arrive.
+    fn can_spread(&self) -> bool {
+        self.contacts() > 0 && self.loss.as_f64() < 1.0
     }
 }
 
@@ -117,25 +122,19 @@ fn answer_with_budget(
     budget: &mut Work,
 ) -> Result<Answer, NoAnswer> {
     let limit = Work::DEFAULT.multiply_adds();
-    // Estimated multiply-adds for the most expensive round of the exact method.
-    let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
-    let is_too_costly = round_cost > 2.0 * limit.min(budget.multiply_adds()) as f64;
     if setting.mode != Mode::Push {
         return budget.with_limit(limit, |budget| exact::answer_with_budget(setting, detail, budget));
     }
-    // The first round is cheap, because only the source sends.
-    let exact = match is_too_costly && setting.rounds != Some(1) {
-        true => Err(NoAnswer::TooLarge),
+    // Estimated multiply-adds for the most expensive round of the exact method. The first round is cheap, because only the source sends.
+    let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
+    if round_cost <= 2.0 * limit.min(budget.multiply_adds()) as f64 || setting.rounds == Some(1) {
         // Spend at most half of the budget, so that enough remains for the approximation and for later calls.
-        false => {
-            let half = budget.multiply_adds() / 2;
-            budget.with_limit(limit.min(half), |budget| exact::answer_with_budget(setting, detail, budget))
+        let exact_limit = limit.min(budget.multiply_adds() / 2);
+        let exact =
+            budget.with_limit(exact_limit, |budget| exact::answer_with_budget(setting, detail, budget));
+        if !matches!(exact, Err(NoAnswer::TooLarge)) {
+            return exact;
         }
-    };
-    match exact {
-        Err(NoAnswer::TooLarge) => {
-            budget.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))
-        }
-        other => other,
     }
+    budget.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))
 }

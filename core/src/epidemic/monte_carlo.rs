@@ -114,9 +114,10 @@ pub fn trials_on_links(
     let messages_per_trial = max_messages(setting, count)?;
     let threads =
         if messages_per_trial.saturating_mul(count) < MIN_PARALLEL_MESSAGES { 1 } else { jobs.max(1) as u64 };
-    let mut runners = (0..threads.min(count))
-        .map(|_| TrialRunner::new(setting))
-        .collect::<Result<Vec<_>, TrialsError>>()?;
+    let mut runners = Vec::new();
+    for _ in 0..threads.min(count) {
+        runners.push(TrialRunner::new(setting)?);
+    }
     if topology != Topology::Total {
         let links = Arc::new(topology.all_neighbours(setting.nodes as u32));
         runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
@@ -125,32 +126,32 @@ pub fn trials_on_links(
     let trials_per_thread = (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
     let key = Key::new(seed, "epidemic");
     let mut total = TrialSums::default();
-    let mut done = 0;
-    while done < count {
-        let batch = done..count.min(done.saturating_add(trials_per_thread * threads));
-        done = batch.end;
+    let mut finished_count = 0;
+    while finished_count < count {
+        let batch = finished_count..count.min(finished_count.saturating_add(trials_per_thread * threads));
+        finished_count = batch.end;
         run_batch(&mut runners, batch, key, stop);
         if runners.iter().any(TrialRunner::is_interrupted) {
             break;
         }
         runners.iter_mut().for_each(|runner| total.merge(runner.take_sums()));
-        progress(done);
+        progress(finished_count);
     }
     total.into_trials(setting.nodes).ok_or(TrialsError::Stopped)
 }
 
 /// Runs a batch of trials. Each idle thread takes the next few trials.
 fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &AtomicBool) {
-    let next = AtomicU64::new(batch.start);
+    let next_trial = AtomicU64::new(batch.start);
     const CHUNKS_PER_THREAD: u64 = 16;
     let chunk_size = ((batch.end - batch.start) / (CHUNKS_PER_THREAD * runners.len() as u64)).max(1);
     let run_chunks = |runner: &mut TrialRunner| {
         loop {
-            let from = next.fetch_add(chunk_size, Ordering::Relaxed);
-            for trial in from..batch.end.min(from.saturating_add(chunk_size)) {
+            let chunk_start = next_trial.fetch_add(chunk_size, Ordering::Relaxed);
+            for trial in chunk_start..batch.end.min(chunk_start.saturating_add(chunk_size)) {
                 runner.run_trial(key.with(trial).stream(), stop);
             }
-            if from >= batch.end || runner.is_interrupted() {
+            if chunk_start >= batch.end || runner.is_interrupted() {
                 return;
             }
         }
@@ -173,12 +174,9 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
         (Mode::Limited { copies }, _) => u64::from(copies),
     };
     let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
-    // The trials' messages, informed nodes and rounds are added up, and so are their squares. None of these sums may overflow.
+    // The squares of each trial's numbers of messages, informed nodes and rounds are summed. These sums must fit into 128 bits.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));
-    largest
-        .checked_mul(largest)
-        .and_then(|square| square.checked_mul(count.into()))
-        .ok_or(TrialsError::TooMuch)?;
+    (largest * largest).checked_mul(count.into()).ok_or(TrialsError::TooMuch)?;
     Ok(messages)
 }
 
@@ -360,10 +358,8 @@ mod tests {
             |nodes, mode, rounds| trials(&setting(mode, nodes, 3, rounds, 0.0), 1_000, 1).unwrap_err();
         assert_eq!(trials(&push(25, 3, 5, 0.0), 0, 1), Err(TrialsError::NoTrials));
         assert_eq!(error(1 << 32, Mode::Push, Some(1)), TrialsError::Nodes { nodes: 1 << 32 });
-        assert_eq!(
-            error(u64::MAX, Mode::PushOnce(Sender::Drawn), None),
-            TrialsError::Nodes { nodes: u64::MAX }
-        );
+        let push_once = Mode::PushOnce(Sender::Drawn);
+        assert_eq!(error(u64::MAX, push_once, None), TrialsError::Nodes { nodes: u64::MAX });
         for mode in [Mode::Push, Mode::Pull, Mode::PushPull] {
             assert_eq!(error(25, mode, None), TrialsError::Endless);
             assert_eq!(error(u64::from(u32::MAX), mode, Some(u32::MAX)), TrialsError::TooMuch);
@@ -409,7 +405,7 @@ mod tests {
         trials_on_links(topology, setting, count, 5, 1, &AtomicBool::new(false), |_| ()).unwrap()
     }
 
-    /// With all nodes as neighbours, the plain code for topologies has the same results as the fast code.
+    /// With all nodes as neighbours, the simulation for topologies must agree with the exact answer for the complete graph.
     #[test]
     fn trials_with_neighbours_agree_with_the_exact_answer() {
         let complete = Topology::SmallWorld { k: 6, rewire: Chance::NEVER };

@@ -2,7 +2,7 @@
 //!
 //! In the paper's terms, a site is first *susceptible*, then *infective* (it spreads the rumour), then *removed*.
 //!
-//! Two details are necessary to reproduce the paper's figures. Whether a site needed the rumour depends on what it knew at the start of the
+//! Two details are necessary to reproduce the paper's figures. A site needed the rumour if the site lacked it at the start of the
 //! cycle. And only consecutive unnecessary contacts count towards removal.
 
 use std::num::NonZeroU16;
@@ -78,11 +78,11 @@ impl Mongering {
     /// Runs `count` trials on `jobs` threads.
     fn trials_on_threads(&self, count: u64, seed: u64, jobs: usize) -> Option<MongeringResults> {
         let key = Key::new(seed, "rumor");
-        let next = AtomicU64::new(0);
+        let next_trial = AtomicU64::new(0);
         let thread_sums = run_scoped(0..jobs.max(1), |_| {
             let (mut sites, mut sums) = (Sites::default(), MongeringSums::default());
             loop {
-                let trial = next.fetch_add(1, Ordering::Relaxed);
+                let trial = next_trial.fetch_add(1, Ordering::Relaxed);
                 if trial >= count {
                     return sums;
                 }
@@ -91,23 +91,23 @@ impl Mongering {
         });
         let sums = thread_sums.into_iter().fold(MongeringSums::default(), MongeringSums::merge);
         let sites = f64::from(self.sites.max(1));
-        let residue = sums.unreached.estimate()?.part(0.0, sites);
-        let traffic = sums.sent.estimate()?.part(0.0, sites);
+        let residue = sums.unreached_sites.estimate()?.part(0.0, sites);
+        let traffic = sums.messages.estimate()?.part(0.0, sites);
         Some(MongeringResults { residue, traffic, last: sums.last_cycle.estimate()? })
     }
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct MongeringSums {
-    unreached: Moments,
-    sent: Moments,
+    unreached_sites: Moments,
+    messages: Moments,
     last_cycle: Moments,
 }
 
 impl MongeringSums {
     fn merge(mut self, other: MongeringSums) -> MongeringSums {
-        self.unreached.merge(other.unreached);
-        self.sent.merge(other.sent);
+        self.unreached_sites.merge(other.unreached_sites);
+        self.messages.merge(other.messages);
         self.last_cycle.merge(other.last_cycle);
         self
     }
@@ -147,18 +147,18 @@ struct Sites {
 impl Sites {
     /// Simulates cycles until no site is infective, and adds the results to `sums`.
     fn run_trial(&mut self, mongering: &Mongering, stream: &mut Stream, sums: &mut MongeringSums) {
-        let count = mongering.sites;
+        let site_count = mongering.sites;
         self.sites.clear();
-        self.sites.resize(count as usize, Site::Susceptible);
+        self.sites.resize(site_count as usize, Site::Susceptible);
         self.infective.clear();
-        if count > 1 {
+        if site_count > 1 {
             self.newly_informed.push(0);
             self.end_cycle();
         }
-        let (mut cycle, mut last_cycle, mut sent) = (0_u64, 0, 0);
+        let (mut cycle, mut last_cycle, mut messages) = (0_u64, 0, 0);
         while !self.infective.is_empty() {
             cycle += 1;
-            sent += match mongering.direction {
+            messages += match mongering.direction {
                 Direction::Push => self.push(stream),
                 Direction::Pull => self.pull(stream),
             };
@@ -169,43 +169,43 @@ impl Sites {
             self.end_cycle();
         }
         let susceptible = self.sites.iter().skip(1).filter(|site| **site == Site::Susceptible).count();
-        sums.unreached.add(susceptible as u64);
-        sums.sent.add(sent);
+        sums.unreached_sites.add(susceptible as u64);
+        sums.messages.add(messages);
         sums.last_cycle.add(last_cycle);
     }
 
     /// Simulates a cycle of pushes. Returns the number of rumour messages.
     fn push(&mut self, stream: &mut Stream) -> u64 {
         for index in 0..self.infective.len() {
-            let me = self.infective[index];
-            let partner = self.draw_partner(me, stream);
+            let caller = self.infective[index];
+            let partner = self.draw_partner(caller, stream);
             let result = self.deliver(partner);
-            self.record_contact(me, result);
+            self.record_contact(caller, result);
         }
         self.infective.len() as u64
     }
 
     /// Simulates a cycle of pulls. Returns the number of rumour messages.
     fn pull(&mut self, stream: &mut Stream) -> u64 {
-        let mut sent = 0;
-        for me in 0..self.sites.len() as u32 {
-            let partner = self.draw_partner(me, stream);
+        let mut messages = 0;
+        for caller in 0..self.sites.len() as u32 {
+            let partner = self.draw_partner(caller, stream);
             if matches!(self.sites[partner as usize], Site::Infective { .. }) {
-                sent += 1;
-                let result = self.deliver(me);
+                messages += 1;
+                let result = self.deliver(caller);
                 self.record_contact(partner, result);
             }
         }
-        sent
+        messages
     }
 
-    /// Returns a random site other than `me`, chosen uniformly.
-    fn draw_partner(&self, me: u32, stream: &mut Stream) -> u32 {
+    /// Returns a random site other than `caller`, chosen uniformly.
+    fn draw_partner(&self, caller: u32, stream: &mut Stream) -> u32 {
         let index = stream.below(self.sites.len() as u64 - 1) as u32;
-        index + u32::from(index >= me)
+        index + u32::from(index >= caller)
     }
 
-    /// Delivers the rumour to a site. Returns whether the site needed it, based on what it knew at the start of the cycle.
+    /// Delivers the rumour to a site. The rumour counts as needed if the site lacked it at the start of the cycle.
     fn deliver(&mut self, site: u32) -> ContactResult {
         match self.sites[site as usize] {
             Site::Susceptible => {
@@ -218,7 +218,7 @@ impl Sites {
         }
     }
 
-    /// Records whether the receiver of an infective site's message needed it.
+    /// Records the result of a contact at the infective site. `Needed` outranks other results in the same cycle.
     fn record_contact(&mut self, site: u32, result: ContactResult) {
         if let Site::Infective { contact, .. } = &mut self.sites[site as usize] {
             *contact = result.max(*contact);
@@ -252,11 +252,11 @@ fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
         (ContactResult::Needed, Interest::Feedback) => 0,
         (ContactResult::NotNeeded, Interest::Feedback)
         | (ContactResult::NotNeeded | ContactResult::Needed, Interest::Blind) => {
-            let removed = match mongering.removal {
+            let is_removed = match mongering.removal {
                 Removal::Coin => stream.below(mongering.k.get().into()) == 0,
                 Removal::Counter => count + 1 == mongering.k.get(),
             };
-            if removed {
+            if is_removed {
                 return Site::Removed;
             }
             count.saturating_add(1)

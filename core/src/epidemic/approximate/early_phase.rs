@@ -16,11 +16,11 @@ pub(super) struct EarlyPhase {
     kernel: Kernel,
     current: Mass,
     next: Mass,
-    /// Maximum number of informed nodes for which the exact distribution is computed.
+    /// States with more informed nodes than this leave the early phase.
     max_informed: usize,
-    /// Number of rows of the kernel, which is the most nodes that can be informed after one more round. Row r stands for `rows - r`
+    /// Number of rows of the kernel. At most this many nodes can be informed after one more round. Row r stands for `row_count - r`
     /// informed nodes.
-    rows: usize,
+    row_count: usize,
 }
 
 impl EarlyPhase {
@@ -33,14 +33,14 @@ impl EarlyPhase {
         if max_informed == 0 {
             return Ok(None);
         }
-        let rows = max_informed * max_growth_factor;
-        let kernel =
-            Kernel::new(setting.nodes - 1, setting.contacts(), setting.loss.as_f64(), setting.nodes - rows)?;
-        let (max_informed, rows) = (max_informed as usize, rows as usize);
-        let empty = Mass::empty(rows, kernel.padding());
+        let row_count = max_informed * max_growth_factor;
+        let (candidates, min_uninformed) = (setting.nodes - 1, setting.nodes - row_count);
+        let kernel = Kernel::new(candidates, setting.contacts(), setting.loss.as_f64(), min_uninformed)?;
+        let (max_informed, row_count) = (max_informed as usize, row_count as usize);
+        let empty = Mass::empty(row_count, kernel.padding());
         let mut current = empty.clone();
-        current.add(rows - 1, 1.0);
-        Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, rows }))
+        current.add(row_count - 1, 1.0);
+        Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, row_count }))
     }
 
     /// Computes one round. States with too many informed nodes leave this phase through `on_overflow(informed, probability)`.
@@ -52,12 +52,12 @@ impl EarlyPhase {
         self.next.clear();
         let (current, window) = (&self.current, self.current.window());
         self.kernel.apply_round(window.start, &mut self.next, budget, |row, next, _| {
-            next.add(row, if row < window.end { current.at(row) } else { 0.0 });
+            next.add(row, if row < window.end { current.probability(row) } else { 0.0 });
             Ok(())
         })?;
         for row in self.next.window() {
-            if self.rows - row > self.max_informed {
-                on_overflow((self.rows - row) as f64, self.next.take(row));
+            if self.row_count - row > self.max_informed {
+                on_overflow((self.row_count - row) as f64, self.next.take(row));
             }
         }
         self.next.trim();
@@ -66,7 +66,7 @@ impl EarlyPhase {
     }
 
     /// Returns the possible numbers of informed nodes, each with its probability.
-    pub(super) fn masses(&self) -> impl Iterator<Item = (f64, f64)> {
-        self.current.window().map(|row| ((self.rows - row) as f64, self.current.at(row)))
+    pub(super) fn distribution(&self) -> impl Iterator<Item = (f64, f64)> {
+        self.current.window().map(|row| ((self.row_count - row) as f64, self.current.probability(row)))
     }
 }

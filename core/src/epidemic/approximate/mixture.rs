@@ -42,9 +42,9 @@ impl Mixture {
     /// Creates an empty mixture for a number of nodes.
     pub(super) fn new(nodes: u64) -> Mixture {
         let nodes = nodes as f64;
-        // The bins range from one informed node to half an uninformed node.
-        let bins = (2.0 * libm::log(2.0 * nodes) / BIN_WIDTH) as usize + 2;
-        Mixture { nodes, bins: vec![Normal::default(); bins] }
+        // The first bin is for a mean of 1 informed node, the last bin for a mean of 0.5 uninformed nodes.
+        let bin_count = (2.0 * libm::log(2.0 * nodes) / BIN_WIDTH) as usize + 2;
+        Mixture { nodes, bins: vec![Normal::default(); bin_count] }
     }
 
     pub(super) fn clear(&mut self) {
@@ -56,16 +56,16 @@ impl Mixture {
         if mass <= 0.0 {
             return;
         }
-        let missed = (self.nodes - mean).max(0.5);
-        let bin = (libm::log(mean / missed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
-        let last = self.bins.len() - 1;
-        let merged = &mut self.bins[bin.min(last)];
-        let (total, delta) = (merged.mass + mass, mean - merged.mean);
+        let uninformed = (self.nodes - mean).max(0.5);
+        let index = (libm::log(mean / uninformed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
+        let last_index = self.bins.len() - 1;
+        let bin = &mut self.bins[index.min(last_index)];
+        let (total, delta) = (bin.mass + mass, mean - bin.mean);
         let share = mass / total;
         // Law of total variance: the weighted mean of the two variances, plus the variance of the two means.
-        merged.variance += share * (variance - merged.variance) + share * (1.0 - share) * delta * delta;
-        merged.mean += share * delta;
-        merged.mass = total;
+        bin.variance += share * (variance - bin.variance) + share * (1.0 - share) * delta * delta;
+        bin.mean += share * delta;
+        bin.mass = total;
     }
 
     /// Returns the quadrature points that represent the mixture, as `(number of informed nodes, probability)`.
@@ -83,7 +83,7 @@ impl Mixture {
         })
     }
 
-    /// Returns the total probability in this mixture. Adding 0.0, here and below, turns the -0.0 of an empty sum into 0.0.
+    /// Returns the total probability in this mixture. Adding 0.0 turns the -0.0 of an empty sum into 0.0.
     pub(super) fn mass(&self) -> f64 {
         self.normals().map(|normal| normal.mass).sum::<f64>() + 0.0
     }
@@ -94,7 +94,7 @@ impl Mixture {
     }
 
     /// Returns this mixture's contribution to the expected number of informed nodes.
-    pub(super) fn informed(&self) -> f64 {
+    pub(super) fn mean_informed(&self) -> f64 {
         self.normals().map(|normal| normal.mass * normal.mean).sum::<f64>() + 0.0
     }
 
@@ -126,7 +126,7 @@ mod tests {
         assert!((mixture.mean_uninformed() - (1e6 - 5_001.5)).abs() < 1e-9);
         // 0.25 x 10 + 0.75 x 30, and 0.25 x 0.75 x 2^2.
         assert!((mixture.second_moment(5_001.5) - 25.75).abs() < 1e-9);
-        assert!((mixture.informed() - 5_001.5).abs() < 1e-9);
+        assert!((mixture.mean_informed() - 5_001.5).abs() < 1e-9);
     }
 
     #[test]

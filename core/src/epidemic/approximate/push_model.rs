@@ -16,27 +16,27 @@ pub(super) struct PushModel {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RoundMoments {
     /// The mean number of nodes that are still uninformed.
-    pub(super) missed: f64,
+    pub(super) uninformed: f64,
     /// The mean number of nodes that were informed in this round.
     pub(super) newly_informed: f64,
-    /// The variance of `missed`. `newly_informed` has the same variance, because their sum is fixed.
+    /// The variance of `uninformed`. `newly_informed` has the same variance, because their sum is fixed.
     pub(super) variance: f64,
 }
 
 impl PushModel {
     /// Creates the model for a setting with at least two nodes.
     pub(super) fn new(setting: &Setting) -> PushModel {
-        let others = (setting.nodes - 1) as f64;
+        let peers = (setting.nodes - 1) as f64;
         let contacts = setting.contacts() as f64;
         let p_arrive = 1.0 - setting.loss.as_f64();
-        let p_miss = 1.0 - contacts * p_arrive / others;
+        let p_miss = 1.0 - contacts * p_arrive / peers;
         // P(a sender misses both of two nodes) - P(it misses one given node)^2, simplified to avoid floating-point cancellation.
         let covariance = match setting.nodes - 1 - setting.contacts() {
             0 => -(0.0_f64),
-            skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (others * others * (others - 1.0)),
+            skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (peers * peers * (peers - 1.0)),
         };
-        let reaches_all = contacts * p_arrive >= others;
-        let ln_p_miss = libm::log1p(-(contacts * p_arrive / others).min(1.0));
+        let reaches_all = contacts * p_arrive >= peers;
+        let ln_p_miss = libm::log1p(-(contacts * p_arrive / peers).min(1.0));
         let ln_pair_ratio =
             if reaches_all { 0.0 } else { libm::log1p((covariance / (p_miss * p_miss)).max(-1.0)) };
         PushModel { ln_p_miss, ln_pair_ratio }
@@ -47,18 +47,19 @@ impl PushModel {
         libm::exp(senders * self.ln_p_miss)
     }
 
-    /// Returns the mean and variance after a round that starts with `informed` informed and `missed` uninformed nodes.
+    /// Returns the mean and variance after a round that starts with these numbers of nodes.
     ///
     /// Uses `expm1` for differences of numbers near 1, so that no digits are lost in clusters of 10^12 nodes.
-    pub(super) fn after_round(&self, informed: f64, missed: f64) -> RoundMoments {
+    pub(super) fn after_round(&self, informed: f64, uninformed: f64) -> RoundMoments {
         let ln_miss_one = informed * self.ln_p_miss;
         let ln_miss_two = informed * (2.0 * self.ln_p_miss + self.ln_pair_ratio);
-        let mean_missed = missed * libm::exp(ln_miss_one);
-        // variance = missed (p1 - p2) + missed^2 (p2 - p1^2), where all senders miss one given node with probability p1, and two with p2.
-        let single_term = missed * (libm::expm1(ln_miss_one) - libm::expm1(ln_miss_two));
-        let pair_term = mean_missed * mean_missed * libm::expm1(informed * self.ln_pair_ratio);
-        let newly_informed = -missed * libm::expm1(ln_miss_one);
-        RoundMoments { missed: mean_missed, newly_informed, variance: (single_term + pair_term).max(0.0) }
+        let mean = uninformed * libm::exp(ln_miss_one);
+        // For u uninformed nodes, the variance is u (p1 - p2) + u^2 (p2 - p1^2).
+        // p1 is the probability that all senders miss one given node, and p2 that they miss two given nodes.
+        let single_term = uninformed * (libm::expm1(ln_miss_one) - libm::expm1(ln_miss_two));
+        let pair_term = mean * mean * libm::expm1(informed * self.ln_pair_ratio);
+        let newly_informed = -uninformed * libm::expm1(ln_miss_one);
+        RoundMoments { uninformed: mean, newly_informed, variance: (single_term + pair_term).max(0.0) }
     }
 }
 
@@ -74,22 +75,20 @@ mod tests {
             let loss = Chance::new(loss).unwrap();
             let setting = Setting { nodes, fanout, rounds: Some(1), loss, mode: Mode::Push };
             let exact = exact::answer(&setting).unwrap();
-            let after = PushModel::new(&setting).after_round(1.0, (nodes - 1) as f64);
-            assert!(
-                (after.newly_informed + 1.0 - exact.mean_informed).abs() < 1e-12 * nodes as f64,
-                "{after:?}"
-            );
-            assert!((after.missed - (nodes as f64 - exact.mean_informed)).abs() < 1e-11, "{after:?}");
-            assert!((after.variance - exact.var_informed).abs() < 1e-11, "{after:?} {exact:?}");
+            let moments = PushModel::new(&setting).after_round(1.0, (nodes - 1) as f64);
+            let informed = moments.newly_informed + 1.0;
+            assert!((informed - exact.mean_informed).abs() < 1e-12 * nodes as f64, "{moments:?}");
+            assert!((moments.uninformed - (nodes as f64 - exact.mean_informed)).abs() < 1e-11, "{moments:?}");
+            assert!((moments.variance - exact.var_informed).abs() < 1e-11, "{moments:?} {exact:?}");
         }
     }
 
     #[test]
     fn nobody_is_missed_by_a_node_that_contacts_all() {
         let setting = Setting { nodes: 9, fanout: 8, rounds: Some(1), loss: Chance::NEVER, mode: Mode::Push };
-        let RoundMoments { missed, newly_informed, variance } =
+        let RoundMoments { uninformed, newly_informed, variance } =
             PushModel::new(&setting).after_round(3.0, 6.0);
-        assert_eq!((missed, newly_informed, variance), (0.0, 6.0, 0.0));
+        assert_eq!((uninformed, newly_informed, variance), (0.0, 6.0, 0.0));
     }
 
     #[test]

@@ -18,15 +18,15 @@ const MAX_AGE_STATES: usize = 2_000_000;
 /// Cost of merging a state, in multiply-adds.
 const MERGE_COST: usize = 100;
 
-/// Packs a state into a `u128`, as digits of `bits` bits each. The highest digit counts the uninformed nodes. Digit i below it counts the
+/// Packs a state into a `u128`, as digits of `digit_bits` bits each. The highest digit counts the uninformed nodes. Digit i below it counts the
 /// nodes that were informed i rounds ago and are still sending.
 #[derive(Clone, Copy)]
 struct StateEncoding {
-    bits: u32,
+    digit_bits: u32,
     /// Number of rounds in which a node sends.
-    ages: u32,
+    sending_rounds: u32,
     /// Whether a node's last round has fewer messages than the fanout.
-    has_partial: bool,
+    has_partial_round: bool,
 }
 
 /// The node counts that determine the outcome of a round.
@@ -52,50 +52,49 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
         current = encoding.step(&current, &mut batches, &mut mass, budget)?;
         states.push(SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes));
     }
-    let mut end = encoding.marginal(&current, nodes);
-    end.dropped = mass.dropped;
+    let mut final_mass = encoding.marginal(&current, nodes);
+    final_mass.dropped = mass.dropped;
     let relative_error = batches.relative_error() * (nodes * states.len()) as f64;
     let messages = super::expected_messages(setting, rounds, &states);
-    Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
+    Ok(Trajectory { states, final_mass, messages, responses: 0.0, relative_error, rounds_to_all: None })
 }
 
 impl StateEncoding {
     /// Chooses the width and the number of digits. Fails if a state does not fit into 128 bits.
     fn new(setting: &Setting, batches: &Batches) -> Result<StateEncoding, NoAnswer> {
-        let bits = u64::BITS - setting.nodes.leading_zeros();
-        let has_partial = batches.has_partial();
-        let ages =
-            u32::try_from(batches.full_count + u64::from(has_partial)).map_err(|_| NoAnswer::TooLarge)?;
-        match ages.checked_add(1).and_then(|digits| digits.checked_mul(bits)) {
-            Some(needed) if needed <= u128::BITS => Ok(StateEncoding { bits, ages, has_partial }),
-            _ => Err(NoAnswer::TooLarge),
+        let digit_bits = u64::BITS - setting.nodes.leading_zeros();
+        let has_partial_round = batches.has_partial();
+        let sending_rounds = batches.full_count + u64::from(has_partial_round);
+        if (sending_rounds + 1) * u64::from(digit_bits) > u64::from(u128::BITS) {
+            return Err(NoAnswer::TooLarge);
         }
+        Ok(StateEncoding { digit_bits, sending_rounds: sending_rounds as u32, has_partial_round })
     }
 
     /// Returns the initial distribution as (packed state, probability): only the source is informed.
     fn initial_states(self, nodes: usize) -> Vec<(u128, f64)> {
-        let source_is_sending = self.ages > 0;
-        vec![(self.pack(nodes - 1, u128::from(source_is_sending)), 1.0)]
+        let is_source_sending = self.sending_rounds > 0;
+        vec![(self.pack(nodes - 1, u128::from(is_source_sending)), 1.0)]
     }
 
     /// Combines the number of uninformed nodes with the digits that count the senders.
     fn pack(self, uninformed: usize, sender_digits: u128) -> u128 {
-        (uninformed as u128) << (self.bits * self.ages) | sender_digits
+        (uninformed as u128) << (self.digit_bits * self.sending_rounds) | sender_digits
     }
 
     /// Returns `state` without the number of uninformed nodes.
     fn sender_digits(self, state: u128) -> u128 {
-        state & ((1 << (self.bits * self.ages)) - 1)
+        state & ((1 << (self.digit_bits * self.sending_rounds)) - 1)
     }
 
     /// Returns the digit at position `age` of a packed state: the number of senders of that age.
     fn digit(self, state: u128, age: u32) -> usize {
-        (state >> (self.bits * age) & ((1 << self.bits) - 1)) as usize
+        (state >> (self.digit_bits * age) & ((1 << self.digit_bits) - 1)) as usize
     }
 
-    /// Returns the number of uninformed nodes. It is the highest digit, so sorting groups the states by it.
+    /// Returns the number of uninformed nodes, which is the highest digit of a packed state.
     fn uninformed(self, state: u128) -> usize {
-        self.digit(state, self.ages)
+        self.digit(state, self.sending_rounds)
     }
 
     /// Returns whether nothing can change any more: no node has copies to send, or all nodes are informed.
@@ -105,19 +104,19 @@ impl StateEncoding {
 
     /// Unpacks the numbers of uninformed nodes and of senders.
     fn node_counts(self, state: u128) -> NodeCounts {
-        let full_rounds = self.ages - u32::from(self.has_partial);
+        let full_rounds = self.sending_rounds - u32::from(self.has_partial_round);
         NodeCounts {
             uninformed: self.uninformed(state),
-            partial_senders: if self.has_partial { self.digit(state, full_rounds) } else { 0 },
+            partial_senders: if self.has_partial_round { self.digit(state, full_rounds) } else { 0 },
             full_senders: (0..full_rounds).map(|age| self.digit(state, age)).sum(),
         }
     }
 
-    /// Returns the packed state one round later, with `remaining` uninformed nodes. If that is 0, clears the sender counts.
-    fn successor(self, state: u128, remaining: usize) -> u128 {
-        let newly_informed = (self.uninformed(state) - remaining) as u128;
-        let aged_senders = self.sender_digits(state << self.bits);
-        self.pack(remaining, if remaining == 0 { 0 } else { aged_senders | newly_informed })
+    /// Returns the packed state one round later, with `still_uninformed` nodes left. If all nodes are informed, the sender counts are 0.
+    fn successor(self, state: u128, still_uninformed: usize) -> u128 {
+        let newly_informed = (self.uninformed(state) - still_uninformed) as u128;
+        let aged_senders = self.sender_digits(state << self.digit_bits);
+        self.pack(still_uninformed, if still_uninformed == 0 { 0 } else { aged_senders | newly_informed })
     }
 
     /// Advances a distribution of (packed state, probability) by one round. `mass` is a scratch buffer.
@@ -128,11 +127,11 @@ impl StateEncoding {
         mass: &mut Mass,
         budget: &mut Work,
     ) -> Result<Vec<(u128, f64)>, NoAnswer> {
-        let mut by_counts: Vec<(NodeCounts, u128, f64)> =
+        let mut sorted_states: Vec<(NodeCounts, u128, f64)> =
             current.iter().map(|&(state, p)| (self.node_counts(state), state, p)).collect();
-        by_counts.sort_unstable_by_key(|&(counts, state, _)| (counts, state));
+        sorted_states.sort_unstable_by_key(|&(counts, state, _)| (counts, state));
         let mut next = Vec::new();
-        for group in by_counts.chunk_by(|a, b| a.0 == b.0) {
+        for group in sorted_states.chunk_by(|a, b| a.0 == b.0) {
             let (NodeCounts { uninformed, partial_senders, full_senders }, ..) = group[0];
             mass.clear();
             mass.add(uninformed, 1.0);
@@ -140,9 +139,8 @@ impl StateEncoding {
             (0..full_senders).try_for_each(|_| batches.apply_full(mass, budget))?;
             budget.spend((MERGE_COST * group.len() * mass.window().len()) as u64)?;
             for &(_, state, p) in group {
-                next.extend(
-                    mass.window().map(|remaining| (self.successor(state, remaining), p * mass.at(remaining))),
-                );
+                let successor = |count| (self.successor(state, count), p * mass.probability(count));
+                next.extend(mass.window().map(successor));
             }
             if next.len() > 2 * MAX_AGE_STATES {
                 next = merge_states(next, mass)?;

@@ -22,10 +22,11 @@ const ROUND_COST: u64 = 10_000;
 /// Maximum error of the mean number of rounds until all nodes are informed.
 const MAX_TAIL_ERROR: f64 = 1e-13;
 
+/// The distribution of the number of uninformed nodes, advanced round by round.
 struct MarkovChain<'a> {
     setting: &'a Setting,
-    pushes: bool,
-    pulls: bool,
+    has_pushes: bool,
+    has_pulls: bool,
     /// The transition matrix for one sender. Created on first use, because the first round of pushes does not need it.
     kernel: Option<Kernel>,
     current: Mass,
@@ -41,7 +42,7 @@ struct RoundTraffic {
     /// Pushes and pull requests.
     messages: f64,
     /// Responses to pull requests.
-    answers: f64,
+    responses: f64,
 }
 
 /// Runs the Markov chain for `rounds` rounds. With [`AnswerDetail::All`], continues within the budget to compute `rounds_to_all`.
@@ -52,29 +53,27 @@ pub(super) fn run(
     budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
     let mut chain = MarkovChain::new(setting);
-    let mut states = vec![chain.state()];
+    let mut states = vec![chain.summarize()];
     let mut traffic_by_round = vec![chain.traffic()];
-    let cannot_spread = setting.contacts() == 0 || setting.loss.as_f64() >= 1.0;
-    while !cannot_spread && chain.round < rounds && chain.current.p_not_all() > 0.0 {
+    while setting.can_spread() && chain.round < rounds && chain.current.p_not_all() > 0.0 {
         chain.step(budget)?;
-        states.push(chain.state());
+        states.push(chain.summarize());
         traffic_by_round.push(chain.traffic());
     }
-    let (end, relative_error) = (chain.current.clone(), chain.relative_error());
-    // Rounds after the last computed one change nothing, and repeat its traffic.
+    let (final_mass, relative_error) = (chain.current.clone(), chain.relative_error());
+    // All rounds after the last computed round have the same state, and so the same traffic.
     let computed_rounds = traffic_by_round.len().min(rounds as usize);
-    let (final_traffic, steady_rounds) =
-        (traffic_by_round[traffic_by_round.len() - 1], f64::from(rounds - computed_rounds as u32));
+    let (final_traffic, steady_rounds) = (chain.traffic(), f64::from(rounds - computed_rounds as u32));
     let total = |count: fn(&RoundTraffic) -> f64| {
         traffic_by_round[..computed_rounds].iter().map(count).sum::<f64>()
             + steady_rounds * count(&final_traffic)
     };
-    let (messages, answers) = (total(|traffic| traffic.messages), total(|traffic| traffic.answers));
+    let (messages, responses) = (total(|traffic| traffic.messages), total(|traffic| traffic.responses));
     let rounds_to_all = match detail {
-        AnswerDetail::All if !cannot_spread => chain.run_to_completion(states.clone(), budget),
+        AnswerDetail::All if setting.can_spread() => chain.run_to_completion(states.clone(), budget),
         AnswerDetail::All | AnswerDetail::End => None,
     };
-    Ok(Trajectory { states, end, messages, answers, relative_error, rounds_to_all })
+    Ok(Trajectory { states, final_mass, messages, responses, relative_error, rounds_to_all })
 }
 
 impl MarkovChain<'_> {
@@ -85,8 +84,8 @@ impl MarkovChain<'_> {
         current.add(max_uninformed, 1.0);
         MarkovChain {
             setting,
-            pushes: !matches!(setting.mode, Mode::Pull),
-            pulls: matches!(setting.mode, Mode::Pull | Mode::PushPull),
+            has_pushes: !matches!(setting.mode, Mode::Pull),
+            has_pulls: matches!(setting.mode, Mode::Pull | Mode::PushPull),
             kernel: None,
             current,
             next: Mass::empty(max_uninformed + 1, contacts),
@@ -95,7 +94,7 @@ impl MarkovChain<'_> {
         }
     }
 
-    fn state(&self) -> SpreadState {
+    fn summarize(&self) -> SpreadState {
         SpreadState::from_mass(&self.current, self.setting.nodes as usize)
     }
 
@@ -104,13 +103,12 @@ impl MarkovChain<'_> {
         budget.spend(ROUND_COST)?;
         self.round += 1;
         self.next.clear();
-        match (self.pushes, self.pulls) {
+        match (self.has_pushes, self.has_pulls) {
             (true, false) if self.round == 1 => add_source_round(self.setting, &mut self.next),
             (true, _) => self.push(budget)?,
             (false, _) => self.pull(budget)?,
         }
-        self.next.dropped += self.current.dropped;
-        self.current.dropped = 0.0;
+        self.next.dropped += std::mem::take(&mut self.current.dropped);
         std::mem::swap(&mut self.current, &mut self.next);
         Ok(())
     }
@@ -125,8 +123,8 @@ impl MarkovChain<'_> {
         let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
         let window = self.current.window();
         kernel.apply_round(window.start, &mut next, budget, |uninformed, next, budget| {
-            let mass = if uninformed < window.end { self.current.at(uninformed) } else { 0.0 };
-            if mass > 0.0 && self.pulls {
+            let mass = if uninformed < window.end { self.current.probability(uninformed) } else { 0.0 };
+            if mass > 0.0 && self.has_pulls {
                 let entries_written =
                     next.add_binomial(0, uninformed as u64, self.p_pulls_fail(uninformed), mass);
                 budget.spend(ENTRY_COST * (entries_written + self.hits_pmf.len()) as u64)?;
@@ -143,9 +141,8 @@ impl MarkovChain<'_> {
     /// Computes `next` from `current` for a round of pulls. Nodes pull independently, so the number that stay uninformed is binomial.
     fn pull(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         for uninformed in self.current.window() {
-            let p_pulls_fail = self.p_pulls_fail(uninformed);
-            let entries_written =
-                self.next.add_binomial(0, uninformed as u64, p_pulls_fail, self.current.at(uninformed));
+            let (p_fail, mass) = (self.p_pulls_fail(uninformed), self.current.probability(uninformed));
+            let entries_written = self.next.add_binomial(0, uninformed as u64, p_fail, mass);
             budget.spend(ENTRY_COST * (entries_written + self.hits_pmf.len()) as u64)?;
         }
         self.next.trim();
@@ -160,11 +157,8 @@ impl MarkovChain<'_> {
         let loss = self.setting.loss.as_f64();
         // A pull needs both request and response, so it fails with probability 1 - (1 - loss)^2.
         let p_fail = loss * (2.0 - loss);
-        let (min_hits, max_hits) = hypergeometric(
-            self.setting.nodes - 1,
-            self.setting.nodes - uninformed as u64,
-            &mut self.hits_pmf,
-        );
+        let (candidates, informed) = (self.setting.nodes - 1, self.setting.nodes - uninformed as u64);
+        let (min_hits, max_hits) = hypergeometric(candidates, informed, &mut self.hits_pmf);
         let mut p_all_lost = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
         let mut sum = 0.0;
         for p in &self.hits_pmf[min_hits..=max_hits] {
@@ -179,18 +173,19 @@ impl MarkovChain<'_> {
         let nodes = self.setting.nodes as f64;
         let (contacts, p_arrive) = (self.setting.contacts() as f64, 1.0 - self.setting.loss.as_f64());
         let informed = nodes - self.current.mean();
-        match (self.pushes, self.pulls) {
-            (true, false) => RoundTraffic { messages: contacts * informed, answers: 0.0 },
+        match (self.has_pushes, self.has_pulls) {
+            (true, false) => RoundTraffic { messages: contacts * informed, responses: 0.0 },
             // All nodes send pull requests, so an informed node receives `contacts` of them on average.
             (false, _) => {
-                RoundTraffic { messages: contacts * nodes, answers: contacts * p_arrive * informed }
+                RoundTraffic { messages: contacts * nodes, responses: contacts * p_arrive * informed }
             }
             (true, true) => {
-                // The mean number of (uninformed, informed) pairs. Only a request within such a pair gets a response.
-                let pairs = |missed: usize| missed as f64 * (nodes - missed as f64) * self.current.at(missed);
-                let mixed_pairs: f64 = self.current.window().map(pairs).sum();
-                let answers = contacts * p_arrive * mixed_pairs / (nodes - 1.0);
-                RoundTraffic { messages: contacts * nodes, answers }
+                // With u uninformed nodes, there are u (N - u) pairs of an uninformed and an informed node.
+                // Only a request within such a pair gets a response.
+                let term = |u: usize| u as f64 * (nodes - u as f64) * self.current.probability(u);
+                let mixed_pairs: f64 = self.current.window().map(term).sum();
+                let responses = contacts * p_arrive * mixed_pairs / (nodes - 1.0);
+                RoundTraffic { messages: contacts * nodes, responses }
             }
         }
     }
@@ -198,7 +193,7 @@ impl MarkovChain<'_> {
     /// Steps until all nodes are almost certainly informed. Returns statistics of the rounds needed, or `None` if the budget runs out.
     fn run_to_completion(&mut self, mut states: Vec<SpreadState>, budget: &mut Work) -> Option<RoundsToAll> {
         loop {
-            // `p_miss` only decreases in later rounds, so a geometric series bounds their contribution to the mean number of rounds.
+            // `p_miss` only decreases in later rounds, so a geometric series bounds what these rounds add to the mean.
             let max_uninformed = self.current.window().end.saturating_sub(1);
             let p_miss = self.p_miss(max_uninformed);
             if max_uninformed == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss))
@@ -206,7 +201,7 @@ impl MarkovChain<'_> {
                 return rounds_to_all(&states);
             }
             self.step(budget).ok()?;
-            states.push(self.state());
+            states.push(self.summarize());
         }
     }
 
@@ -215,8 +210,8 @@ impl MarkovChain<'_> {
         let (nodes, senders) = (self.setting.nodes as f64, (self.setting.nodes - uninformed as u64) as f64);
         let p_arrive = 1.0 - self.setting.loss.as_f64();
         let p_hit = self.setting.contacts() as f64 * p_arrive / (nodes - 1.0);
-        let p_no_push = if self.pushes { libm::exp(senders * libm::log1p(-p_hit)) } else { 1.0 };
-        p_no_push * if self.pulls { self.p_pulls_fail(uninformed) } else { 1.0 }
+        let p_no_push = if self.has_pushes { libm::exp(senders * libm::log1p(-p_hit)) } else { 1.0 };
+        p_no_push * if self.has_pulls { self.p_pulls_fail(uninformed) } else { 1.0 }
     }
 
     /// Returns a bound on the relative rounding error so far: the error of one sender's transition, times the number of transitions applied.
@@ -224,8 +219,8 @@ impl MarkovChain<'_> {
         // Allows 8 roundings for each possible number of hits, and 16 more for the transition as a whole.
         let per_sender = (8 * self.hits_pmf.len() + 16) as f64 * f64::EPSILON;
         // Without pulls, the first round has only one sender, the source. Every other round has at most `nodes` senders.
-        // A round with pulls is charged three times that error.
-        let (source_only_rounds, pull_factor) = if self.pulls { (0.0, 3.0) } else { (1.0, 1.0) };
+        // A round with pulls counts as three rounds of pushes.
+        let (source_only_rounds, pull_factor) = if self.has_pulls { (0.0, 3.0) } else { (1.0, 1.0) };
         let other_rounds = (f64::from(self.round) - source_only_rounds).max(0.0);
         per_sender * (source_only_rounds + pull_factor * self.setting.nodes as f64 * other_rounds)
     }

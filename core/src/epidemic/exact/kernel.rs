@@ -16,7 +16,7 @@ const MAX_KERNEL_ENTRIES: usize = 32_000_000;
 
 /// The probabilities that one sender turns u uninformed nodes into u - d, for d from 0 to `fanout`.
 #[derive(Clone, Debug)]
-pub(in crate::epidemic) struct Kernel {
+pub(crate) struct Kernel {
     candidates: u64,
     fanout: usize,
     loss: f64,
@@ -24,19 +24,19 @@ pub(in crate::epidemic) struct Kernel {
     min_uninformed: u64,
     /// The matrix by diagonals. Diagonal d starts at `d * stride`. Its entry v is the probability of going from v + d to v.
     diagonals: Vec<f64>,
-    /// Length of a diagonal, which is the number of rows.
-    stride: usize,
+    /// Number of rows, which is also the length of a diagonal.
+    row_count: usize,
     /// Index of the first row that is already computed. The rows before it are computed on demand.
-    first_built: usize,
+    first_built_row: usize,
     /// Scratch buffer: entry h is the probability that the sender contacts h uninformed nodes.
-    hits: Vec<f64>,
+    hits_pmf: Vec<f64>,
     /// A triangular matrix. Row h starts at `h (h + 1) / 2`. Its entry d is the probability that d of h pushes are delivered.
-    delivered: Vec<f64>,
+    delivery_pmfs: Vec<f64>,
 }
 
 impl Kernel {
-    /// Creates the kernel for states with `min_uninformed..=candidates` uninformed nodes. Its probability vectors begin at `min_uninformed`.
-    pub(in crate::epidemic) fn new(
+    /// Creates the kernel for states with `min_uninformed..=candidates` uninformed nodes. Row 0 stands for `min_uninformed`.
+    pub(crate) fn new(
         candidates: u64,
         fanout: u64,
         loss: f64,
@@ -56,25 +56,25 @@ impl Kernel {
             loss,
             min_uninformed,
             diagonals: vec![0.0; entries],
-            stride: rows,
-            first_built: rows,
-            hits: vec![0.0; fanout + 1],
-            delivered: if loss > 0.0 { delivery_matrix(fanout, loss) } else { Vec::new() },
+            row_count: rows,
+            first_built_row: rows,
+            hits_pmf: vec![0.0; fanout + 1],
+            delivery_pmfs: if loss > 0.0 { delivery_matrix(fanout, loss) } else { Vec::new() },
         })
     }
 
     /// Returns how many zero entries a [`Mass`] needs at its end, because `apply` reads past the last non-zero entry.
-    pub(in crate::epidemic) fn padding(&self) -> usize {
+    pub(crate) fn padding(&self) -> usize {
         self.fanout
     }
 
     /// Returns a bound on the relative rounding error that one call of `apply` adds.
-    pub(in crate::epidemic) fn relative_error(&self) -> f64 {
+    pub(crate) fn relative_error(&self) -> f64 {
         (8 * self.fanout + 16) as f64 * f64::EPSILON
     }
 
     /// Applies the pushes of one sender to a distribution of uninformed nodes.
-    pub(in crate::epidemic) fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
+    pub(crate) fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         let window = mass.window();
         self.build_rows_from(window.start, budget)?;
         let low = window.start.saturating_sub(self.fanout);
@@ -93,15 +93,15 @@ impl Kernel {
 
     /// Applies a whole round, in which every informed node pushes once.
     /// A state with fewer uninformed nodes has more senders. So the loop goes through the states by ascending number of uninformed nodes,
-    /// starting at `first`. Each step calls `add_mass` to add one state to `mass`, and then applies one sender to all states added so far.
-    pub(in crate::epidemic) fn apply_round(
+    /// starting at `first_row`. Each step calls `add_mass` to add one state to `mass`, and then applies one sender to all states added so far.
+    pub(crate) fn apply_round(
         &mut self,
-        first: usize,
+        first_row: usize,
         mass: &mut Mass,
         budget: &mut Work,
         mut add_mass: impl FnMut(usize, &mut Mass, &mut Work) -> Result<(), NoAnswer>,
     ) -> Result<(), NoAnswer> {
-        for uninformed in first..self.stride {
+        for uninformed in first_row..self.row_count {
             add_mass(uninformed, mass, budget)?;
             if !mass.is_empty() {
                 self.apply(mass, budget)?;
@@ -110,14 +110,14 @@ impl Kernel {
         Ok(())
     }
 
-    /// Fills `block` with the product of the kernel and the vector `from`, for the entries from `start` on.
+    /// Fills `block` with the product of the kernel and `vector`, for the entries from `start` on.
     /// The loop handles four diagonals at a time, for speed.
-    fn multiply_block(&self, block: &mut [f64], from: &[f64], start: usize) {
+    fn multiply_block(&self, block: &mut [f64], vector: &[f64], start: usize) {
         let len = block.len();
         block.fill(0.0);
         // Entries after the last row are 0.
-        let diagonal = |d: usize| &self.diagonals[d * self.stride + start..][..len];
-        let source = |d: usize| &from[start + d..][..len];
+        let diagonal = |d: usize| &self.diagonals[d * self.row_count + start..][..len];
+        let source = |d: usize| &vector[start + d..][..len];
         let unrolled = (self.fanout + 1) / 4 * 4;
         for d in (0..unrolled).step_by(4) {
             let (d0, d1, d2, d3) = (diagonal(d), diagonal(d + 1), diagonal(d + 2), diagonal(d + 3));
@@ -136,13 +136,13 @@ impl Kernel {
 
     /// Computes the missing rows from `low` on.
     fn build_rows_from(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
-        if low < self.first_built {
+        if low < self.first_built_row {
             let row_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout } + 16;
-            budget.spend(((self.first_built - low) * row_cost) as u64)?;
+            budget.spend(((self.first_built_row - low) * row_cost) as u64)?;
         }
-        while self.first_built > low {
-            self.first_built -= 1;
-            self.build_row(self.first_built);
+        while self.first_built_row > low {
+            self.first_built_row -= 1;
+            self.build_row(self.first_built_row);
         }
         Ok(())
     }
@@ -150,20 +150,17 @@ impl Kernel {
     /// Computes one row of the matrix: for each count of newly informed nodes, the probability that one sender informs that many.
     fn build_row(&mut self, row: usize) {
         let uninformed = self.min_uninformed + row as u64;
-        let (min_hits, max_hits) = hypergeometric(self.candidates, uninformed, &mut self.hits);
+        let (min_hits, max_hits) = hypergeometric(self.candidates, uninformed, &mut self.hits_pmf);
         for arrived in 0..=max_hits {
             // P(arrived) = sum over h of P(the sender contacts h uninformed nodes) * P(`arrived` of h pushes are delivered).
-            // `delivered` is a triangular table, whose row h starts at index h * (h + 1) / 2.
-            let entry = match self.loss > 0.0 {
-                false => self.hits[arrived],
-                true => (min_hits.max(arrived)..=max_hits)
-                    .map(|hit_count| {
-                        self.hits[hit_count] * self.delivered[hit_count * (hit_count + 1) / 2 + arrived]
-                    })
-                    .sum(),
+            let row_start = |hits: usize| hits * (hits + 1) / 2;
+            let p_joint = |hits: usize| self.hits_pmf[hits] * self.delivery_pmfs[row_start(hits) + arrived];
+            let probability = match self.loss > 0.0 {
+                false => self.hits_pmf[arrived],
+                true => (min_hits.max(arrived)..=max_hits).map(p_joint).sum(),
             };
             if arrived <= row {
-                self.diagonals[arrived * self.stride + row - arrived] = entry;
+                self.diagonals[arrived * self.row_count + row - arrived] = probability;
             }
         }
     }
@@ -177,17 +174,17 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     let unmarked = candidates - marked;
     let (min, max) = (draws.saturating_sub(unmarked), draws.min(marked));
     // Start at the mode with weight 1, go outwards by the ratio of consecutive terms, and normalize. This avoids factorials.
-    let peak = u128::from(draws + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
-    let peak = (peak as u64).clamp(min, max);
+    let mode = u128::from(draws + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
+    let mode = (mode as u64).clamp(min, max);
     let next_term_ratio = |h: u64| {
         ((marked - h) as f64 * (draws - h) as f64) / ((h + 1) as f64 * (unmarked + h + 1 - draws) as f64)
     };
     pmf.fill(0.0);
-    pmf[peak as usize] = 1.0;
-    for h in peak..max {
+    pmf[mode as usize] = 1.0;
+    for h in mode..max {
         pmf[h as usize + 1] = pmf[h as usize] * next_term_ratio(h);
     }
-    for h in (min..peak).rev() {
+    for h in (min..mode).rev() {
         pmf[h as usize] = pmf[h as usize + 1] / next_term_ratio(h);
     }
     let (min, max) = (min as usize, max as usize);
@@ -236,8 +233,8 @@ mod tests {
             let row = row(candidates, fanout, loss, u);
             prop_assert!((row.iter().sum::<f64>() - 1.0).abs() < 1e-12);
             let mean: f64 = row.iter().enumerate().map(|(v, p)| v as f64 * p).sum();
-            let missed = 1.0 - fanout.min(candidates) as f64 / candidates as f64 * (1.0 - loss);
-            prop_assert!((mean - u as f64 * missed).abs() < 1e-9, "{mean} {}", u as f64 * missed);
+            let p_miss = 1.0 - fanout.min(candidates) as f64 / candidates as f64 * (1.0 - loss);
+            prop_assert!((mean - u as f64 * p_miss).abs() < 1e-9, "{mean} {}", u as f64 * p_miss);
         }
     }
 

@@ -3,52 +3,52 @@
 /// Minimum probability that is tracked. Less likely states are dropped, and their probability is added to the error bound.
 pub(super) const MIN_MASS: f64 = 1e-22;
 
-/// Share of its peak below which a binomial distribution is cut off. For up to 10^7 nodes, this loses less than [`MIN_MASS`].
+/// Binomial terms below this share of the largest term are dropped. For up to 10^7 nodes, they sum to less than [`MIN_MASS`].
 const TAIL_CUTOFF: f64 = 1e-27;
 
 /// A probability mass function over the number of uninformed nodes. All entries outside of one range, the *window*, are 0.
 #[derive(Clone, Debug)]
-pub(in crate::epidemic) struct Mass {
+pub(crate) struct Mass {
     pub(super) entries: Vec<f64>,
-    /// The window is `low..end`.
-    low: usize,
+    /// The window is `start..end`.
+    start: usize,
     end: usize,
     /// The total mass that was dropped.
-    pub(in crate::epidemic) dropped: f64,
+    pub(crate) dropped: f64,
     scratch: Vec<f64>,
 }
 
 impl Mass {
     /// Creates an empty mass for 0 to `max_uninformed` uninformed nodes. `padding` further entries can be read and are 0.
-    pub(in crate::epidemic) fn empty(max_uninformed: usize, padding: usize) -> Mass {
+    pub(crate) fn empty(max_uninformed: usize, padding: usize) -> Mass {
         let entries = vec![0.0; max_uninformed + 1 + padding];
-        Mass { entries, low: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
+        Mass { entries, start: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
     }
 
     /// Returns the window of entries that may be positive.
-    pub(in crate::epidemic) fn window(&self) -> std::ops::Range<usize> {
-        self.low..self.end
+    pub(crate) fn window(&self) -> std::ops::Range<usize> {
+        self.start..self.end
     }
 
     /// Returns the probability that `uninformed` nodes are uninformed.
-    pub(in crate::epidemic) fn at(&self, uninformed: usize) -> f64 {
+    pub(crate) fn probability(&self, uninformed: usize) -> f64 {
         self.entries[uninformed]
     }
 
-    pub(in crate::epidemic) fn is_empty(&self) -> bool {
-        self.low >= self.end
+    pub(crate) fn is_empty(&self) -> bool {
+        self.start >= self.end
     }
 
-    /// Extends the window so that it includes `low..end`.
-    pub(super) fn widen(&mut self, low: usize, end: usize) {
+    /// Extends the window so that it includes `start..end`.
+    pub(super) fn widen(&mut self, start: usize, end: usize) {
         match self.is_empty() {
-            true => (self.low, self.end) = (low, end),
-            false => (self.low, self.end) = (self.low.min(low), self.end.max(end)),
+            true => (self.start, self.end) = (start, end),
+            false => (self.start, self.end) = (self.start.min(start), self.end.max(end)),
         }
     }
 
     /// Adds `mass` to the probability that `uninformed` nodes are uninformed.
-    pub(in crate::epidemic) fn add(&mut self, uninformed: usize, mass: f64) {
+    pub(crate) fn add(&mut self, uninformed: usize, mass: f64) {
         if mass > 0.0 {
             self.widen(uninformed, uninformed + 1);
             self.entries[uninformed] += mass;
@@ -56,22 +56,22 @@ impl Mass {
     }
 
     /// Removes and returns the mass at `uninformed`.
-    pub(in crate::epidemic) fn take(&mut self, uninformed: usize) -> f64 {
+    pub(crate) fn take(&mut self, uninformed: usize) -> f64 {
         std::mem::take(&mut self.entries[uninformed])
     }
 
-    /// Spreads `mass` over the entries `base + k`, with k ~ Binomial(`n`, `chance`). Returns the number of entries written.
+    /// Spreads `mass` over the entries `offset + k`, with k ~ Binomial(`n`, `p_success`). Returns the number of entries written.
     ///
     /// Computes the terms outwards from the mode, using the ratio of consecutive terms, and then normalizes them.
-    pub(in crate::epidemic) fn add_binomial(&mut self, base: usize, n: u64, chance: f64, mass: f64) -> usize {
-        if n == 0 || chance <= 0.0 || chance >= 1.0 {
-            self.add(base + if chance >= 1.0 { n as usize } else { 0 }, mass);
+    pub(crate) fn add_binomial(&mut self, offset: usize, n: u64, p_success: f64, mass: f64) -> usize {
+        if n == 0 || p_success <= 0.0 || p_success >= 1.0 {
+            self.add(offset + if p_success >= 1.0 { n as usize } else { 0 }, mass);
             return 1;
         }
-        let (odds, peak) = (chance / (1.0 - chance), (((n + 1) as f64 * chance) as u64).min(n));
+        let (odds, mode) = (p_success / (1.0 - p_success), (((n + 1) as f64 * p_success) as u64).min(n));
         let next_term_ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
         self.scratch.clear();
-        let (mut term, mut low) = (1.0, peak);
+        let (mut term, mut low) = (1.0, mode);
         self.scratch.push(term);
         while low > 0 && term > TAIL_CUTOFF {
             low -= 1;
@@ -79,54 +79,52 @@ impl Mass {
             self.scratch.push(term);
         }
         self.scratch.reverse();
-        let (mut term, mut high) = (1.0, peak);
+        let (mut term, mut high) = (1.0, mode);
         while high < n && term > TAIL_CUTOFF {
             term *= next_term_ratio(high);
             high += 1;
             self.scratch.push(term);
         }
         let scale = mass / self.scratch.iter().sum::<f64>();
-        let (low, end) = (base + low as usize, base + high as usize + 1);
+        let (low, end) = (offset + low as usize, offset + high as usize + 1);
         self.widen(low, end);
-        for (entry, term) in self.entries[low..end].iter_mut().zip(&self.scratch) {
-            *entry += term * scale;
+        for (probability, term) in self.entries[low..end].iter_mut().zip(&self.scratch) {
+            *probability += term * scale;
         }
         end - low
     }
 
     /// Narrows the window by dropping negligible entries at both edges. Their probability is added to `dropped`.
-    pub(in crate::epidemic) fn trim(&mut self) {
-        while self.low < self.end && self.entries[self.end - 1] < MIN_MASS {
+    pub(crate) fn trim(&mut self) {
+        while self.start < self.end && self.entries[self.end - 1] < MIN_MASS {
             self.end -= 1;
             self.dropped += self.take(self.end);
         }
-        while self.low < self.end && self.entries[self.low] < MIN_MASS {
-            self.dropped += self.take(self.low);
-            self.low += 1;
+        while self.start < self.end && self.entries[self.start] < MIN_MASS {
+            self.dropped += self.take(self.start);
+            self.start += 1;
         }
     }
 
-    /// Sets all entries to 0. Keeps the count in `dropped`.
-    pub(in crate::epidemic) fn clear(&mut self) {
-        self.entries[self.low..self.end].fill(0.0);
-        (self.low, self.end) = (0, 0);
+    /// Sets all entries to 0. Does not reset `dropped`.
+    pub(crate) fn clear(&mut self) {
+        self.entries[self.start..self.end].fill(0.0);
+        (self.start, self.end) = (0, 0);
     }
 
-    /// Returns the expected number of uninformed nodes. Adding 0.0, here and below, turns the -0.0 of an empty sum into 0.0.
-    pub(in crate::epidemic) fn mean(&self) -> f64 {
+    /// Returns the expected number of uninformed nodes. Adding 0.0 turns the -0.0 of an empty sum into 0.0.
+    pub(crate) fn mean(&self) -> f64 {
         self.window().map(|uninformed| uninformed as f64 * self.entries[uninformed]).sum::<f64>() + 0.0
     }
 
     /// Returns `E[(X - centre)^2]`, where X is the number of uninformed nodes. This is the variance if `centre` is the mean.
-    pub(in crate::epidemic) fn second_moment(&self, centre: f64) -> f64 {
-        self.window()
-            .map(|count| (count as f64 - centre) * (count as f64 - centre) * self.entries[count])
-            .sum::<f64>()
-            + 0.0
+    pub(crate) fn second_moment(&self, centre: f64) -> f64 {
+        let term = |count: usize| (count as f64 - centre) * (count as f64 - centre) * self.entries[count];
+        self.window().map(term).sum::<f64>() + 0.0
     }
 
     /// Returns the total mass of the states with at least one uninformed node.
-    pub(in crate::epidemic) fn p_not_all(&self) -> f64 {
+    pub(crate) fn p_not_all(&self) -> f64 {
         self.window().filter(|&count| count > 0).map(|count| self.entries[count]).sum::<f64>() + 0.0
     }
 }
@@ -140,7 +138,7 @@ mod tests {
         let mut mass = Mass::empty(4, 0);
         mass.add_binomial(0, 4, 0.25, 256.0);
         for (uninformed, expected) in [81.0, 108.0, 54.0, 12.0, 1.0].into_iter().enumerate() {
-            assert!((mass.at(uninformed) - expected).abs() < 1e-12, "{mass:?}");
+            assert!((mass.probability(uninformed) - expected).abs() < 1e-12, "{mass:?}");
         }
         let mut mass = Mass::empty(100_000, 0);
         let width = mass.add_binomial(0, 100_000, 0.3, 1.0);
@@ -151,10 +149,10 @@ mod tests {
 
     #[test]
     fn a_degenerate_binomial_is_a_point_mass() {
-        for (n, chance, uninformed) in [(3, 1.0, 3), (3, 0.0, 0), (0, 0.5, 0)] {
+        for (n, p_success, uninformed) in [(3, 1.0, 3), (3, 0.0, 0), (0, 0.5, 0)] {
             let mut mass = Mass::empty(3, 0);
-            mass.add_binomial(0, n, chance, 0.5);
-            assert_eq!((mass.window(), mass.at(uninformed)), (uninformed..uninformed + 1, 0.5));
+            mass.add_binomial(0, n, p_success, 0.5);
+            assert_eq!((mass.window(), mass.probability(uninformed)), (uninformed..uninformed + 1, 0.5));
         }
     }
 

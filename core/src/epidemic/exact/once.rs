@@ -24,7 +24,7 @@ struct PushOnceChain {
     active: Vec<f64>,
     /// The probability of states in which no node has anything left to send, by the number of uninformed nodes.
     absorbed: Mass,
-    /// Working memory: the states that follow from all states with a given number of uninformed nodes.
+    /// Scratch buffer: the states that follow from all states with a given number of uninformed nodes.
     successors: Mass,
 }
 
@@ -34,24 +34,24 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
         return Err(NoAnswer::TooLarge);
     }
     let nodes = setting.nodes as usize;
-    let mut end = Mass::empty(nodes, 0);
-    end.add(nodes - 1, 1.0);
-    let mut states = vec![SpreadState::from_mass(&end, nodes)];
+    let mut final_mass = Mass::empty(nodes, 0);
+    final_mass.add(nodes - 1, 1.0);
+    let mut states = vec![SpreadState::from_mass(&final_mass, nodes)];
     let (mut messages, mut relative_error) = (0.0, 0.0);
     if rounds != Some(0) {
         let mut chain = PushOnceChain::new(setting)?;
-        end = chain.first_round(setting);
-        states.push(SpreadState::from_mass(&end, nodes));
+        final_mass = chain.first_round(setting);
+        states.push(SpreadState::from_mass(&final_mass, nodes));
         while rounds.is_none_or(|rounds| states.len() <= rounds as usize) && chain.is_active() {
             budget.spend((nodes * nodes) as u64 + ROUND_COST)?;
-            end = chain.step(budget)?;
-            states.push(SpreadState::from_mass(&end, nodes));
+            final_mass = chain.step(budget)?;
+            states.push(SpreadState::from_mass(&final_mass, nodes));
         }
-        end.dropped = chain.successors.dropped;
+        final_mass.dropped = chain.successors.dropped;
         relative_error = chain.batches.relative_error() * (nodes * states.len()) as f64;
         messages = super::expected_messages(setting, rounds, &states);
     }
-    Ok(Trajectory { states, end, messages, answers: 0.0, relative_error, rounds_to_all: None })
+    Ok(Trajectory { states, final_mass, messages, responses: 0.0, relative_error, rounds_to_all: None })
 }
 
 impl PushOnceChain {
@@ -66,9 +66,9 @@ impl PushOnceChain {
     /// Computes the first round, in which only the source pushes.
     fn first_round(&mut self, setting: &Setting) -> Mass {
         add_source_round(setting, &mut self.successors);
-        let after = self.successors.clone();
+        let next_mass = self.successors.clone();
         self.store_successors(self.nodes - 1);
-        after
+        next_mass
     }
 
     fn is_active(&self) -> bool {
@@ -77,14 +77,14 @@ impl PushOnceChain {
 
     /// Computes a round. Returns the distribution of uninformed nodes after it.
     ///
-    /// Updates `active` in place, by ascending number of uninformed nodes. That is safe because each iteration writes a row that only
-    /// earlier iterations read.
+    /// Updates `active` in place, by ascending number of uninformed nodes. An iteration writes only states with fewer uninformed nodes,
+    /// which earlier iterations have already read.
     fn step(&mut self, budget: &mut Work) -> Result<Mass, NoAnswer> {
-        let mut after = self.absorbed.clone();
+        let mut next_mass = self.absorbed.clone();
         for uninformed in 1..self.nodes {
-            // A state with m senders joins when m iterations are left, so the kernel is applied to it m times.
-            for before in (uninformed + 1..self.nodes).rev() {
-                let mass = std::mem::take(&mut self.active[before * self.nodes + uninformed]);
+            // A state with m senders is added when m iterations are left, so the kernel is applied to this state m times.
+            for uninformed_before in (uninformed + 1..self.nodes).rev() {
+                let mass = std::mem::take(&mut self.active[uninformed_before * self.nodes + uninformed]);
                 match mass < MIN_MASS {
                     true => self.successors.dropped += mass,
                     false => self.successors.add(uninformed, mass),
@@ -93,18 +93,18 @@ impl PushOnceChain {
                     self.batches.apply_full(&mut self.successors, budget)?;
                 }
             }
-            self.successors
-                .window()
-                .for_each(|remaining| after.add(remaining, self.successors.at(remaining)));
+            for remaining in self.successors.window() {
+                next_mass.add(remaining, self.successors.probability(remaining));
+            }
             self.store_successors(uninformed);
         }
-        Ok(after)
+        Ok(next_mass)
     }
 
     /// Moves the `successors` of the states with `uninformed` nodes into `active`, or into `absorbed` where the epidemic has ended.
     fn store_successors(&mut self, uninformed: usize) {
         for remaining in self.successors.window() {
-            let mass = self.successors.at(remaining);
+            let mass = self.successors.probability(remaining);
             match remaining == uninformed || remaining == 0 {
                 true => self.absorbed.add(remaining, mass),
                 false => self.active[uninformed * self.nodes + remaining] = mass,

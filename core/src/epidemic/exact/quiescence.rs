@@ -1,6 +1,6 @@
 //! The final state of push-once and limited, if there is no round limit.
 //!
-//! The order in which informed nodes send does not affect which nodes are reached. So nodes send all their messages one node at a time. If
+//! The order in which informed nodes send does not affect which nodes are reached. So the model lets one node after the other send all its messages. If
 //! only j nodes are informed after j nodes have sent, no sender is left and the state is final.
 
 use super::kernel::Kernel;
@@ -14,22 +14,22 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;
     let mut mass = Mass::empty(nodes, batches.padding());
-    let mut end = Mass::empty(nodes, 0);
+    let mut final_mass = Mass::empty(nodes, 0);
     apply_source(setting, &mut batches, &mut mass, budget)?;
     for informed in 1..=nodes {
         let uninformed = nodes - informed;
         if informed > 1 {
             batches.apply(&mut mass, budget)?;
         }
-        end.add(uninformed, mass.take(uninformed));
+        final_mass.add(uninformed, mass.take(uninformed));
         mass.trim();
         if mass.is_empty() {
             break;
         }
     }
-    end.dropped = mass.dropped;
+    final_mass.dropped = mass.dropped;
     let relative_error = batches.relative_error() * nodes as f64;
-    Ok((end, relative_error))
+    Ok((final_mass, relative_error))
 }
 
 /// Applies the messages of the source. Unlike other nodes, the source has no sender to exclude from its targets.
@@ -62,15 +62,15 @@ pub(super) struct Batches {
 impl Batches {
     /// Splits the messages of a node into batches, and creates the transition matrix for each batch size.
     pub(super) fn new(setting: &Setting) -> Result<Batches, NoAnswer> {
-        let (others, contacts, loss) = (setting.nodes - 1, setting.contacts(), setting.loss.as_f64());
+        let (peer_count, contacts, loss) = (setting.nodes - 1, setting.contacts(), setting.loss.as_f64());
         let kernel = |candidates, fanout| Kernel::new(candidates, fanout, loss, 0);
         let (candidates, full_count, partial_size) = match setting.mode {
-            Mode::PushOnce(Sender::LeftOut) => (others - 1, 1, 0),
+            Mode::PushOnce(Sender::LeftOut) => (peer_count - 1, 1, 0),
             Mode::Limited { copies } if contacts > 0 && loss < 1.0 => {
-                (others, u64::from(copies) / contacts, u64::from(copies) % contacts)
+                (peer_count, u64::from(copies) / contacts, u64::from(copies) % contacts)
             }
-            Mode::Limited { .. } => (others, 0, 0),
-            Mode::PushOnce(Sender::Drawn) | Mode::Push | Mode::Pull | Mode::PushPull => (others, 1, 0),
+            Mode::Limited { .. } => (peer_count, 0, 0),
+            Mode::PushOnce(Sender::Drawn) | Mode::Push | Mode::Pull | Mode::PushPull => (peer_count, 1, 0),
         };
         Ok(Batches {
             full: if full_count > 0 { Some(kernel(candidates, contacts)?) } else { None },

@@ -8,27 +8,27 @@ const MIN_P_ALL: f64 = 1e-12;
 
 /// The state after a round.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::epidemic) struct SpreadState {
+pub(crate) struct SpreadState {
     /// The mean number of informed nodes.
-    pub(in crate::epidemic) informed: f64,
+    pub(crate) informed: f64,
     /// The mean number of uninformed nodes. Stored separately, because `nodes - informed` would lose precision.
-    pub(in crate::epidemic) missed: f64,
+    pub(crate) uninformed: f64,
     /// The probability that at least one node is uninformed.
-    pub(in crate::epidemic) p_not_all: f64,
+    pub(crate) p_not_all: f64,
     /// The probability that all nodes are informed.
-    pub(in crate::epidemic) p_all: f64,
+    pub(crate) p_all: f64,
 }
 
 impl SpreadState {
-    pub(in crate::epidemic) fn from_mass(mass: &Mass, nodes: usize) -> SpreadState {
-        let missed = mass.mean();
+    pub(crate) fn from_mass(mass: &Mass, nodes: usize) -> SpreadState {
+        let uninformed = mass.mean();
         // Rounding errors can raise the sums slightly above 1.
-        let (p_not_all, p_all) = (mass.p_not_all().min(1.0), mass.at(0).min(1.0));
-        SpreadState { informed: nodes as f64 - missed, missed, p_not_all, p_all }
+        let (p_not_all, p_all) = (mass.p_not_all().min(1.0), mass.probability(0).min(1.0));
+        SpreadState { informed: nodes as f64 - uninformed, uninformed, p_not_all, p_all }
     }
 
-    pub(in crate::epidemic) fn to_round(self, nodes: u64) -> Round {
-        let per_node_miss = (self.missed / (nodes - 1) as f64).min(1.0);
+    pub(crate) fn to_round(self, nodes: u64) -> Round {
+        let per_node_miss = (self.uninformed / (nodes - 1) as f64).min(1.0);
         Round { share_informed: self.informed / nodes as f64, per_node_miss, p_not_all: self.p_not_all }
     }
 }
@@ -39,11 +39,11 @@ pub(super) struct Trajectory {
     /// The states after round 0, 1 and so on. The list ends early if nothing can change any more, and is empty if only the end is known.
     pub(super) states: Vec<SpreadState>,
     /// The distribution of the number of uninformed nodes at the end.
-    pub(super) end: Mass,
+    pub(super) final_mass: Mass,
     /// The mean number of pushes and pull requests.
     pub(super) messages: f64,
     /// The mean number of responses to pull requests.
-    pub(super) answers: f64,
+    pub(super) responses: f64,
     /// A bound on the relative error of every probability, apart from dropped mass.
     pub(super) relative_error: f64,
     /// The number of rounds until all nodes are informed, if rounds go on without a limit.
@@ -52,33 +52,34 @@ pub(super) struct Trajectory {
 
 impl Trajectory {
     pub(super) fn into_answer(self, setting: &Setting) -> Answer {
-        let end = SpreadState::from_mass(&self.end, setting.nodes as usize);
-        let Round { per_node_miss, p_not_all, .. } = end.to_round(setting.nodes);
+        let final_state = SpreadState::from_mass(&self.final_mass, setting.nodes as usize);
+        let Round { per_node_miss, p_not_all, .. } = final_state.to_round(setting.nodes);
+        let uninformed_counts = 0..=setting.nodes as usize;
         Answer {
             per_node_miss,
             p_not_all,
-            mean_informed: end.informed,
-            var_informed: self.end.second_moment(end.missed),
+            mean_informed: final_state.informed,
+            var_informed: self.final_mass.second_moment(final_state.uninformed),
             expected_messages: self.messages,
-            expected_answers: self.answers,
+            expected_answers: self.responses,
             rounds: self.states.iter().map(|state| state.to_round(setting.nodes)).collect(),
             rounds_to_all: self.rounds_to_all,
             rounds_to_all_if_reached: rounds_to_all(&self.states),
-            informed: Some((0..=setting.nodes as usize).rev().map(|u| self.end.at(u)).collect()),
-            method: Method::Exact { error_bound: self.end.dropped + self.relative_error * p_not_all },
+            informed: Some(uninformed_counts.rev().map(|count| self.final_mass.probability(count)).collect()),
+            method: Method::Exact { error_bound: self.final_mass.dropped + self.relative_error * p_not_all },
         }
     }
 }
 
 /// Returns statistics of the number of rounds until all nodes are informed, conditional on this happening within `states`.
-pub(in crate::epidemic) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
-    // The probability that the last node is informed in this round: the rise of `p_all`, or equally the fall of `p_not_all`. Subtracting
-    // the smaller numbers is more precise.
-    let increase = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
+pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
+    // The probability that the last node is informed between two states. It equals both the rise of `p_all` and the fall of `p_not_all`.
+    // The difference of the smaller two numbers is more precise.
+    let p_completes = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
         true => pair[1].p_all - pair[0].p_all,
         false => pair[0].p_not_all - pair[1].p_not_all,
     };
-    let pmf: Vec<f64> = states.windows(2).map(|pair| increase(pair).max(0.0)).collect();
+    let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair).max(0.0)).collect();
     let total: f64 = pmf.iter().sum();
     if total < MIN_P_ALL {
         return None;
@@ -121,7 +122,7 @@ pub(super) fn trivial_answer(nodes: u64) -> Answer {
 /// Adds the distribution of the number of uninformed nodes after the first round, in which only the source pushes.
 pub(super) fn add_source_round(setting: &Setting, mass: &mut Mass) {
     let contacts = setting.contacts();
-    let not_contacted = (setting.nodes - 1 - contacts) as usize;
-    mass.add_binomial(not_contacted, contacts, setting.loss.as_f64(), 1.0);
+    let uncontacted = (setting.nodes - 1 - contacts) as usize;
+    mass.add_binomial(uncontacted, contacts, setting.loss.as_f64(), 1.0);
     mass.trim();
 }

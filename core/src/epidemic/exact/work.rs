@@ -19,18 +19,14 @@ impl Work {
     ///
     /// # Errors
     /// [`NoAnswer::TooLarge`] if the cost exceeds the remaining budget, which is then set to 0.
-    pub(in crate::epidemic) fn spend(&mut self, multiply_adds: u64) -> Result<(), NoAnswer> {
+    pub(crate) fn spend(&mut self, multiply_adds: u64) -> Result<(), NoAnswer> {
         let remaining = self.0.checked_sub(multiply_adds);
         self.0 = remaining.unwrap_or(0);
         remaining.map(|_| ()).ok_or(NoAnswer::TooLarge)
     }
 
     /// Runs `compute` with at most `limit` multiply-adds taken from this budget, and refunds the unused part.
-    pub(in crate::epidemic) fn with_limit<T>(
-        &mut self,
-        limit: u64,
-        compute: impl FnOnce(&mut Work) -> T,
-    ) -> T {
+    pub(crate) fn with_limit<T>(&mut self, limit: u64, compute: impl FnOnce(&mut Work) -> T) -> T {
         let mut sub_budget = Work(self.0.min(limit));
         self.0 -= sub_budget.0;
         let result = compute(&mut sub_budget);

@@ -1,6 +1,6 @@
 //! Random contacts of nodes: distinct peers, chosen uniformly, and which of the contacts are lost.
 //!
-//! Contacts are drawn in blocks, so that the memory accesses for their targets overlap. This module does not know what a contact does.
+//! Contacts are drawn in blocks, so that the CPU can load the state of many targets in parallel. This module does not know what a contact does.
 
 use std::collections::TryReserveError;
 
@@ -39,7 +39,7 @@ struct SplitChance {
 #[derive(Debug)]
 pub(super) struct ContactSampler {
     targets: Vec<u32>,
-    lost: [bool; CONTACTS_PER_BLOCK],
+    is_lost: [bool; CONTACTS_PER_BLOCK],
     /// A permutation of the peers. It is empty until a node with many contacts needs it.
     permutation: Vec<u32>,
 }
@@ -51,7 +51,7 @@ impl SplitChance {
     }
 
     /// Returns `true` with this probability, using the 32 random `bits`. Draws 21 more bits only if `bits` equals the high part.
-    fn happens(self, bits: u32, stream: &mut Stream) -> bool {
+    fn sample(self, bits: u32, stream: &mut Stream) -> bool {
         let bits = u64::from(bits);
         bits < self.high || (bits == self.high && stream.next_word() >> 43 < self.low)
     }
@@ -104,8 +104,8 @@ impl ContactSampler {
     /// # Errors
     /// If there is not enough memory.
     pub(super) fn new(contacts: &Contacts) -> Result<ContactSampler, TryReserveError> {
-        let lost = [false; CONTACTS_PER_BLOCK];
-        let mut sampler = ContactSampler { targets: Vec::new(), lost, permutation: Vec::new() };
+        let is_lost = [false; CONTACTS_PER_BLOCK];
+        let mut sampler = ContactSampler { targets: Vec::new(), is_lost, permutation: Vec::new() };
         let permutation_len = if contacts.uses_rejection() { 0 } else { contacts.candidates as usize };
         sampler.targets.try_reserve_exact(contacts.fanout.max(CONTACTS_PER_BLOCK))?;
         sampler.permutation.try_reserve_exact(permutation_len)?;
@@ -119,7 +119,7 @@ impl ContactSampler {
 
     /// Draws `fanout` distinct targets per node, as one flat list. Accepts at most [`Contacts::nodes_per_block`] nodes.
     ///
-    /// `nodes[i]` never draws itself or `excluded[i]`. A lost contact is returned as the node's own id, so it informs no other node.
+    /// `nodes[i]` never draws itself or `excluded[i]`. The target of a lost contact is the sender itself, so the contact has no effect.
     pub(super) fn draw(
         &mut self,
         contacts: &Contacts,
@@ -163,11 +163,11 @@ impl ContactSampler {
                 }
             }
         } else {
-            for (index, lost) in self.targets.iter_mut().zip(&mut self.lost) {
+            for (index, is_lost) in self.targets.iter_mut().zip(&mut self.is_lost) {
                 let word = stream.next_word();
                 *index =
                     contacts.index_from_bits((word >> 32) as u32).unwrap_or_else(|| contacts.redraw(stream));
-                *lost = contacts.loss.happens(word as u32, stream);
+                *is_lost = contacts.loss.sample(word as u32, stream);
             }
         }
         for targets in self.targets.chunks_exact_mut(fanout.max(1)) {
@@ -182,8 +182,8 @@ impl ContactSampler {
             }
         }
         if !contacts.loss.is_zero() {
-            for (index, lost) in self.targets.iter_mut().zip(&self.lost) {
-                *index = if *lost { LOST } else { *index };
+            for (index, is_lost) in self.targets.iter_mut().zip(&self.is_lost) {
+                *index = if *is_lost { LOST } else { *index };
             }
         }
     }
@@ -199,8 +199,8 @@ impl ContactSampler {
             let word = stream.next_word();
             let chosen = i + uniform_below(remaining, (word >> 32) as u32, stream);
             self.permutation.swap(i, chosen);
-            let lost = contacts.loss.happens(word as u32, stream);
-            self.targets[i] = if lost { LOST } else { self.permutation[i] };
+            let is_lost = contacts.loss.sample(word as u32, stream);
+            self.targets[i] = if is_lost { LOST } else { self.permutation[i] };
         }
     }
 
@@ -211,20 +211,22 @@ impl ContactSampler {
         let fanout = fanout.max(1);
         match excluded {
             None => {
-                for (targets, me) in self.targets.chunks_exact_mut(fanout).zip(nodes) {
+                for (targets, sender) in self.targets.chunks_exact_mut(fanout).zip(nodes) {
                     for target in targets {
-                        let node = target.wrapping_add(u32::from(*target >= *me));
-                        *target = if *target == LOST { *me } else { node };
+                        let node = target.wrapping_add(u32::from(*target >= *sender));
+                        *target = if *target == LOST { *sender } else { node };
                     }
                 }
             }
             Some(excluded) => {
-                for ((targets, me), other) in self.targets.chunks_exact_mut(fanout).zip(nodes).zip(excluded) {
-                    let (low, high) = (me.min(other), me.max(other));
+                for ((targets, sender), excluded_node) in
+                    self.targets.chunks_exact_mut(fanout).zip(nodes).zip(excluded)
+                {
+                    let (low, high) = (sender.min(excluded_node), sender.max(excluded_node));
                     for target in targets {
                         let node = target.wrapping_add(u32::from(*target >= *low));
                         let node = node.wrapping_add(u32::from(node >= *high));
-                        *target = if *target == LOST { *me } else { node };
+                        *target = if *target == LOST { *sender } else { node };
                     }
                 }
             }
@@ -313,14 +315,14 @@ mod tests {
         // The random bits are equal to the first 32 bits of the probability, so the remaining bits decide. These are 0 in the probability,
         // so the event never happens.
         let chance = Chance::new(3.0 / (1_u64 << 32) as f64).unwrap();
-        assert!((0..1_000).all(|_| !SplitChance::new(chance).happens(3, &mut stream)));
-        assert!(SplitChance::new(chance).happens(2, &mut stream));
+        assert!((0..1_000).all(|_| !SplitChance::new(chance).sample(3, &mut stream)));
+        assert!(SplitChance::new(chance).sample(2, &mut stream));
         let half_a_step = Chance::new(3.5 / (1_u64 << 32) as f64).unwrap();
-        let hits = (0..10_000).filter(|_| SplitChance::new(half_a_step).happens(3, &mut stream)).count();
+        let hits = (0..10_000).filter(|_| SplitChance::new(half_a_step).sample(3, &mut stream)).count();
         assert!((4_700..5_300).contains(&hits), "{hits}");
-        assert!(SplitChance::new(Chance::ALWAYS).happens(u32::MAX, &mut stream));
+        assert!(SplitChance::new(Chance::ALWAYS).sample(u32::MAX, &mut stream));
         let never = SplitChance::new(Chance::NEVER);
-        assert!(never.is_zero() && !never.happens(0, &mut stream));
+        assert!(never.is_zero() && !never.sample(0, &mut stream));
     }
 
     #[test]

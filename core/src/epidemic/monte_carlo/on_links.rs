@@ -17,7 +17,7 @@ pub(super) type Links = Vec<Vec<NodeId>>;
 #[derive(Clone, Copy)]
 struct Infection {
     round: u32,
-    from: usize,
+    sender: usize,
 }
 
 impl TrialRunner {
@@ -34,21 +34,21 @@ impl TrialRunner {
         let (mut informed_count, mut messages, mut round) = (0, 0, 0);
         self.waves.clear();
         if nodes > 0 {
-            infections[0] = Some(Infection { round: 0, from: 0 });
+            infections[0] = Some(Infection { round: 0, sender: 0 });
             informed_count = 1;
             self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
         }
         while self.rounds != Some(round) {
             round += 1;
             check_stop(stop)?;
-            let (mut deliveries, mut sent) = (Vec::new(), 0);
+            let (mut deliveries, mut round_messages) = (Vec::new(), 0);
             for node in 0..nodes {
                 let infection = infections[node];
                 let copies = match (self.mode, infection) {
                     (Mode::Push | Mode::PushPull, Some(_)) | (Mode::Pull | Mode::PushPull, None) => fanout,
-                    // Informed nodes pull, too, because they do not know that there is only one rumour. This has no effect.
+                    // Informed nodes also pull, because they cannot know that there is only one rumour. Their pulls only count as messages.
                     (Mode::Pull, Some(_)) => {
-                        sent += fanout.min(links[node].len()) as u64;
+                        round_messages += fanout.min(links[node].len()) as u64;
                         continue;
                     }
                     (Mode::PushOnce(_), Some(infection)) if infection.round + 1 == round => fanout,
@@ -63,14 +63,14 @@ impl TrialRunner {
                 if let (Mode::PushOnce(Sender::LeftOut), Some(infection)) = (self.mode, infection)
                     && infection.round > 0
                 {
-                    peers.retain(|peer| peer.index() != infection.from);
+                    peers.retain(|peer| peer.index() != infection.sender);
                 }
                 // A partial Fisher-Yates shuffle picks distinct peers.
                 for index in 0..copies.min(peers.len()) {
                     let chosen = index + stream.below((peers.len() - index) as u64) as usize;
                     peers.swap(index, chosen);
                     let peer = peers[index].index();
-                    sent += 1;
+                    round_messages += 1;
                     if stream.chance(self.loss) {
                         continue;
                     }
@@ -84,11 +84,11 @@ impl TrialRunner {
                     }
                 }
             }
-            messages += sent;
+            messages += round_messages;
             let first_index = informed_count;
-            for (node, from) in deliveries {
+            for (node, sender) in deliveries {
                 if infections[node].is_none() {
-                    infections[node] = Some(Infection { round, from });
+                    infections[node] = Some(Infection { round, sender });
                     informed_count += 1;
                 }
             }
@@ -96,7 +96,7 @@ impl TrialRunner {
                 self.waves.push(Wave { round, count: (informed_count - first_index) as u32, first_index });
             }
             // Without a number of rounds, the trial ends when no node has anything left to send.
-            if sent == 0 {
+            if round_messages == 0 {
                 break;
             }
         }

@@ -1,7 +1,6 @@
 //! Results of trials: integer sums while the trials run, means and quantiles at the end.
 
 use std::collections::BTreeMap;
-use std::ops::AddAssign;
 
 use crate::epidemic::estimate::{Estimate, Moments};
 
@@ -31,8 +30,8 @@ pub struct Trials {
     pub messages: Estimate,
     /// Number of rounds until all nodes were informed, over the trials in which this happened. `None` if there are no such trials.
     pub rounds_to_all: Option<RoundsToAll>,
-    /// The mean share of informed nodes, including the source, after each round in which it increased in some trial. The first entry is
-    /// round 0.
+    /// The mean share of informed nodes, including the source, by round, from round 0 on. Rounds in which no trial informed a
+    /// node are left out.
     pub shares: BTreeMap<u32, f64>,
     /// Number of trials for each number of nodes that were informed at the end, including the source.
     pub histogram: BTreeMap<u64, u64>,
@@ -65,10 +64,11 @@ impl Trials {
 pub(super) struct TrialSums {
     /// Histogram: the number of trials for each final number of informed nodes.
     informed: BTreeMap<u64, u64>,
-    rounds_to_all: BTreeMap<u32, u64>,
+    /// Histogram: the number of trials for each number of rounds until all nodes were informed.
+    rounds_to_all: BTreeMap<u64, u64>,
     messages: Moments,
     /// Number of nodes that were informed in each round. The source counts for round 0.
-    newly_informed: BTreeMap<u32, u128>,
+    newly_informed: BTreeMap<u64, u64>,
 }
 
 impl TrialSums {
@@ -77,19 +77,19 @@ impl TrialSums {
         let mut informed = 0;
         for wave in waves {
             informed += u64::from(wave.count);
-            *self.newly_informed.entry(wave.round).or_default() += u128::from(wave.count);
+            *self.newly_informed.entry(wave.round.into()).or_default() += u64::from(wave.count);
         }
         *self.informed.entry(informed).or_default() += 1;
         if informed == u64::from(nodes) {
-            *self.rounds_to_all.entry(waves.last().map_or(0, |wave| wave.round)).or_default() += 1;
+            *self.rounds_to_all.entry(waves.last().map_or(0, |wave| wave.round.into())).or_default() += 1;
         }
         self.messages.add(messages);
     }
 
     pub(super) fn merge(&mut self, other: TrialSums) {
-        add_counts(&mut self.informed, other.informed);
-        add_counts(&mut self.rounds_to_all, other.rounds_to_all);
-        add_counts(&mut self.newly_informed, other.newly_informed);
+        add_counts(&mut self.informed, &other.informed);
+        add_counts(&mut self.rounds_to_all, &other.rounds_to_all);
+        add_counts(&mut self.newly_informed, &other.newly_informed);
         self.messages.merge(other.messages);
     }
 
@@ -105,11 +105,11 @@ impl TrialSums {
             0 | 1 => Estimate::certain(1.0),
             _ => informed.part(-1.0, (nodes - 1) as f64),
         };
-        let mut cumulative = 0;
-        let shares = self.newly_informed.iter().map(|(round, count)| {
-            cumulative += count;
-            (*round, cumulative as f64 / (u128::from(trials) * u128::from(nodes)) as f64)
-        });
+        let (mut shares, mut cumulative) = (BTreeMap::new(), 0);
+        for (round, count) in &self.newly_informed {
+            cumulative += u128::from(*count);
+            shares.insert(*round as u32, cumulative as f64 / (u128::from(trials) * u128::from(nodes)) as f64);
+        }
         Some(Trials {
             trials,
             delivery_rate,
@@ -118,37 +118,35 @@ impl TrialSums {
             informed,
             messages: self.messages.estimate()?,
             rounds_to_all: rounds_to_all(&self.rounds_to_all),
-            shares: shares.collect(),
+            shares,
             histogram: self.informed,
         })
     }
 }
 
 /// Returns the sums of a histogram that maps each value to its number of occurrences.
-fn moments<K: Copy + Into<u64>>(counts: &BTreeMap<K, u64>) -> Moments {
+fn moments(counts: &BTreeMap<u64, u64>) -> Moments {
     let mut moments = Moments::default();
-    counts.iter().for_each(|(value, count)| moments.add_times((*value).into(), *count));
+    counts.iter().for_each(|(value, count)| moments.add_times(*value, *count));
     moments
 }
 
 /// Returns the mean and percentiles of a histogram that maps a number of rounds to a number of trials.
-fn rounds_to_all(counts: &BTreeMap<u32, u64>) -> Option<RoundsToAll> {
-    let count: u64 = counts.values().sum();
+fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
+    let trial_count: u64 = counts.values().sum();
     let percentile = |percent: u128| {
-        let rank = (u128::from(count) * percent).div_ceil(100);
+        let rank = (u128::from(trial_count) * percent).div_ceil(100);
         let mut cumulative = 0;
         counts.iter().find_map(|(rounds, trials)| {
             cumulative += u128::from(*trials);
-            (cumulative >= rank).then_some(*rounds)
+            (cumulative >= rank).then_some(*rounds as u32)
         })
     };
     let mean = moments(counts).estimate()?;
     let (p50, p90, p99) = (percentile(50)?, percentile(90)?, percentile(99)?);
-    Some(RoundsToAll { mean, p50, p90, p99, max: *counts.last_key_value()?.0 })
+    Some(RoundsToAll { mean, p50, p90, p99, max: *counts.last_key_value()?.0 as u32 })
 }
 
-fn add_counts<K: Ord, V: Default + AddAssign>(totals: &mut BTreeMap<K, V>, counts: BTreeMap<K, V>) {
-    for (key, count) in counts {
-        *totals.entry(key).or_default() += count;
-    }
+fn add_counts(totals: &mut BTreeMap<u64, u64>, counts: &BTreeMap<u64, u64>) {
+    counts.iter().for_each(|(key, count)| *totals.entry(*key).or_default() += count);
 }

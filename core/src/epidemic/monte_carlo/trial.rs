@@ -1,4 +1,4 @@
-//! Simulates single trials: which nodes are informed, and in which order, which determines when they send.
+//! Simulates single trials: which nodes are informed, and in which order. This order determines when nodes send.
 //!
 //! No random numbers are drawn once the state cannot change any more, because all nodes are informed or all messages are lost. The number
 //! of messages is computed from the rounds in which nodes were informed. This module computes no statistics.
@@ -29,7 +29,7 @@ pub(super) struct TrialRunner {
     pub(super) links: Option<Arc<Links>>,
     plan: ContactPlan,
     /// One bit for each node: whether it is informed. The unused bits of the last word are set.
-    bitmap: Vec<u64>,
+    informed_bits: Vec<u64>,
     /// The informed nodes in the order in which they were informed. Entries from index `informed_count` on are unused.
     informed_order: Vec<u32>,
     /// For each entry of `informed_order`, the node that informed it. Filled only for [`Sender::LeftOut`].
@@ -62,14 +62,14 @@ struct ContactPlan {
 
 impl ContactPlan {
     fn new(setting: &Setting, nodes: u32) -> ContactPlan {
-        let others = nodes.saturating_sub(1);
+        let peer_count = nodes.saturating_sub(1);
         let fanout = setting.contacts();
-        let full = Contacts::new(fanout, others, setting.loss);
+        let full = Contacts::new(fanout, peer_count, setting.loss);
         let (relay, full_rounds, leftover_copies) = match setting.mode {
             Mode::Push | Mode::Pull | Mode::PushPull => (full, u64::MAX, 0),
             Mode::PushOnce(Sender::Drawn) => (full, 1, 0),
             Mode::PushOnce(Sender::LeftOut) => {
-                (Contacts::new(fanout, others.saturating_sub(1), setting.loss), 1, 0)
+                (Contacts::new(fanout, peer_count.saturating_sub(1), setting.loss), 1, 0)
             }
             Mode::Limited { copies } => {
                 let copies = u64::from(copies);
@@ -79,8 +79,8 @@ impl ContactPlan {
         // A pull fails if its request or its response is lost.
         let loss = setting.loss.as_f64();
         let pull_loss = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
-        let partial = Contacts::new(leftover_copies, others, setting.loss);
-        let pull = Contacts::new(fanout, others, pull_loss);
+        let partial = Contacts::new(leftover_copies, peer_count, setting.loss);
+        let pull = Contacts::new(fanout, peer_count, pull_loss);
         ContactPlan { source: full, relay, full_rounds, partial, pull }
     }
 }
@@ -108,7 +108,7 @@ impl TrialRunner {
             fanout: usize::try_from(setting.fanout).unwrap_or(usize::MAX),
             links: None,
             plan,
-            bitmap: Vec::new(),
+            informed_bits: Vec::new(),
             informed_order: Vec::new(),
             informed_by: Vec::new(),
             informed_count: 0,
@@ -120,8 +120,8 @@ impl TrialRunner {
             is_interrupted: false,
         };
         let words = (nodes as usize).div_ceil(64);
-        runner.bitmap.try_reserve_exact(words)?;
-        runner.bitmap.resize(words, 0);
+        runner.informed_bits.try_reserve_exact(words)?;
+        runner.informed_bits.resize(words, 0);
         runner.informed_order.try_reserve_exact(nodes as usize + 1)?;
         if setting.mode == Mode::PushOnce(Sender::LeftOut) {
             runner.informed_by.try_reserve_exact(nodes as usize + 1)?;
@@ -159,7 +159,7 @@ impl TrialRunner {
         let mut round = 0;
         while can_spread && self.informed_count < self.nodes as usize && self.rounds != Some(round) {
             round += 1;
-            let before = self.informed_count;
+            let old_count = self.informed_count;
             let (full, partial) = self.senders(round);
             match self.mode {
                 Mode::Push => self.push(full, self.plan.relay, stream, stop)?,
@@ -177,9 +177,9 @@ impl TrialRunner {
                     self.push(full, self.plan.relay, stream, stop)?;
                 }
             }
-            if self.informed_count > before {
-                let count = (self.informed_count - before) as u32;
-                self.waves.push(Wave { round, count, first_index: before });
+            if self.informed_count > old_count {
+                let count = (self.informed_count - old_count) as u32;
+                self.waves.push(Wave { round, count, first_index: old_count });
             }
         }
         Ok(())
@@ -188,8 +188,8 @@ impl TrialRunner {
     /// Resets the state: only the source is informed.
     fn reset(&mut self) {
         self.sampler.reset();
-        self.bitmap.fill(0);
-        if let Some(word) = self.bitmap.last_mut().filter(|_| !self.nodes.is_multiple_of(64)) {
+        self.informed_bits.fill(0);
+        if let Some(word) = self.informed_bits.last_mut().filter(|_| !self.nodes.is_multiple_of(64)) {
             *word = u64::MAX << (self.nodes % 64);
         }
         self.waves.clear();
@@ -197,7 +197,7 @@ impl TrialRunner {
         if self.nodes > 0 {
             self.grow_informed_order(1);
             self.informed_order[0] = 0;
-            self.bitmap[0] |= 1;
+            self.informed_bits[0] |= 1;
             self.informed_count = 1;
             self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
         }
@@ -212,9 +212,9 @@ impl TrialRunner {
         }
         let full_start =
             self.waves.get(self.finished_waves).map_or(self.informed_count, |wave| wave.first_index);
-        let just_finished =
+        let has_just_finished =
             |wave: &&Wave| u64::from(wave.round) + self.plan.full_rounds + 1 == u64::from(round);
-        let partial_start = match self.waves[..self.finished_waves].last().filter(just_finished) {
+        let partial_start = match self.waves[..self.finished_waves].last().filter(has_just_finished) {
             Some(wave) if self.plan.partial.fanout > 0 => wave.first_index,
             Some(_) | None => full_start,
         };
@@ -232,34 +232,37 @@ impl TrialRunner {
         if contacts.fanout == 0 {
             return Ok(());
         }
-        let mut from = senders.start;
-        while from < senders.end && self.informed_count < self.nodes as usize {
+        let mut block_start = senders.start;
+        while block_start < senders.end && self.informed_count < self.nodes as usize {
             check_stop(stop)?;
-            let to = senders.end.min(from + contacts.nodes_per_block());
-            self.grow_informed_order((to - from) * contacts.fanout);
-            // The source, at index 0, has no sender to exclude.
-            let excluded = self.informed_by.get(from..to).filter(|_| from > 0);
-            let targets = self.sampler.draw(&contacts, &self.informed_order[from..to], excluded, stream);
+            let block_end = senders.end.min(block_start + contacts.nodes_per_block());
+            self.grow_informed_order((block_end - block_start) * contacts.fanout);
+            // A node excludes the node that informed it. The source, at index 0, was informed by no node.
+            let excluded = self.informed_by.get(block_start..block_end).filter(|_| block_start > 0);
+            let targets =
+                self.sampler.draw(&contacts, &self.informed_order[block_start..block_end], excluded, stream);
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
                 for (index, targets) in targets.chunks_exact(contacts.fanout).enumerate() {
-                    let before = self.informed_count;
-                    self.informed_count = inform(targets, &mut self.bitmap, &mut self.informed_order, before);
-                    self.informed_by[before..self.informed_count].fill(self.informed_order[from + index]);
+                    let old_count = self.informed_count;
+                    self.informed_count =
+                        inform(targets, &mut self.informed_bits, &mut self.informed_order, old_count);
+                    self.informed_by[old_count..self.informed_count]
+                        .fill(self.informed_order[block_start + index]);
                 }
             } else {
                 self.informed_count =
-                    inform(targets, &mut self.bitmap, &mut self.informed_order, self.informed_count);
+                    inform(targets, &mut self.informed_bits, &mut self.informed_order, self.informed_count);
             }
-            from = to;
+            block_start = block_end;
         }
         Ok(())
     }
 
-    /// Simulates the pulls of all uninformed nodes. The bitmap is updated last, so newly informed nodes do not respond in the same round.
+    /// Simulates the pulls of all uninformed nodes. `informed_bits` is updated last, so newly informed nodes do not respond in the same round.
     fn pull(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
-        let before = self.informed_count;
-        for index in 0..self.bitmap.len() {
-            let mut uninformed = !self.bitmap[index];
+        let old_count = self.informed_count;
+        for index in 0..self.informed_bits.len() {
+            let mut uninformed = !self.informed_bits[index];
             while uninformed != 0 {
                 self.pending_pulls.push(index as u32 * 64 + uninformed.trailing_zeros());
                 // Clear the lowest set bit.
@@ -271,8 +274,8 @@ impl TrialRunner {
             }
         }
         self.flush_pulls(stream);
-        for node in &self.informed_order[before..self.informed_count] {
-            self.bitmap[*node as usize / 64] |= 1 << (node % 64);
+        for node in &self.informed_order[old_count..self.informed_count] {
+            self.informed_bits[*node as usize / 64] |= 1 << (node % 64);
         }
         Ok(())
     }
@@ -288,7 +291,7 @@ impl TrialRunner {
             // The lowest bit says whether any target is informed. Writing the node either way avoids an unpredictable branch.
             let target_bits = targets
                 .iter()
-                .fold(0, |bits, target| bits | self.bitmap[*target as usize / 64] >> (target % 64));
+                .fold(0, |bits, target| bits | self.informed_bits[*target as usize / 64] >> (target % 64));
             self.informed_order[self.informed_count] = *node;
             self.informed_count += (target_bits & 1) as usize;
         }
@@ -310,7 +313,7 @@ impl TrialRunner {
     /// Returns the number of messages, computed from the rounds in which nodes were informed.
     fn messages(&self) -> u64 {
         let fanout = self.plan.source.fanout as u64;
-        let sent = |wave: &Wave| {
+        let count_wave_messages = |wave: &Wave| {
             let rounds = self.rounds.map_or(u64::MAX, |rounds| u64::from(rounds - wave.round));
             let copies = match self.mode {
                 Mode::Push => fanout * rounds,
@@ -323,15 +326,15 @@ impl TrialRunner {
         };
         match (self.mode, self.rounds) {
             (Mode::Pull | Mode::PushPull, Some(rounds)) => fanout * u64::from(rounds) * u64::from(self.nodes),
-            _ => self.waves.iter().map(sent).sum(),
+            _ => self.waves.iter().map(count_wave_messages).sum(),
         }
     }
 }
 
 /// Informs the targets and appends those that were uninformed to `order`. Returns the new number of informed nodes.
-fn inform(targets: &[u32], bitmap: &mut [u64], order: &mut [u32], mut informed_count: usize) -> usize {
+fn inform(targets: &[u32], informed_bits: &mut [u64], order: &mut [u32], mut informed_count: usize) -> usize {
     for target in targets {
-        let word = &mut bitmap[*target as usize / 64];
+        let word = &mut informed_bits[*target as usize / 64];
         let bit = 1 << (target % 64);
         // The entry is always written, and counted only if the target was uninformed. This avoids a branch that cannot be predicted.
         order[informed_count] = *target;
