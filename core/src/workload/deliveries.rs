@@ -1,21 +1,20 @@
 //! How values spread: when each node got each value, over how many hops, and how many deliveries were redundant.
 //!
-//! Only the first delivery of a value to a node counts, even if the node restarts. To save memory there is no table of deliveries,
-//! but for each value one bit per node, and the times at which the value had reached 50, 95, 99 and 100 % of the nodes.
+//! Only the first delivery of a value to a node counts, even if the node restarts. To save memory, deliveries are not stored.
+//! For each value, the log has one bit per node, and the times at which the value had reached 50, 95, 99 and 100 % of the nodes.
 
 use std::borrow::Cow;
 
-use indexmap::{IndexMap, IndexSet};
 use serde::{Deserialize, Serialize};
 
 use crate::base::figure::Metric;
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 pub use crate::former_names::deliveries::*;
 use crate::workload::EventCollector;
-use crate::workload::set_full::FirstTwo;
+use crate::workload::set_full::{FirstTwo, Read};
 use crate::workload::time_to_all::{self, Arrivals, Basis, UNKNOWN, Uptimes};
 
 mod by_region;
@@ -51,22 +50,23 @@ pub enum Event {
 /// How all values of a run spread.
 #[derive(Clone, Debug)]
 pub struct PropagationLog {
-    nodes: u32,
+    /// Number of members that values must reach.
+    node_count: u32,
     /// The percentages in [`SHARES`], converted to node counts.
     thresholds: [u32; SHARES.len()],
     members: Members,
     uptimes: Uptimes,
-    values: IndexMap<Value, Track, BuildWordHasher>,
+    values: IndexMap<Value, Track>,
     /// Cache that avoids hashing small integers: entry `n` is the index of the value `n` in `values` plus 1, or 0 if not cached.
     small_int_index: Vec<u32>,
     regions: Option<Box<RegionLog>>,
-    /// Nodes that go down and never return. Values need not reach them.
-    dead: Option<Box<NodeSet>>,
+    /// Nodes that go down and never return. Values need not reach these nodes.
+    dead_nodes: Option<Box<NodeSet>>,
     basis: Basis,
     /// First sightings in messages or reads, as `(time, node, index into values)`. Used only if nodes emit no events.
-    observed: Vec<(Time, NodeId, usize)>,
-    /// Maps an index into `values` to the earliest time at which a read showed the value at a node before any message did.
-    revealed_by_read: IndexMap<usize, Time, BuildWordHasher>,
+    sightings: Vec<(Time, NodeId, usize)>,
+    /// For each value, the earliest time at which a read showed it at a node before any message did. Empty if no read did so.
+    revealed_by_read: Vec<Option<Time>>,
     /// Time of the last delivery that was not redundant, and the number of messages that nodes had sent by then.
     last_update: Option<(Time, u64)>,
     /// Number of deliveries to nodes that had the value already.
@@ -119,11 +119,11 @@ impl EventCollector<Event> for PropagationLog {
         self.last_update
     }
 
-    fn leave_out(&mut self, dead: &NodeSet) {
+    fn leave_out(&mut self, dead_nodes: &NodeSet) {
         // Recount instead of subtracting: several faults can name the same node, or a node that is not a member.
-        self.nodes = self.members.clone().without(dead).present_count();
-        self.thresholds = share_thresholds(self.nodes);
-        self.dead = Some(Box::new(dead.clone()));
+        self.node_count = self.members.clone().without(dead_nodes).present_count();
+        self.thresholds = share_thresholds(self.node_count);
+        self.dead_nodes = Some(Box::new(dead_nodes.clone()));
     }
 
     fn divide(&mut self, regions: &[(String, NodeSet)]) {
@@ -136,10 +136,10 @@ impl EventCollector<Event> for PropagationLog {
 
     fn observe(&mut self, time: Time, node: NodeId, value: &Value) {
         self.basis = Basis::Observed;
-        let is_dead = self.dead.as_ref().is_some_and(|dead| dead.contains(node));
+        let is_dead = self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node));
         if self.record_arrival(time, node, value) && !is_dead {
             let index = self.cached_index(value).or_else(|| self.values.get_index_of(value));
-            self.observed.extend(index.map(|index| (time, node, index)));
+            self.sightings.extend(index.map(|index| (time, node, index)));
         }
     }
 }
@@ -148,17 +148,17 @@ impl PropagationLog {
     /// Creates an empty log for these members.
     pub fn new(members: &Members) -> PropagationLog {
         PropagationLog {
-            nodes: members.present_count(),
+            node_count: members.present_count(),
             thresholds: share_thresholds(members.present_count()),
             members: members.clone(),
             uptimes: Uptimes::default(),
             values: IndexMap::default(),
             small_int_index: Vec::new(),
             regions: None,
-            dead: None,
+            dead_nodes: None,
             basis: Basis::Announced,
-            observed: Vec::new(),
-            revealed_by_read: IndexMap::default(),
+            sightings: Vec::new(),
+            revealed_by_read: Vec::new(),
             last_update: None,
             redundant: 0,
             repaired: 0,
@@ -197,9 +197,9 @@ impl PropagationLog {
             };
             self.values.insert_full(value.clone(), track).0
         });
-        if let Some(number) = value.as_index().filter(|number| *number < 4 * self.values.len() + 64) {
-            self.small_int_index.resize(self.small_int_index.len().max(number + 1), 0);
-            self.small_int_index[number] = u32::try_from(index + 1).unwrap_or(0);
+        if let Some(integer) = value.as_index().filter(|integer| *integer < 4 * self.values.len() + 64) {
+            self.small_int_index.resize(self.small_int_index.len().max(integer + 1), 0);
+            self.small_int_index[integer] = u32::try_from(index + 1).unwrap_or(0);
         }
         index
     }
@@ -218,7 +218,7 @@ impl PropagationLog {
             return false;
         }
         *holders |= bit;
-        if self.dead.as_ref().is_some_and(|dead| dead.contains(node)) {
+        if self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node)) {
             return true;
         }
         track.arrivals.record_arrival(time, self.uptimes.of(node));
@@ -228,11 +228,8 @@ impl PropagationLog {
         if track.origin != node && track.second_arrival.is_none() {
             track.second_arrival = Some(time);
         }
-        while self
-            .thresholds
-            .get(track.shares_reached)
-            .is_some_and(|threshold| track.arrivals.nodes >= *threshold)
-        {
+        let holder_count = track.arrivals.nodes;
+        while self.thresholds.get(track.shares_reached).is_some_and(|needed| holder_count >= *needed) {
             track.reached_at[track.shares_reached] = Some(time);
             track.shares_reached += 1;
         }
@@ -254,48 +251,47 @@ impl PropagationLog {
         }
     }
 
-    /// Returns this log with `revealed_by_read` filled in. `reads` yields the completion time and the node of each read.
+    /// Returns this log with `revealed_by_read` filled in.
     ///
     /// A read proves that a node has a value, but not since when: the node may have had it long before. So the spreading time of a value
     /// is not known if a read was the first to show it at some node.
-    pub(crate) fn mark_revealed_by_reads(
-        &self,
-        reads: impl Iterator<Item = (Time, NodeId)>,
-    ) -> Cow<'_, PropagationLog> {
-        if self.observed.is_empty() {
+    pub(crate) fn mark_revealed_by_reads(&self, reads: &[Read<'_>]) -> Cow<'_, PropagationLog> {
+        if self.sightings.is_empty() {
             return Cow::Borrowed(self);
         }
-        let reads: IndexSet<(Time, NodeId), BuildWordHasher> = reads.collect();
+        let mut completions: Vec<_> = reads.iter().map(|read| (read.node, read.completed.at)).collect();
+        completions.sort_unstable();
         let mut log = self.clone();
-        for (time, _, index) in self.observed.iter().filter(|(time, node, _)| reads.contains(&(*time, *node)))
-        {
-            log.revealed_by_read.entry(*index).or_insert(*time);
+        for &(time, node, index) in &self.sightings {
+            if completions.binary_search(&(node, time)).is_ok() {
+                log.revealed_by_read.resize(self.values.len(), None);
+                log.revealed_by_read[index].get_or_insert(time);
+            }
         }
         Cow::Owned(log)
-    }
-
-    /// Returns `span`, or [`UNKNOWN`] if, by `end`, an arrival of the value at `index` was seen only in a read, which gives no exact time.
-    fn span_or_unknown(&self, index: usize, end: Time, span: Span) -> Span {
-        if self.revealed_by_read.get(&index).is_some_and(|read_at| *read_at <= end) { UNKNOWN } else { span }
     }
 
     /// Returns the time from `from` until the last live node had the value, or `None` if it did not reach all nodes. Time in which
     /// a node was down or paused does not count. If the time is not known, it is [`UNKNOWN`].
     pub fn time_to_all(&self, value: &Value, from: Time) -> Option<Span> {
-        let span = self.of(value)?.arrivals.time_to_all(from, self.nodes)?;
+        let span = self.of(value)?.arrivals.time_to_all(from, self.node_count)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
     /// Returns whether a read showed the value at some node before any message did, so that its arrival time is unknown.
     fn is_revealed_by_read(&self, value: &Value) -> bool {
         !self.revealed_by_read.is_empty()
-            && self.values.get_index_of(value).is_some_and(|index| self.revealed_by_read.contains_key(&index))
+            && self.values.get_index_of(value).is_some_and(|index| self.revealed_at(index).is_some())
+    }
+
+    fn revealed_at(&self, value_index: usize) -> Option<Time> {
+        *self.revealed_by_read.get(value_index)?
     }
 
     /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
     /// `None` if the value did not reach all nodes. If the time is not known, it is [`UNKNOWN`].
     pub fn elapsed_to_all(&self, value: &Value, from: Time) -> Option<Span> {
-        let span = self.of(value)?.arrivals.elapsed(from, self.nodes)?;
+        let span = self.of(value)?.arrivals.elapsed(from, self.node_count)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
@@ -317,24 +313,27 @@ impl PropagationLog {
 
     /// Returns the number of values that reached all nodes.
     pub fn reached_all(&self) -> u64 {
-        self.values.values().filter(|track| track.arrivals.nodes == self.nodes).count() as u64
+        self.values.values().filter(|track| track.arrivals.nodes == self.node_count).count() as u64
     }
 
     /// Returns the time that each value took from its first delivery to reach `SHARES[share]` percent of the nodes, in ascending
     /// order. Values that did not reach that many nodes are `None`, at the end.
     pub fn times_to(&self, share: usize) -> Vec<Option<Span>> {
-        let mut times = self.unsorted_times_to(share);
-        times.sort_unstable_by_key(|time| (time.is_none(), *time));
-        times
+        let times = self.finite_times_to(share);
+        (0..self.values.len()).map(|rank| times.get(rank).copied()).collect()
     }
 
-    /// Returns each value's time to reach `SHARES[share]` percent of the nodes, or `None` if it never did.
-    fn unsorted_times_to(&self, share: usize) -> Vec<Option<Span>> {
-        let latency = |(index, track): (usize, &Track)| {
-            let end = track.reached_at[share]?;
-            Some(self.span_or_unknown(index, end, end.since(track.first_arrival)))
-        };
-        self.values.values().enumerate().map(latency).collect()
+    /// Returns the sorted times in which values reached `SHARES[share]` percent of the nodes. Leaves out values that never did.
+    fn finite_times_to(&self, share: usize) -> Vec<Span> {
+        let mut times = Vec::new();
+        for (index, track) in self.values.values().enumerate() {
+            let Some(reached_at) = track.reached_at[share] else { continue };
+            // A read gives no exact time of arrival.
+            let is_unknown = self.revealed_at(index).is_some_and(|read_at| read_at <= reached_at);
+            times.push(if is_unknown { UNKNOWN } else { reached_at.since(track.first_arrival) });
+        }
+        times.sort_unstable();
+        times
     }
 
     /// Returns the median time that values took from their first delivery to reach `SHARES[share]` percent of the nodes.
@@ -344,15 +343,14 @@ impl PropagationLog {
 
     /// Returns the median and the maximum of the time that values took to reach `SHARES[share]` percent of the nodes.
     pub fn share_latency(&self, share: usize) -> ShareLatency {
-        let mut times = self.unsorted_times_to(share);
-        if times.is_empty() {
+        let (times, value_count) = (self.finite_times_to(share), self.values.len());
+        if value_count == 0 {
             return ShareLatency { median: Metric::None, max: None };
         }
-        let max = if times.contains(&None) { None } else { times.iter().copied().max().flatten() };
-        let max = max.filter(|max| *max != UNKNOWN);
-        let middle = times.len() / 2;
-        let (_, median, _) = times.select_nth_unstable_by_key(middle, |time| (time.is_none(), *time));
-        ShareLatency { median: median.map_or(Metric::Never, time_to_all::span_metric), max }
+        ShareLatency {
+            median: times.get(value_count / 2).copied().map_or(Metric::Never, time_to_all::span_metric),
+            max: times.get(value_count - 1).copied().filter(|max| *max != UNKNOWN),
+        }
     }
 
     /// Describes how values spread in each region, if the cluster has regions.
@@ -381,7 +379,7 @@ fn share_thresholds(nodes: u32) -> [u32; SHARES.len()] {
 #[derive(Clone, Copy, Debug)]
 pub struct ShareLatency {
     pub median: Metric,
-    /// `None` if not all values reached that many nodes.
+    /// `None` if some value never reached that many nodes, or if its time is not known.
     pub max: Option<Span>,
 }
 

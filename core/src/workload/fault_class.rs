@@ -11,8 +11,8 @@ pub enum FaultClass {
     Crash,
     /// A host goes down and loses its disk. Values that no other node had by then are forgiven.
     ///
-    /// If all nodes that have a value lose their disks before they can pass it on, no protocol can keep the value. This happens only in
-    /// combination with another class of faults.
+    /// If all nodes that have a value lose their disks before they can pass it on, no protocol can keep the value. Such a loss needs
+    /// wipes together with another class of faults.
     Wipe,
     /// Hosts are paused. After the pause they process everything that arrived in the meantime.
     Pause,

@@ -134,11 +134,11 @@ mod tests {
     use super::*;
     use crate::base::id::NodeId;
     use crate::base::rng::Stream;
-    use crate::base::time::Span;
-    use crate::base::time::Time;
-    use crate::workload::EventCollector as _;
+    use crate::base::time::{Span, Time};
     use crate::workload::set_full::tests::{SetRequest, story};
-    use crate::workload::{Entry, Metric, Outcome, Phase, Verdict, case_count};
+    use crate::workload::{EventCollector as _, Metric, Outcome, Phase, case_count};
+
+    type Entry = crate::workload::Entry<SetRequest, ValueList>;
 
     /// Judges a story as a g-set history, with these crashes.
     fn judge_story(nodes: u32, text: &str, crashes: &[(NodeId, Time)]) -> Judged<Figures> {
@@ -289,45 +289,31 @@ mod tests {
     }
 
     /// Reference checker: the set only grows, and is the same on all nodes in the end.
-    fn is_correct(story: &str) -> bool {
-        let story = crate::workload::set_full::tests::story(story);
-        let adds: Vec<_> = story.entries.iter().filter(|entry| entry.request != SetRequest::Read).collect();
-        let reads: Vec<_> = story.entries.iter().filter(|entry| entry.request == SetRequest::Read).collect();
-        let occurrences = |read: &Entry<SetRequest, ValueList>, value: &Value| match &read.outcome {
-            Outcome::Ok(values) => values.iter().filter(|other| *other == value).count(),
-            _ => 0,
-        };
-        let has_only_added = |read: &&Entry<SetRequest, ValueList>| {
-            let was_added = |value: &Value| {
-                let is_source = |add: &&&Entry<SetRequest, ValueList>| {
+    fn is_correct(text: &str) -> bool {
+        let (reads, adds): (Vec<_>, Vec<_>) =
+            story(text).entries.into_iter().partition(|entry| entry.request == SetRequest::Read);
+        let is_valid_read = |read: &Entry| {
+            let Outcome::Ok(values) = &read.outcome else { return false };
+            values.iter().all(|value| {
+                let is_source = |add: &Entry| {
                     add.request == SetRequest::Add(value.clone()) && add.invoked < read.completed
                 };
-                adds.iter().any(|add| is_source(&add))
-            };
-            let Outcome::Ok(values) = &read.outcome else { return false };
-            values.iter().all(was_added)
+                adds.iter().any(is_source) && values.iter().filter(|other| *other == value).count() == 1
+            })
         };
-        let is_consistent = |add: &&Entry<SetRequest, ValueList>| {
+        let is_consistent = |add: &Entry| {
             let SetRequest::Add(value) = &add.request else { return false };
-            let is_shown = reads.iter().any(|read| occurrences(read, value) > 0);
+            let shows_value =
+                |read: &Entry| matches!(&read.outcome, Outcome::Ok(values) if values.contains(value));
+            let is_shown = reads.iter().any(shows_value);
+            let is_in_all_finals = reads.iter().filter(|read| read.phase == Phase::Final).all(shows_value);
             match &add.outcome {
                 Outcome::Fail(_) => !is_shown,
-                Outcome::Ok(_) => reads
-                    .iter()
-                    .filter(|read| read.phase == Phase::Final)
-                    .all(|read| occurrences(read, value) > 0),
-                _ => {
-                    let finals = reads.iter().filter(|read| read.phase == Phase::Final);
-                    !is_shown || finals.into_iter().all(|read| occurrences(read, value) > 0)
-                }
+                Outcome::Ok(_) => is_in_all_finals,
+                _ => !is_shown || is_in_all_finals,
             }
         };
-        let has_no_duplicates = |read: &&Entry<SetRequest, ValueList>| {
-            let Outcome::Ok(values) = &read.outcome else { return false };
-            values.iter().all(|value| occurrences(read, value) == 1)
-        };
-        adds.iter().all(is_consistent)
-            && reads.iter().all(|read| has_only_added(read) && has_no_duplicates(read))
+        adds.iter().all(is_consistent) && reads.iter().all(is_valid_read)
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The operations of clients: as they are planned, and their history with outcomes.
+//! The operations of clients: planned operations, and the history of their outcomes.
 
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
@@ -76,7 +76,7 @@ pub enum Outcome<A> {
 /// One operation of the history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry<Q, A> {
-    /// The client that sent the request. It differs from the planned client if that one was still waiting for an earlier response.
+    /// The client that sent the request. It is not the planned client if the planned client was still waiting for a response.
     pub client: ClientId,
     /// The node that received the request.
     pub node: NodeId,

@@ -52,11 +52,11 @@ pub enum ClientAssignment {
 
 impl ClientAssignment {
     /// Returns the client that sends operation number `turn`. Only `Random` draws from `stream`.
-    fn client(self, turn: u64, clients: u32, stream: &mut Stream) -> ClientId {
+    fn pick_client(self, turn: u64, clients: u32, stream: &mut Stream) -> ClientId {
         let clients = u64::from(clients);
         let client = match self {
             ClientAssignment::InTurn => turn % clients,
-            // A round has N + 1 turns. The last belongs to the nemesis, which is never idle, so Maelstrom gives it to the first client.
+            // A round has N + 1 turns. The last turn belongs to the nemesis, which is never idle, so the first client takes that turn.
             ClientAssignment::Rotating => turn % (clients + 1) % clients,
             ClientAssignment::Random => stream.below(clients),
         };
@@ -84,10 +84,14 @@ impl Load {
 
     /// Returns the first invalid setting, as its key and a description.
     pub fn problem(&self) -> Option<(&'static str, String)> {
-        let is_valid = (0.0..=1e6).contains(&self.rate);
-        let text =
-            || format!("{} is not a valid rate; write operations per second, from 0 to 1000000", self.rate);
-        (!is_valid).then(|| ("rate", text())).or_else(|| Some(("size", self.size?.problem()?)))
+        let rate = self.rate;
+        if !(0.0..=1e6).contains(&rate) {
+            return Some((
+                "rate",
+                format!("{rate} is not a valid rate; write operations per second, from 0 to 1000000"),
+            ));
+        }
+        Some(("size", self.size?.problem()?))
     }
 
     /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Worker i sends its requests
@@ -101,21 +105,21 @@ impl Load {
         mut draw_request: impl FnMut(&mut Stream) -> (Q, ReadOrWrite),
     ) -> Vec<Operation<Q>> {
         let (mut stream, mut client_stream) = (key.stream(), key.with(CLIENT_STREAM).stream());
-        let max_interval = ((2e9 / self.rate) as u64).max(1);
+        let max_interval_ns = ((2e9 / self.rate) as u64).max(1);
         let end = Time::ZERO + self.time_limit;
-        let (mut operations, mut at, mut turn) = (Vec::new(), Time::ZERO, 0);
+        let (mut operations, mut time, mut turn) = (Vec::new(), Time::ZERO, 0);
         if self.rate == 0.0 {
             return operations;
         }
         loop {
-            at = at + Span::from_nanos(stream.below(max_interval));
-            if at >= end {
+            time = time + Span::from_nanos(stream.below(max_interval_ns));
+            if time >= end {
                 return operations;
             }
-            let client = self.workers.client(turn, clients, &mut client_stream);
+            let client = self.workers.pick_client(turn, clients, &mut client_stream);
             let (request, effect) = draw_request(&mut stream);
             let node = NodeId(client.0 % members.id_count());
-            operations.push(Operation { at, client, node, request, effect, phase: Phase::Storm });
+            operations.push(Operation { at: time, client, node, request, effect, phase: Phase::Storm });
             turn += 1;
         }
     }

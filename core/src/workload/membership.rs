@@ -121,10 +121,9 @@ impl Workload for Membership {
     type Figures = Figures;
 
     fn problem_in(config: &Config, members: &Members) -> Option<(&'static str, String)> {
-        let max_leaves = members.present_count() - 1;
-        let text = || {
-            format!("the cluster has {} nodes, so at most {max_leaves} can leave", members.present_count())
-        };
+        let node_count = members.present_count();
+        let max_leaves = node_count - 1;
+        let text = || format!("the cluster has {node_count} nodes, so at most {max_leaves} can leave");
         Self::problem(config).or_else(|| (config.leaves > max_leaves).then(|| ("leaves", text())))
     }
 
@@ -153,15 +152,14 @@ impl Workload for Membership {
         let log_from_reads = log.is_empty().then(|| Log::from_reads(history));
         let log = log_from_reads.as_ref().unwrap_or(log);
         let liveness = NodeLiveness::new(&faults, history, log, context.members);
-        let agreement = agreement::check(history, &liveness, &faults);
-        let detection = Detection::new(log, &liveness, &faults);
-        let Agreement { answers, missing, ghosts, problems } = agreement;
+        let Agreement { answer_count, missing_count, ghost_count, problems } =
+            agreement::check(history, &liveness, &faults);
         let mut judged = Judged::new(problems);
-        if judged.strict == Verdict::Pass && answers == 0 {
+        if judged.strict == Verdict::Pass && answer_count == 0 {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         }
-        judged.figures = Figures { missing_count: missing, ghost_count: ghosts };
-        detection.add_figures(judged, context)
+        judged.figures = Figures { missing_count, ghost_count };
+        Detection::new(log, &liveness, &faults).add_figures(judged, context)
     }
 }
 
@@ -180,6 +178,6 @@ mod tests {
         let history = [Entry { client, node, request, phase: Phase::Final, invoked, completed, outcome }];
         let members = Members::all(1);
         let liveness = NodeLiveness::new(&[], &history, &Log::default(), &members);
-        assert_eq!(agreement::check(&history, &liveness, &[]).ghosts, 1);
+        assert_eq!(agreement::check(&history, &liveness, &[]).ghost_count, 1);
     }
 }

@@ -68,7 +68,7 @@ pub fn has_sized_values(name: &str) -> bool {
     [broadcast::Broadcast::NAME, g_set::GSet::NAME].contains(&name)
 }
 
-/// Returns whether the settings of a workload are a [`Load`] whose key `size` does not apply to it.
+/// Returns whether a workload ignores the key `size`, although its settings are a [`Load`] and so accept that key.
 pub(crate) fn has_unused_size<W: Workload>() -> bool {
     TypeId::of::<W::Config>() == TypeId::of::<Load>() && !has_sized_values(W::NAME)
 }
@@ -82,8 +82,8 @@ pub trait Workload: Interface {
     /// Figures that `expect` may bound and that tables show, in the order of reports. Tables over many runs show the
     /// [headline](Figure::headline) figures, or the first three if there are none.
     const METRICS: &'static [Figure] = &[];
-    /// Classes of faults that every protocol with this workload must tolerate: its runs must pass strictly under a nemesis that
-    /// draws them. By default all classes.
+    /// Classes of faults that every protocol with this workload must tolerate: runs with these faults must get the strict verdict
+    /// "pass". By default all classes.
     const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
     /// Number of messages that Maelstrom exchanges with each node before the load: `init` and its reply, and `topology` and its
     /// reply if the workload sends one. Maelstrom counts these messages; the simulator does not send them.
@@ -91,7 +91,7 @@ pub trait Workload: Interface {
     /// Whether Maelstrom has this workload, so that reports can say what its verdict would be.
     #[doc(hidden)]
     const IS_IN_MAELSTROM: bool = false;
-    /// Whether Maelstrom's client treats every error as indeterminate. Its statistics then count no operation as failed.
+    /// Whether Maelstrom's client treats every error as indeterminate. Maelstrom's statistics then count no operation as failed.
     #[doc(hidden)]
     const ERRORS_ARE_UNKNOWN: bool = false;
     /// Figures that can only be computed from events of nodes, as full names or prefixes. External programs emit no events.
@@ -156,7 +156,7 @@ pub trait Workload: Interface {
         type_of(request).unwrap_or("request")
     }
 
-    /// Returns what Maelstrom ignores after such a request times out: only the late response (`true`), or all further output of the
+    /// Returns what Maelstrom ignores after a read or a write times out: only the late response (`true`), or all further output of the
     /// node (`false`). Only tests of external programs use this.
     ///
     /// The result depends on whether the client disconnects after a timeout, which Maelstrom implements for each workload
@@ -165,7 +165,8 @@ pub trait Workload: Interface {
         timed_out == ReadOrWrite::Reads
     }
 
-    /// Returns whether a request concerns the node that receives it, such as a request to leave. The weights of groups do not redirect it.
+    /// Returns whether a request is meant for one particular node, such as a request to leave. Such a request is never redirected to
+    /// another node to match the weights of node groups.
     #[doc(hidden)]
     fn is_about_its_node(_request: &Self::Request) -> bool {
         false
@@ -239,10 +240,10 @@ pub trait ClientSession<Q, A>: fmt::Debug {
     /// Processes a response. The client may send another request as part of the same operation.
     fn hear(&mut self, client: ClientId, request: &Q, response: A) -> ResponseAction<Q, A>;
 
-    /// Copies the state of the client `busy`, which still waits for a response, to the client `replacement` that replaces it.
+    /// Copies the state of the client `busy` to its `replacement`. A client is replaced while it still waits for a response.
     fn stand_in(&mut self, busy: ClientId, replacement: ClientId);
 
-    /// Returns the delay after which the client repeats its final request, or `None` if it has read enough. Called when an
+    /// Returns the delay after which the client repeats its final request, or `None` if the client is done. Called when an
     /// operation of the final phase ends.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span>;
 }
@@ -285,7 +286,7 @@ pub trait EventCollector<E> {
         None
     }
 
-    /// Excludes the nodes that will go down permanently. Called before the run begins.
+    /// Excludes from all figures the nodes that will go down permanently. Called before the run begins.
     fn leave_out(&mut self, _dead: &NodeSet) {}
 
     /// Divides the cluster into regions, each with its name and its nodes, before the run begins.
@@ -363,7 +364,7 @@ impl<F: Default> Judged<F> {
 }
 
 impl<F> Judged<F> {
-    /// Adds problems that a further strict rule found. The run fails if there are any.
+    /// Adds more violations of strict rules. The run fails if there are any.
     #[must_use]
     pub(crate) fn with_problems(mut self, problems: Vec<Problem>) -> Judged<F> {
         if !problems.is_empty() {
@@ -403,10 +404,18 @@ fn format_millis(span: Span) -> String {
     format!("{:.1} ms", span.as_nanos() as f64 / 1e6)
 }
 
+/// Returns the slot of `node` in a table that is indexed by node. Grows the table with default values if it is too short.
+fn node_slot<T: Default>(table: &mut Vec<T>, node: NodeId) -> &mut T {
+    while table.len() <= node.index() {
+        table.push(T::default());
+    }
+    &mut table[node.index()]
+}
+
 /// Returns the number of random histories for a test of a judge: ten times as many if RUMORMILL_THOROUGH=1 is set.
 #[cfg(test)]
 #[expect(clippy::disallowed_methods, reason = "only tests read the environment")]
-pub(crate) fn case_count(base: u64) -> u64 {
-    let thorough = std::env::var("RUMORMILL_THOROUGH").is_ok_and(|thorough| thorough == "1");
-    if thorough { 10 * base } else { base }
+pub(crate) fn case_count(default_count: u64) -> u64 {
+    let is_thorough = std::env::var("RUMORMILL_THOROUGH").is_ok_and(|value| value == "1");
+    if is_thorough { 10 * default_count } else { default_count }
 }

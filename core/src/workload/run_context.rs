@@ -60,22 +60,19 @@ impl<'a> RunContext<'a> {
 
     /// Returns the members except the nodes that went down permanently. Only survivors must answer a final read.
     pub fn survivors(&self) -> Members {
-        let gone = self.permanently_down();
-        match gone.is_empty() {
-            true => self.members.clone(),
-            false => self.members.clone().without(&NodeSet::of(gone.into_iter().map(|(node, _)| node))),
-        }
+        let dead_nodes = NodeSet::of(self.permanently_down().into_iter().map(|(node, _)| node));
+        self.members.clone().without(&dead_nodes)
     }
 
-    /// Returns whether `node` lost its disk within the grace period after `acknowledged`, the time of an acknowledgement.
-    pub fn in_grace(&self, node: NodeId, acknowledged: Time) -> bool {
-        self.is_in_grace(&DowntimeIndex::of(self.wipes), node, acknowledged)
+    /// Returns whether `node` lost its disk within the grace period after it acknowledged an operation.
+    pub fn in_grace(&self, node: NodeId, acknowledged_at: Time) -> bool {
+        self.is_in_grace(&DowntimeIndex::of(self.wipes), node, acknowledged_at)
     }
 
-    /// Returns whether `node` lost its disk within the grace period after `acknowledged`, using a prebuilt index of wipes.
-    pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged: Time) -> bool {
-        let wiped_at = wipes.next(node, acknowledged);
-        self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged) <= grace)
+    /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`.
+    pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
+        let wiped_at = wipes.next(node, acknowledged_at);
+        self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged_at) <= grace)
     }
 
     /// Returns the reason that reports give for forgiving lost operations.
@@ -104,6 +101,6 @@ impl DowntimeIndex {
     /// Returns the first time at or after `from` at which the node went down.
     pub fn next(&self, node: NodeId, from: Time) -> Option<Time> {
         let index = self.0.partition_point(|outage| *outage < (node, from));
-        self.0.get(index).filter(|(other, _)| *other == node).map(|(_, time)| *time)
+        self.0.get(index).filter(|(down_node, _)| *down_node == node).map(|(_, time)| *time)
     }
 }

@@ -2,20 +2,16 @@
 //!
 //! The JSON report uses Maelstrom's names for the figures. The scenario key `expect` uses our own names.
 
-use std::collections::BTreeMap;
-
-use indexmap::{IndexMap, IndexSet};
-
 use crate::base::figure::concat;
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::ratio::Quotient;
-use crate::base::time::{Span, Time};
+use crate::base::time::Span;
 use crate::base::value::{Value, ValueList};
 use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
-use crate::workload::set_full::{Add, Quantiles, Read, SetFull, SetHistory, Strict};
+use crate::workload::set_full::{Add, FirstTwo, Quantiles, Read, SetFull, SetHistory, Strict};
 use crate::workload::time_to_all::{self, Basis, PropagationTimes, columns, header_line};
-use crate::workload::{Figure, Judged, Metric, Problem, RunContext, format_millis};
+use crate::workload::{Figure, Judged, Metric, Problem, RunContext, Verdict, format_millis, node_slot};
 
 mod results;
 
@@ -28,6 +24,16 @@ pub const TERMS: &str = "Nodes that go down or hang, and never return, are left 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
     &concat::<{ time_to_all::FIGURES.len() + SET_METRICS.len() }>(time_to_all::FIGURES, SET_METRICS);
+
+/// Declares the figure for one quantile of the stable latency.
+macro_rules! stable_latency {
+    ($quantile:literal, $ending:literal) => {
+        Figure::span(
+            concat!("stable_latency_", $quantile),
+            concat!("Maelstrom's stable latency: the time during which reads may still miss a value, counted from its acknowledgement or first read", $ending),
+        )
+    };
+}
 
 const SET_METRICS: &[Figure] = &[
     Figure::count("attempts", "the values that clients sent"),
@@ -48,27 +54,14 @@ const SET_METRICS: &[Figure] = &[
     ),
     Figure::count("never_read", "the values that no read shows (Maelstrom's never-read-count)"),
     Figure::count("duplicated", "the values that one read of a node shows twice or more"),
-    Figure::span(
-        "stable_latency_p0",
-        "Maelstrom's stable latency: the time during which reads may still miss a value, counted from its acknowledgement or first read; the minimum over the stable values",
+    stable_latency!("p0", "; the minimum over the stable values"),
+    stable_latency!(
+        "p50",
+        ", for 50 % of the stable values. Only reads show that a value is missing, so a delay during which no client reads counts as 0"
     ),
-    Figure::span(
-        "stable_latency_p50",
-        "Maelstrom's stable latency: the time during which reads may still miss a value, counted from its acknowledgement or first read, for 50 % of the stable values. Only \
-         reads show that a value is missing, so a delay during which no client reads counts as 0",
-    ),
-    Figure::span(
-        "stable_latency_p95",
-        "Maelstrom's stable latency: the time during which reads may still miss a value, counted from its acknowledgement or first read, for 95 % of the stable values",
-    ),
-    Figure::span(
-        "stable_latency_p99",
-        "Maelstrom's stable latency: the time during which reads may still miss a value, counted from its acknowledgement or first read, for 99 % of the stable values",
-    ),
-    Figure::span(
-        "stable_latency_max",
-        "Maelstrom's stable latency: the time during which reads may still miss a value, counted from its acknowledgement or first read; the maximum over the stable values",
-    ),
+    stable_latency!("p95", ", for 95 % of the stable values"),
+    stable_latency!("p99", ", for 99 % of the stable values"),
+    stable_latency!("max", "; the maximum over the stable values"),
     Figure::span(
         "spread_to_50",
         "the time from the first node that has a value until half of the nodes have it; the median over the values, and the higher one of two",
@@ -106,84 +99,97 @@ const SET_METRICS: &[Figure] = &[
 /// The figures of [`METRICS`] that depend on events of nodes.
 pub(super) const ANNOUNCED: &[&str] = &["last_hop", "rmr", "repaired", "redundant"];
 
-/// The figures of [`METRICS`] that only Jepsen's set-full checker computes.
-const SET_FULL_METRICS: [&str; 8] = [
-    "stable",
-    "stale",
-    "never_read",
-    "stable_latency_p0",
-    "stable_latency_p50",
-    "stable_latency_p95",
-    "stable_latency_p99",
-    "stable_latency_max",
-];
+/// Returns whether a figure of [`METRICS`] needs Jepsen's set-full checker.
+fn needs_set_full(figure: &str) -> bool {
+    figure.starts_with("stable") || ["stale", "never_read"].contains(&figure)
+}
 
 /// Judges adds and reads by the strict rules and by Jepsen's set-full checker.
-/// `requested` names the figures that the caller needs; `None` means all. The set-full checker is skipped if no requested figure needs it.
+/// Skips the set-full checker if none of the `requested_figures` needs it. `None` requests all figures.
 pub(super) fn judge(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
     log: &PropagationLog,
     run_context: &RunContext<'_>,
-    requested: Option<&[&str]>,
+    requested_figures: Option<&[&str]>,
 ) -> Judged<Figures> {
-    let set = match requested {
-        Some(requested) if !requested.iter().any(|name| SET_FULL_METRICS.contains(name)) => {
+    let set = match requested_figures {
+        Some(names) if !names.iter().any(|name| needs_set_full(name)) => {
             SetHistory::for_strict_rules(adds, reads)
         }
         _ => SetHistory::new(adds, reads),
     };
-    let set_full = set.set_full();
-    let first_two = |value: &Value| log.first_two(value);
+    let first_two: FirstTwoLookup<'_> = &|value| log.first_two(value);
     let mut strict = set.strict(run_context, first_two);
     strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
-    // `grace` is set exactly if the nodes are external programs.
+    // `grace` is set if and only if the nodes are external programs.
     let evidence = match run_context.grace {
         None if log.is_unknown() => HoldingEvidence::NativeReads(reads),
         None => HoldingEvidence::Events(log),
         Some(_) => HoldingEvidence::ExternalReads(reads),
     };
-    let log = &*log.mark_revealed_by_reads(reads.iter().map(|read| (read.completed.at, read.node)));
-    let acknowledged: Vec<(&Value, Time, Time)> =
-        if log.is_unknown() { Vec::new() } else { set.acknowledged(&strict).collect() };
-    let latencies = acknowledged.iter().map(|(value, invoked, acknowledged)| {
-        (log.time_to_all(value, *acknowledged), log.time_to_all(value, *invoked))
-    });
-    let elapsed = acknowledged.iter().map(|(value, _, time)| log.elapsed_to_all(value, *time));
-    let to_all = PropagationTimes::new(latencies.collect()).with_elapsed(elapsed).known_from(log.basis());
-    build_report(&set_full, &strict, (log, &evidence), to_all, run_context)
+    let log = &*log.mark_revealed_by_reads(reads);
+    let (mut latencies, mut elapsed) = (Vec::new(), Vec::new());
+    if !log.is_unknown() {
+        for (value, invoked_at, acknowledged_at) in set.acknowledged(&strict) {
+            latencies.push((log.time_to_all(value, acknowledged_at), log.time_to_all(value, invoked_at)));
+            elapsed.push(log.elapsed_to_all(value, acknowledged_at));
+        }
+    }
+    let to_all = PropagationTimes::new(latencies).with_elapsed(elapsed).known_from(log.basis());
+    build_report(&set.set_full(), &strict, log, &evidence, to_all, run_context)
 }
+
+/// Returns only the verdict of the strict rules for acknowledged values.
+pub(super) fn verdict(
+    adds: &[Add<'_>],
+    reads: &[Read<'_>],
+    log: &PropagationLog,
+    run_context: &RunContext<'_>,
+) -> Verdict {
+    let first_two: FirstTwoLookup<'_> = &|value| log.first_two(value);
+    let strict = SetHistory::for_strict_rules(adds, reads).strict(run_context, first_two);
+    strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
+}
+
+/// Looks up when a value reached its first two nodes. It is a trait object, so that the strict rules are compiled only once.
+type FirstTwoLookup<'a> = &'a dyn Fn(&Value) -> Option<FirstTwo>;
 
 /// Assembles the verdicts, problems, figures and report lines from the results of both checkers.
 pub(super) fn build_report(
     set_full: &SetFull,
     strict: &Strict,
-    (log, evidence): (&PropagationLog, &HoldingEvidence<'_>),
+    log: &PropagationLog,
+    evidence: &HoldingEvidence<'_>,
     to_all: PropagationTimes,
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
-    let shares = std::array::from_fn(|share| log.share_latency(share));
-    let summary = LatencySummary { stable: set_full.stable_latencies(), shares };
+    let stable_latencies = set_full.stable_latencies();
+    let share_latencies = std::array::from_fn(|share| log.share_latency(share));
+    let findings = Findings { set_full, strict, log, run_context, stable_latencies, share_latencies };
+    let mut metrics = to_all.metrics();
+    metrics.append(&mut findings.metrics());
     Judged {
         strict: strict.verdict(set_full.acknowledged),
         maelstrom: set_full.verdict(),
         problems: problems(strict, evidence),
-        figures: Figures::new(set_full, strict, log, &summary),
-        metrics: to_all
-            .metrics()
-            .into_iter()
-            .chain(metrics(set_full, strict, log, &summary, run_context))
-            .collect(),
-        rows: rows(set_full, strict, log, (&summary, &to_all), run_context),
+        figures: Figures::new(&findings),
+        metrics,
+        rows: findings.rows(&to_all),
         times: to_all.times(),
     }
 }
 
-/// Latency figures that several reports show. They need sorting, so they are computed only once.
-pub(super) struct LatencySummary {
-    stable: Quantiles,
+/// The results of both checkers, from which figures and report lines are derived.
+struct Findings<'a> {
+    set_full: &'a SetFull,
+    strict: &'a Strict,
+    log: &'a PropagationLog,
+    run_context: &'a RunContext<'a>,
+    /// Cached, because computing quantiles needs a sort.
+    stable_latencies: Quantiles,
     /// How long values took to reach each of the [`SHARES`] of the nodes.
-    shares: [ShareLatency; SHARES.len()],
+    share_latencies: [ShareLatency; SHARES.len()],
 }
 
 /// The source of information about which nodes had a value.
@@ -197,55 +203,55 @@ pub(super) enum HoldingEvidence<'a> {
 }
 
 impl HoldingEvidence<'_> {
-    /// Returns the `(value, node)` pairs of `lost` where the node had the value earlier, although its final read lacks it.
-    fn former_holders<'a>(
-        &self,
-        lost: &'a [(Value, Vec<NodeId>)],
-    ) -> IndexSet<(&'a Value, NodeId), BuildWordHasher> {
-        let lacking = lost.iter().flat_map(|(value, nodes)| nodes.iter().map(move |node| (value, *node)));
-        match self {
+    /// Counts for each lost value how many of the nodes that lack it have never had it.
+    fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
+        let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
+        let reads = match self {
             HoldingEvidence::Events(log) => {
-                let was_held = |(value, node): &(&Value, NodeId)| {
-                    log.of(value).is_some_and(|track| track.has_reached(*node))
-                };
-                lacking.filter(was_held).collect()
-            }
-            HoldingEvidence::NativeReads(reads) | HoldingEvidence::ExternalReads(reads) => {
-                let lacking: IndexSet<(&Value, NodeId), BuildWordHasher> = lacking.collect();
-                let mut last_reads: BTreeMap<NodeId, &ValueList> = BTreeMap::new();
-                let mut former_holders = IndexSet::default();
-                for read in *reads {
-                    // Most reads extend the node's previous read, so look up only the values that differ.
-                    let mut previous =
-                        last_reads.insert(read.node, read.values).into_iter().flat_map(ValueList::iter);
-                    let new_values = read.values.iter().filter(|value| previous.next() != Some(value));
-                    let indexes = new_values.filter_map(|value| lacking.get_index_of(&(value, read.node)));
-                    former_holders.extend(indexes.map(|index| lacking[index]));
+                for (index, (value, lacking)) in lost.iter().enumerate() {
+                    let Some(track) = log.of(value) else { continue };
+                    counts[index] -= lacking.iter().filter(|node| track.has_reached(**node)).count();
                 }
-                former_holders
+                return counts;
+            }
+            HoldingEvidence::NativeReads(reads) | HoldingEvidence::ExternalReads(reads) => *reads,
+        };
+        // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in `lost`.
+        let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
+        for (index, (value, lacking)) in lost.iter().enumerate() {
+            lacking.iter().for_each(|node| _ = never_shown.insert((value, *node), index));
+        }
+        let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
+        for read in reads {
+            // Most reads extend the node's previous read, so look up only the values that differ.
+            let mut previous =
+                node_slot(&mut last_reads, read.node).replace(read.values).map(ValueList::iter);
+            for value in read.values.iter() {
+                if previous.as_mut().and_then(Iterator::next) != Some(value)
+                    && let Some(index) = never_shown.swap_remove(&(value, read.node))
+                {
+                    counts[index] -= 1;
+                }
             }
         }
+        counts
     }
 
     /// Returns the problem kind and an explanation for a lost value.
-    /// The value is missing at `lacking` nodes, and `never_held` of these nodes never had it.
-    fn explain_loss(&self, never_held: usize, lacking: usize) -> (&'static str, String) {
-        match (self, never_held) {
+    /// The value is missing at `lacking_count` nodes, and `never_held_count` of these nodes never had it.
+    fn explain_loss(&self, never_held_count: usize, lacking_count: usize) -> (&'static str, String) {
+        let is_everywhere = never_held_count == lacking_count;
+        let some_nodes = format!("{never_held_count} of them");
+        // Native reads and events give the same kind, because shrinking may lead to a run in which no node emits an event.
+        let is_external = matches!(self, HoldingEvidence::ExternalReads(_));
+        let kind = if is_external { "never shown" } else { "never arrived" };
+        match (self, never_held_count) {
             (HoldingEvidence::Events(_), 0) => ("vanished", "it had arrived there earlier".to_owned()),
-            (HoldingEvidence::Events(_), n) if n == lacking => {
-                ("never arrived", "it never arrived there".to_owned())
-            }
-            (HoldingEvidence::Events(_), n) => ("never arrived", format!("it never arrived at {n} of them")),
-            (HoldingEvidence::NativeReads(_) | HoldingEvidence::ExternalReads(_), 0) => {
-                ("vanished", "earlier reads there had shown it".to_owned())
-            }
-            (HoldingEvidence::NativeReads(_) | HoldingEvidence::ExternalReads(_), n) => {
-                // The kind must stay the same when the run is shrunk, even if no node emits an event in the smaller run.
-                let is_external = matches!(self, HoldingEvidence::ExternalReads(_));
-                let kind = if is_external { "never shown" } else { "never arrived" };
-                let scope = if n == lacking { "there".to_owned() } else { format!("of {n} of them") };
-                (kind, format!("no read {scope} ever showed it"))
-            }
+            (HoldingEvidence::Events(_), _) if is_everywhere => (kind, "it never arrived there".to_owned()),
+            (HoldingEvidence::Events(_), _) => (kind, format!("it never arrived at {some_nodes}")),
+            (_, 0) => ("vanished", "earlier reads there had shown it".to_owned()),
+            _ if is_everywhere => (kind, "no read there ever showed it".to_owned()),
+            _ => (kind, format!("no read of {some_nodes} ever showed it")),
         }
     }
 }
@@ -253,8 +259,7 @@ impl HoldingEvidence<'_> {
 /// Describes each violation of the strict rules. Adds a hint if a lost value reappears in another JSON form, such as 1.0 for 1.
 fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let former_holders = evidence.former_holders(&strict.lost);
-    let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>, BuildWordHasher> = IndexMap::default();
+    let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>> = IndexMap::default();
     if !strict.lost.is_empty() {
         for invented @ (value, _) in &strict.invented {
             if let Some(number) = value.number() {
@@ -262,16 +267,16 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
             }
         }
     }
-    for (value, lacking) in &strict.lost {
-        let never_held = lacking.iter().filter(|node| !former_holders.contains(&(value, **node))).count();
-        let (kind, cause) = evidence.explain_loss(never_held, lacking.len());
-        let similar = value.number().and_then(|number| invented_by_number.get(&number)).into_iter().flatten();
-        let lookalike =
-            similar.copied().find(|(other, node)| lacking.contains(node) && other.is_confusable_with(value));
-        let hint = lookalike.map_or(String::new(), |(other, node)| {
-            format!(
-                "; a read of {node} shows {other}, which is another value: in JSON, 1, 1.0 and \"1\" are different"
-            )
+    for ((value, lacking), never_held_count) in
+        strict.lost.iter().zip(evidence.count_never_held(&strict.lost))
+    {
+        let (kind, cause) = evidence.explain_loss(never_held_count, lacking.len());
+        let same_number = value.number().and_then(|number| invented_by_number.get(&number));
+        let lookalike = same_number.and_then(|invented| {
+            invented.iter().find(|(shown, node)| lacking.contains(node) && shown.is_confusable_with(value))
+        });
+        let hint = lookalike.map_or(String::new(), |(shown, node)| {
+            format!("; a read of {node} shows {shown}, which is another value: in JSON, 1, 1.0 and \"1\" are different")
         });
         let text = format!(
             "value {} was acknowledged, but is not in the final read of {}; {cause}{hint}",
@@ -281,8 +286,7 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
         problems.push(Problem { kind: kind.into(), text, value: Some(value.clone()) });
     }
     for node in &strict.silent {
-        let text = format!("{node} did not answer its final read");
-        problems.push(Problem::new("silent", text));
+        problems.push(Problem::new("silent", format!("{node} did not answer its final read")));
     }
     for (value, node) in &strict.duplicated {
         let text = format!("a read of {node} shows value {} twice", value.to_short_text());
@@ -295,103 +299,108 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
     problems
 }
 
-fn metrics(
-    set_full: &SetFull,
-    strict: &Strict,
-    log: &PropagationLog,
-    summary: &LatencySummary,
-    run_context: &RunContext<'_>,
-) -> Vec<(&'static str, Metric)> {
-    // External programs (`grace` is set) emit no events, so figures that need events have no value.
-    let unless_external = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
-    let if_known = |metric| if log.is_unknown() { unless_external(metric) } else { metric };
-    let count = |len: usize| Metric::Count(len as u64);
-    let [p0, p50, p95, p99, max] =
-        summary.stable.map(|ms| ms.map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms))));
-    let [to_50, to_95, to_99, to_100] = summary.shares.map(|latency| latency.median);
-    vec![
-        ("attempts", Metric::Count(set_full.attempts)),
-        ("acknowledged", Metric::Count(set_full.acknowledged)),
-        ("lost", count(strict.lost.len())),
-        ("forgiven", count(strict.forgiven.len())),
-        ("kept", count(strict.kept.len())),
-        ("stable", count(set_full.stable.len())),
-        ("stale", count(set_full.stale().count())),
-        ("never_read", count(set_full.never_read.len())),
-        ("duplicated", count(strict.duplicated.len())),
-        ("stable_latency_p0", p0),
-        ("stable_latency_p50", p50),
-        ("stable_latency_p95", p95),
-        ("stable_latency_p99", p99),
-        ("stable_latency_max", max),
-        ("spread_to_50", to_50),
-        ("spread_to_95", to_95),
-        ("spread_to_99", to_99),
-        ("spread_to_100", to_100),
-        ("reached_all", if_known(Metric::Count(log.reached_all()))),
-        ("reach", reach(set_full, strict, run_context)),
-        ("last_hop", log.last_hop().map_or(Metric::None, Metric::Count)),
-        ("rmr", unless_external(Metric::Number(Quotient::of(log.redundant, log.deliveries()).as_f64()))),
-        ("repaired", unless_external(Metric::Count(log.repaired))),
-        ("redundant", unless_external(Metric::Count(log.redundant))),
-    ]
+impl Findings<'_> {
+    /// Returns the values of [`SET_METRICS`].
+    fn metrics(&self) -> Vec<(&'static str, Metric)> {
+        let Findings { set_full, strict, log, run_context, .. } = *self;
+        // External programs (`grace` is set) emit no events, so figures that need events have no value.
+        let unless_external = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
+        let reached_all = Metric::Count(log.reached_all());
+        let count = |len: usize| Metric::Count(len as u64);
+        let [p0, p50, p95, p99, max] =
+            self.stable_latencies.map(|ms| ms.map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms))));
+        let [to_50, to_95, to_99, to_100] = self.share_latencies.map(|latency| latency.median);
+        vec![
+            ("attempts", Metric::Count(set_full.attempts)),
+            ("acknowledged", Metric::Count(set_full.acknowledged)),
+            ("lost", count(strict.lost.len())),
+            ("forgiven", count(strict.forgiven.len())),
+            ("kept", count(strict.kept.len())),
+            ("stable", count(set_full.stable.len())),
+            ("stale", count(set_full.stale().count())),
+            ("never_read", count(set_full.never_read.len())),
+            ("duplicated", count(strict.duplicated.len())),
+            ("stable_latency_p0", p0),
+            ("stable_latency_p50", p50),
+            ("stable_latency_p95", p95),
+            ("stable_latency_p99", p99),
+            ("stable_latency_max", max),
+            ("spread_to_50", to_50),
+            ("spread_to_95", to_95),
+            ("spread_to_99", to_99),
+            ("spread_to_100", to_100),
+            ("reached_all", if log.is_unknown() { unless_external(reached_all) } else { reached_all }),
+            ("reach", self.reach()),
+            ("last_hop", log.last_hop().map_or(Metric::None, Metric::Count)),
+            ("rmr", unless_external(Metric::Number(redundancy(log).as_f64()))),
+            ("repaired", unless_external(Metric::Count(log.repaired))),
+            ("redundant", unless_external(Metric::Count(log.redundant))),
+        ]
+    }
+
+    /// Returns the mean share of the live nodes that have an acknowledged value in the end.
+    fn reach(&self) -> Metric {
+        let Findings { set_full, strict, run_context, .. } = *self;
+        let answering_nodes =
+            run_context.survivors().present_count().saturating_sub(strict.silent.len() as u32);
+        let expected_copies = set_full.acknowledged as f64 * f64::from(answering_nodes);
+        let missing_copies: usize =
+            strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
+        if expected_copies > 0.0 {
+            Metric::Number(1.0 - missing_copies as f64 / expected_copies)
+        } else {
+            Metric::None
+        }
+    }
+
+    /// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and deliveries.
+    fn rows(&self, to_all: &PropagationTimes) -> Vec<(&'static str, String)> {
+        let Findings { set_full, strict, log, run_context, .. } = *self;
+        let mut rows: Vec<(&str, String)> = to_all.rows("value");
+        if !set_full.stable.is_empty() {
+            let [_, p50, p95, p99, max] =
+                self.stable_latencies.map(|ms| ms.map_or(String::new(), |ms| ms.to_string()));
+            let cells = columns([p50, p95, p99, String::new(), max]);
+            rows.push(("stable latency", format!("{cells}  ms, as reads show it")));
+        }
+        if !rows.is_empty() {
+            rows.insert(0, header_line());
+        }
+        for (index, region) in log.by_region().into_iter().enumerate() {
+            rows.push((if index == 0 { "regions" } else { "" }, region));
+        }
+        let (sent, acknowledged) = (set_full.attempts, set_full.acknowledged);
+        let mut values = format!("{sent} sent, {acknowledged} acknowledged, {} lost", strict.lost.len());
+        let stale_count = set_full.stale().count();
+        if stale_count > 0 {
+            values += &format!(", {stale_count} stale in some read");
+        }
+        if !strict.forgiven.is_empty() {
+            let reason = run_context.forgiveness_reason("had them");
+            values += &format!(", {} forgiven ({reason})", strict.forgiven.len());
+        }
+        if !strict.kept.is_empty() {
+            values += &format!(", {} survived a crash only on a disk", strict.kept.len());
+        }
+        rows.push(("values", values));
+        if self.share_latencies.iter().any(|latency| latency.median != Metric::None) {
+            rows.push(("spread", describe_shares(&self.share_latencies)));
+        }
+        if !log.is_unknown() && log.basis() == Basis::Announced {
+            rows.push(("deliveries", describe_deliveries(log)));
+        }
+        rows
+    }
 }
 
-/// Returns the mean share of the live nodes that have an acknowledged value in the end.
-fn reach(set_full: &SetFull, strict: &Strict, run_context: &RunContext<'_>) -> Metric {
-    let answering_nodes = run_context.survivors().present_count().saturating_sub(strict.silent.len() as u32);
-    let expected = set_full.acknowledged as f64 * f64::from(answering_nodes);
-    let missing: usize = strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
-    if expected > 0.0 { Metric::Number(1.0 - missing as f64 / expected) } else { Metric::None }
+/// Returns the relative message redundancy (RMR): the number of redundant deliveries per first delivery.
+fn redundancy(log: &PropagationLog) -> Quotient {
+    Quotient::of(log.redundant, log.deliveries())
 }
 
-/// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and deliveries.
-fn rows(
-    set_full: &SetFull,
-    strict: &Strict,
-    log: &PropagationLog,
-    (summary, to_all): (&LatencySummary, &PropagationTimes),
-    run_context: &RunContext<'_>,
-) -> Vec<(&'static str, String)> {
-    let mut rows: Vec<(&str, String)> = to_all.rows("value");
-    if !set_full.stable.is_empty() {
-        let [_, p50, p95, p99, max] = summary.stable.map(|ms| ms.map_or(String::new(), |ms| ms.to_string()));
-        let cells = columns([p50, p95, p99, String::new(), max]);
-        rows.push(("stable latency", format!("{cells}  ms, as reads show it")));
-    }
-    if !rows.is_empty() {
-        rows.insert(0, header_line());
-    }
-    let lost = strict.lost.len();
-    let mut values =
-        format!("{} sent, {} acknowledged, {lost} lost", set_full.attempts, set_full.acknowledged);
-    for (index, region) in log.by_region().into_iter().enumerate() {
-        rows.push((if index == 0 { "regions" } else { "" }, region));
-    }
-    let stale = set_full.stale().count();
-    if stale > 0 {
-        values += &format!(", {stale} stale in some read");
-    }
-    if !strict.forgiven.is_empty() {
-        values +=
-            &format!(", {} forgiven ({})", strict.forgiven.len(), run_context.forgiveness_reason("had them"));
-    }
-    if !strict.kept.is_empty() {
-        values += &format!(", {} survived a crash only on a disk", strict.kept.len());
-    }
-    rows.push(("values", values));
-    if summary.shares.iter().any(|latency| latency.median != Metric::None) {
-        rows.push(("spread", describe_shares(summary)));
-    }
-    if !log.is_unknown() && log.basis() == Basis::Announced {
-        rows.push(("deliveries", describe_deliveries(log)));
-    }
-    rows
-}
-
-/// Describes the median time that values took to reach each share of the nodes. The slowest values have their own row.
-fn describe_shares(summary: &LatencySummary) -> String {
-    let shares = SHARES.into_iter().zip(summary.shares).map(|(share, latency)| match latency.median {
+/// Describes the median time that values took to reach each share of the nodes.
+fn describe_shares(latencies: &[ShareLatency]) -> String {
+    let shares = SHARES.iter().zip(latencies).map(|(share, latency)| match latency.median {
         Metric::Span(span) => format!("{share} % in {}", format_millis(span)),
         Metric::Never => format!("{share} % never"),
         _ => format!("{share} % in -"),
@@ -401,7 +410,7 @@ fn describe_shares(summary: &LatencySummary) -> String {
 
 fn describe_deliveries(log: &PropagationLog) -> String {
     let hops = log.last_hop().map_or("-".to_owned(), |hop| hop.to_string());
-    let rmr = Quotient::of(log.redundant, log.deliveries()).as_f64();
+    let rmr = redundancy(log).as_f64();
     format!(
         "{} first deliveries, {} of them by repair; {} redundant ({rmr:.2} per first delivery); maximum hops {hops}",
         log.deliveries(),

@@ -3,10 +3,9 @@
 //! The figures follow Jepsen's set-full checker as Maelstrom uses it (jepsen/src/jepsen/checker.clj). The strict verdict demands
 //! more: the final read of every live node must show every acknowledged value, no value twice, and no value that no client added.
 
-use indexmap::{IndexMap, IndexSet};
-
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::base::value::{Value, ValueList};
 use crate::workload::{HistoryIndex, Phase, Verdict};
@@ -55,7 +54,7 @@ struct Element<'a> {
     /// Invocation of the first add of the value. Reads that completed earlier are ignored for this value.
     invoked: HistoryIndex,
     acknowledgements: Acknowledgements,
-    /// The acknowledgement or the completion of the first read that shows the value, whichever came first.
+    /// When the value became *known*: at its acknowledgement, or at the completion of the first read that shows it, whichever came first.
     known: Option<HistoryIndex>,
     /// Invocation of the latest-invoked read that shows the value.
     last_present: Option<HistoryIndex>,
@@ -63,18 +62,21 @@ struct Element<'a> {
     last_absent: Option<HistoryIndex>,
 }
 
-/// The acknowledgements of a value. The first is stored inline, since there are more only if the value was added repeatedly.
+/// The elements of a set by value, in the order of their first adds.
+type Elements<'a> = IndexMap<&'a Value, Element<'a>>;
+
+/// The acknowledgements of a value. Most values have at most one, so the first is stored inline.
 #[derive(Clone, Debug, Default)]
 struct Acknowledgements {
     first: Option<(NodeId, HistoryIndex)>,
-    others: Vec<(NodeId, HistoryIndex)>,
+    later: Vec<(NodeId, HistoryIndex)>,
 }
 
 impl Acknowledgements {
     fn push(&mut self, acknowledgement: (NodeId, HistoryIndex)) {
         match self.first {
             None => self.first = Some(acknowledgement),
-            Some(_) => self.others.push(acknowledgement),
+            Some(_) => self.later.push(acknowledgement),
         }
     }
 
@@ -83,7 +85,7 @@ impl Acknowledgements {
     }
 
     fn iter(&self) -> impl Iterator<Item = &(NodeId, HistoryIndex)> {
-        self.first.iter().chain(&self.others)
+        self.first.iter().chain(&self.later)
     }
 }
 
@@ -99,10 +101,10 @@ impl Element<'_> {
         }
     }
 
-    /// Returns the report entry for a stale value, or `None` if its stable `latency` (in milliseconds) is 0.
-    fn to_stale(&self, latency: u64) -> Option<Stale> {
-        let (known, last_absent) = (self.known?, self.last_absent.filter(|_| latency > 0)?);
-        Some(Stale { value: self.value.clone(), latency, known, last_absent })
+    /// Returns the report entry for a stale value, or `None` if its stable latency is 0.
+    fn to_stale(&self, latency_ms: u64) -> Option<Stale> {
+        let (known, last_absent) = (self.known?, self.last_absent.filter(|_| latency_ms > 0)?);
+        Some(Stale { value: self.value.clone(), latency: latency_ms, known, last_absent })
     }
 
     /// Returns how long reads still showed a lost value after it was first acknowledged or read. `None` if the value is not lost.
@@ -237,11 +239,11 @@ struct DuplicateCount {
 pub struct SetHistory<'a> {
     scope: IndexScope,
     reads: &'a [Read<'a>],
-    elements: IndexMap<&'a Value, Element<'a>, BuildWordHasher>,
+    elements: Elements<'a>,
     small_ints: SmallIntIndex,
-    duplicated: IndexMap<(Value, NodeId), DuplicateCount, BuildWordHasher>,
-    /// Values that a node returned although no client had tried to add them. Maps to the index of the last read that showed the value.
-    invented: IndexMap<(Value, NodeId), usize, BuildWordHasher>,
+    duplicated: IndexMap<(Value, NodeId), DuplicateCount>,
+    /// Values that a node returned although no client had tried to add them, each with the index of the last read that showed it.
+    invented: IndexMap<(Value, NodeId), usize>,
 }
 
 /// How much of the reads [`SetHistory`] indexes.
@@ -262,7 +264,7 @@ enum ReadScan {
 }
 
 impl ReadScan {
-    /// Chooses `Incremental` if the adds are in invocation order, which is always the case outside tests.
+    /// Chooses `Incremental` if the adds are in invocation order. Only tests pass adds in another order.
     fn for_adds(adds: &[Add<'_>]) -> ReadScan {
         if adds.is_sorted_by_key(|add| add.invoked.index) { ReadScan::Incremental } else { ReadScan::Full }
     }
@@ -289,7 +291,7 @@ impl<'a> SetHistory<'a> {
         adds: &'a [Add<'a>],
         reads: &'a [Read<'a>],
     ) -> SetHistory<'a> {
-        let elements = IndexMap::with_capacity_and_hasher(adds.len(), BuildWordHasher::default());
+        let elements = IndexMap::with_capacity_and_hasher(adds.len(), Default::default());
         let small_ints = SmallIntIndex::default();
         let (duplicated, invented) = (IndexMap::default(), IndexMap::default());
         let mut history = SetHistory { scope, reads, elements, small_ints, duplicated, invented };
@@ -308,14 +310,15 @@ impl<'a> SetHistory<'a> {
             }
             element.known = earliest(element.known, add.acknowledged);
         }
-        history.process_reads(reads, scan);
+        history.process_reads(scan);
         history
     }
 
     /// Finds duplicated and invented values, and records for each element the first and last reads that show or lack it.
-    fn process_reads(&mut self, reads: &'a [Read<'a>], scan: ReadScan) {
-        let invoked = self.elements.values().map(|element| element.invoked.index);
-        let mut matrix = VisibilityMatrix::new(invoked.collect(), reads, self.scope);
+    fn process_reads(&mut self, scan: ReadScan) {
+        let reads = self.reads;
+        let add_invoked = self.elements.values().map(|element| element.invoked.index);
+        let mut matrix = VisibilityMatrix::new(add_invoked.collect(), reads, self.scope);
         self.small_ints = SmallIntIndex::new(&self.elements);
         let unscanned_reads = match scan {
             ReadScan::Incremental => visibility::scan_incrementally(reads, &mut matrix, |value| {
@@ -325,7 +328,7 @@ impl<'a> SetHistory<'a> {
         };
         let mut cache = ElementCache::default();
         for read_id in unscanned_reads {
-            self.process_read(read_id, &reads[read_id], &mut cache, &mut matrix);
+            self.process_read(read_id, &mut cache, &mut matrix);
             matrix.record_missing(read_id, &reads[read_id]);
         }
         if self.scope == IndexScope::StrictRules {
@@ -333,28 +336,24 @@ impl<'a> SetHistory<'a> {
         }
         for (index, element) in self.elements.values_mut().enumerate() {
             let visibility = matrix.visibility(index);
-            element.known = earliest(element.known, visibility.first.map(|read| reads[read].completed));
-            element.last_present = visibility.last.map(|read| reads[read].invoked);
+            element.known =
+                earliest(element.known, visibility.first_present.map(|read| reads[read].completed));
+            element.last_present = visibility.last_present.map(|read| reads[read].invoked);
             element.last_absent = visibility.last_absent.map(|read| reads[read].invoked);
         }
     }
 
     /// Records each value of one read as present in `matrix` or as invented, and counts duplicates.
-    fn process_read(
-        &mut self,
-        read_id: usize,
-        read: &Read<'a>,
-        cache: &mut ElementCache<'a>,
-        matrix: &mut VisibilityMatrix,
-    ) {
-        let mut cache = cache.for_node(read.node);
-        for (index, block) in read.values.blocks().enumerate() {
-            let elements = cache.elements(index, block, |value| self.small_ints.find(&self.elements, value));
+    fn process_read(&mut self, read_id: usize, cache: &mut ElementCache<'a>, matrix: &mut VisibilityMatrix) {
+        let read = &self.reads[read_id];
+        for (block_index, block) in read.values.blocks().enumerate() {
+            let look_up = |value: &Value| self.small_ints.find(&self.elements, value);
+            let elements = cache.look_up_block(read.node, block_index, block, look_up);
             for (value, element) in block.iter().zip(elements) {
-                let added = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
-                let is_duplicate = match added {
+                let added_element = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
+                let is_duplicate = match added_element {
                     Some(index) => matrix.record_present(index, read_id),
-                    // If the previous entry has the same read id, this read shows the invented value twice.
+                    // `insert` returns the last read that showed the invented value. If that is this read, the value is a duplicate.
                     None => self.invented.insert((value.clone(), read.node), read_id) == Some(read_id),
                 };
                 if is_duplicate {
@@ -384,21 +383,19 @@ impl<'a> SetHistory<'a> {
         }
         for element in self.elements.values() {
             let value = element.value.clone();
-            match element.stable_latency() {
-                Some(latency) => {
-                    figures.worst_stale.extend(element.to_stale(latency.as_millis()));
-                    figures.stable.push((value, latency.as_millis()));
-                }
-                None => match element.lost_latency() {
-                    Some(latency) => figures.lost.push((value, latency.as_millis())),
-                    None => figures.never_read.push(value),
-                },
+            if let Some(latency) = element.stable_latency() {
+                figures.worst_stale.extend(element.to_stale(latency.as_millis()));
+                figures.stable.push((value, latency.as_millis()));
+            } else if let Some(latency) = element.lost_latency() {
+                figures.lost.push((value, latency.as_millis()));
+            } else {
+                figures.never_read.push(value);
             }
         }
-        figures.worst_stale.sort_by_key(|stale| stale.latency);
+        sort::by_key(&mut figures.worst_stale, |stale| stale.latency);
         figures.worst_stale.reverse();
         figures.worst_stale.truncate(MAX_WORST_STALE);
-        let mut max_occurrences: IndexMap<&Value, u64, BuildWordHasher> = IndexMap::default();
+        let mut max_occurrences: IndexMap<&Value, u64> = IndexMap::default();
         for ((value, _), counts) in &self.duplicated {
             let max = max_occurrences.entry(value).or_default();
             *max = counts.max.max(*max);
@@ -414,17 +411,17 @@ impl<'a> SetHistory<'a> {
         &'b self,
         strict: &'b Strict,
     ) -> impl Iterator<Item = (&'a Value, Time, Time)> + 'b {
-        let forgiven: IndexSet<&Value, BuildWordHasher> =
-            strict.forgiven.iter().map(|(value, _)| value).collect();
+        let mut forgiven = IndexSet::default();
+        strict.forgiven.iter().for_each(|(value, _)| _ = forgiven.insert(value));
         self.elements.values().filter_map(move |element| {
-            let first = element.acknowledgements.iter().map(|(_, ack)| ack.at).min()?;
-            (!forgiven.contains(element.value)).then_some((element.value, element.invoked.at, first))
+            let first_ack = element.acknowledgements.iter().map(|(_, ack)| ack.at).min()?;
+            (!forgiven.contains(element.value)).then_some((element.value, element.invoked.at, first_ack))
         })
     }
 }
 
 fn earliest(a: Option<HistoryIndex>, b: Option<HistoryIndex>) -> Option<HistoryIndex> {
-    [a, b].into_iter().flatten().min()
+    a.zip(b).map(|(a, b)| a.min(b)).or(a).or(b)
 }
 
 #[cfg(test)]

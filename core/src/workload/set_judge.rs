@@ -2,7 +2,7 @@
 
 use super::deliveries::PropagationLog;
 use super::set_figures::{self, Figures};
-use super::set_full::{Add, Read, SetHistory, unacknowledged};
+use super::set_full::{Add, Read, unacknowledged};
 use super::{Entry, EntryOf, Judged, Outcome, RunContext, Verdict, Workload};
 use crate::base::value::{Value, ValueList};
 
@@ -14,16 +14,16 @@ pub(crate) trait SetWorkload: Workload {
     fn read_values(response: &Self::Response) -> Option<&ValueList>;
 }
 
-/// Judges a history. Figures that are not `requested` may be missing; `None` requests all.
+/// Judges a history. Only the `requested_figures` are certain to be computed; `None` requests all.
 pub(super) fn judge<W: SetWorkload>(
     history: &[EntryOf<W>],
     log: &PropagationLog,
     context: &RunContext<'_>,
-    requested: Option<&[&str]>,
+    requested_figures: Option<&[&str]>,
 ) -> Judged<Figures> {
     let (adds, reads) = adds_and_reads::<W>(history);
-    let problems = unacknowledged::problems::<W>(history, &reads, log, context);
-    set_figures::judge(&adds, &reads, log, context, requested).with_problems(problems)
+    let problems = unacknowledged::problems(unacknowledged::find_values::<W>(history), &reads, log, context);
+    set_figures::judge(&adds, &reads, log, context, requested_figures).with_problems(problems)
 }
 
 /// Returns only the strict verdict.
@@ -33,23 +33,22 @@ pub(super) fn verdict<W: SetWorkload>(
     context: &RunContext<'_>,
 ) -> Verdict {
     let (adds, reads) = adds_and_reads::<W>(history);
-    if !unacknowledged::problems::<W>(history, &reads, log, context).is_empty() {
+    if !unacknowledged::problems(unacknowledged::find_values::<W>(history), &reads, log, context).is_empty() {
         return Verdict::Fail;
     }
-    let strict = SetHistory::for_strict_rules(&adds, &reads).strict(context, |value| log.first_two(value));
-    strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
+    set_figures::verdict(&adds, &reads, log, context)
 }
 
 /// Returns all adds, and the reads that succeeded.
 fn adds_and_reads<W: SetWorkload>(history: &[EntryOf<W>]) -> (Vec<Add<'_>>, Vec<Read<'_>>) {
     let (mut adds, mut reads) = (Vec::new(), Vec::new());
-    for entry in history {
-        let Entry { node, phase, invoked, completed, .. } = *entry;
-        let response = match &entry.outcome {
-            Outcome::Ok(response) if W::answers(&entry.request, response) => Some(response),
+    for operation in history {
+        let Entry { node, phase, invoked, completed, .. } = *operation;
+        let response = match &operation.outcome {
+            Outcome::Ok(response) if W::answers(&operation.request, response) => Some(response),
             Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
         };
-        if let Some(value) = W::added_value(&entry.request) {
+        if let Some(value) = W::added_value(&operation.request) {
             adds.push(Add { value, node, invoked, acknowledged: response.map(|_| completed) });
         } else if let Some(values) = response.and_then(W::read_values) {
             reads.push(Read { node, phase, invoked, completed, values });

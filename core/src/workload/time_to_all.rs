@@ -17,14 +17,17 @@ pub const TERMS: &str = "For a node that was down or paused after the first node
 
 /// Declares the figures of a duration: p50, p95, p99, p999, max, and the share of values within a limit.
 macro_rules! durations {
-    ($name:literal, $about:literal, $within:literal, $paused:literal) => {
+    ($name:literal, $about:literal, $within:literal, $downtime_note:literal) => {
         [
-            Figure::span(concat!($name, "_p50"), concat!($about, ", for 50 % of the values", $paused)),
-            Figure::span(concat!($name, "_p95"), concat!($about, ", for 95 % of the values", $paused)),
-            Figure::span(concat!($name, "_p99"), concat!($about, ", for 99 % of the values", $paused)),
-            Figure::span(concat!($name, "_p999"), concat!($about, ", for 99.9 % of the values", $paused)),
-            Figure::span(concat!($name, "_max"), concat!($about, ", for the slowest value", $paused)),
-            Figure::within(concat!($name, "_within_"), concat!($within, $paused)),
+            Figure::span(concat!($name, "_p50"), concat!($about, ", for 50 % of the values", $downtime_note)),
+            Figure::span(concat!($name, "_p95"), concat!($about, ", for 95 % of the values", $downtime_note)),
+            Figure::span(concat!($name, "_p99"), concat!($about, ", for 99 % of the values", $downtime_note)),
+            Figure::span(
+                concat!($name, "_p999"),
+                concat!($about, ", for 99.9 % of the values", $downtime_note),
+            ),
+            Figure::span(concat!($name, "_max"), concat!($about, ", for the slowest value", $downtime_note)),
+            Figure::within(concat!($name, "_within_"), concat!($within, $downtime_note)),
         ]
     };
 }
@@ -70,8 +73,9 @@ pub const FIGURES: &[Figure] = &{
     concat::<20>(&concat::<12>(&time_to_all, &ASKED_TO_ALL), &concat::<8>(&ELAPSED_TO_ALL, &IDLE))
 };
 
-/// Names of the figures that are filled in when the run is summarized.
+/// Name of the figure that counts [`Idle`] messages. The summary of a run fills in its value.
 pub const IDLE_MESSAGES: &str = "idle_messages";
+/// Name of the figure for [`Idle`] messages per node and second. The summary of a run fills in its value.
 pub const IDLE_RATE: &str = "idle_rate";
 
 /// Messages that nodes sent to each other after the last time at which a node learned something new.
@@ -107,7 +111,7 @@ impl Uptimes {
 #[derive(Clone, Debug)]
 pub struct Arrivals {
     first: Time,
-    /// Latest arrival at a node that has been live since `first`.
+    /// Latest arrival at a node that has been running without interruption since `first`.
     last: Time,
     /// `(arrival time, resume time)` for each node that restarted or resumed between `first` and the value's arrival.
     after_resume: Vec<(Time, Time)>,
@@ -152,12 +156,12 @@ impl Arrivals {
 /// How long all acknowledged writes took to reach all nodes, measured from the acknowledgement and from the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PropagationTimes {
-    acknowledged: Times,
-    requested: Times,
+    since_ack: Times,
+    since_request: Times,
     elapsed: Times,
     basis: Basis,
     /// Number of writes whose durations are [`UNKNOWN`].
-    unknown: usize,
+    unknown_count: usize,
 }
 
 /// Sentinel for a finite but unknown duration: a read showed the value at a node, but not when it arrived there.
@@ -184,11 +188,11 @@ impl PropagationTimes {
     /// `None` means that the write never reached all nodes. The `elapsed_to_all` figures start empty; see [`with_elapsed`](Self::with_elapsed).
     pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> PropagationTimes {
         PropagationTimes {
-            acknowledged: Times::new("time_to_all", times.iter().map(|(acknowledged, _)| *acknowledged)),
-            requested: Times::new("asked_to_all", times.iter().map(|(_, requested)| *requested)),
+            since_ack: Times::new("time_to_all", times.iter().map(|(since_ack, _)| *since_ack)),
+            since_request: Times::new("asked_to_all", times.iter().map(|(_, since_request)| *since_request)),
             elapsed: Times::new("elapsed_to_all", []),
             basis: Basis::Announced,
-            unknown: times.iter().filter(|(acknowledged, _)| *acknowledged == Some(UNKNOWN)).count(),
+            unknown_count: times.iter().filter(|(since_ack, _)| *since_ack == Some(UNKNOWN)).count(),
         }
     }
 
@@ -207,28 +211,32 @@ impl PropagationTimes {
     /// Returns the figures of [`FIGURES`], except the `..._within_` figures. The idle figures are empty here; the summary of the
     /// run fills them in.
     pub fn metrics(&self) -> Vec<(&'static str, Metric)> {
-        let all = [&self.acknowledged, &self.requested, &self.elapsed];
-        let quantiles =
-            all.into_iter().flat_map(|times| QUANTILES.map(|(permille, _)| quantile(times, permille)));
-        let spans = FIGURES.iter().filter(|figure| figure.unit == crate::base::figure::Unit::Span);
-        let idle = [IDLE_MESSAGES, IDLE_RATE].map(|name| (name, Metric::None));
-        spans.map(|figure| figure.name).zip(quantiles).chain(idle).collect()
+        let mut metrics = Vec::new();
+        for (figures, times) in [
+            (TIME_TO_ALL, &self.since_ack),
+            (ASKED_TO_ALL, &self.since_request),
+            (ELAPSED_TO_ALL, &self.elapsed),
+        ] {
+            for (figure, (permille, _)) in figures.iter().zip(&QUANTILES) {
+                metrics.push((figure.name, quantile(times, *permille)));
+            }
+        }
+        metrics.extend([(IDLE_MESSAGES, Metric::None), (IDLE_RATE, Metric::None)]);
+        metrics
     }
 
     /// Returns the "time to all" report line as `(label, text)`, or `None` if there are no writes. `noun` names a write, such as "add".
     pub fn row(&self, noun: &str) -> Option<(&'static str, String)> {
-        let times = &self.acknowledged;
+        let times = &self.since_ack;
         let values = format_count(times.count() as u64, noun);
-        let text = match (self.basis, self.unknown) {
+        let cells = format_quantiles(times);
+        let text = match (self.basis, self.unknown_count) {
             (_, unknown) if unknown > 0 && unknown == times.count() => {
                 format!("not known for {values}: reads show them, but no message does")
             }
-            (Basis::Announced, _) => format!("{}  ms, over {values}", format_quantiles(times)),
-            (Basis::Observed, 0) => {
-                format!("{}  ms, over {values}, as messages show it", format_quantiles(times))
-            }
+            (Basis::Announced, _) => format!("{cells}  ms, over {values}"),
+            (Basis::Observed, 0) => format!("{cells}  ms, over {values}, as messages show it"),
             (Basis::Observed, unknown) => {
-                let cells = format_quantiles(times);
                 format!("{cells}  ms, over {values}; not known for {unknown} of them, which only reads show")
             }
         };
@@ -237,16 +245,25 @@ impl PropagationTimes {
 
     /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the quantiles.
     pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
-        let [live, elapsed] = [&self.acknowledged, &self.elapsed].map(format_quantiles);
-        let differs = self.elapsed.count() > 0 && live != elapsed;
-        let elapsed =
-            (ELAPSED_LABEL, format!("{elapsed}  ms, including the time that nodes were down or paused"));
-        self.row(noun).into_iter().chain(differs.then_some(elapsed)).collect()
+        let mut rows = Vec::new();
+        rows.extend(self.row(noun));
+        let cells = format_quantiles(&self.elapsed);
+        if self.elapsed.count() > 0 && cells != format_quantiles(&self.since_ack) {
+            rows.push((
+                ELAPSED_LABEL,
+                format!("{cells}  ms, including the time that nodes were down or paused"),
+            ));
+        }
+        rows
     }
 
-    /// Returns the durations from which the `..._within_` figures are computed. There are none if some durations are not known.
+    /// Returns the durations from which the `..._within_` figures are computed. The list is empty if any duration is unknown.
     pub fn times(self) -> Vec<Times> {
-        if self.unknown > 0 { Vec::new() } else { vec![self.acknowledged, self.requested, self.elapsed] }
+        if self.unknown_count > 0 {
+            Vec::new()
+        } else {
+            vec![self.since_ack, self.since_request, self.elapsed]
+        }
     }
 }
 
@@ -269,22 +286,22 @@ pub fn columns(cells: [String; 5]) -> String {
 }
 
 fn format_quantiles(times: &Times) -> String {
-    columns(QUANTILES.map(|(permille, _)| format_millis(quantile(times, permille))))
+    columns(QUANTILES.map(|(permille, _)| format_cell(quantile(times, permille))))
 }
 
 /// Returns a quantile, or no value if it is not known.
 fn quantile(times: &Times, permille: usize) -> Metric {
     match times.quantile(permille) {
         Metric::Span(span) => span_metric(span),
-        other => other,
+        metric => metric,
     }
 }
 
-/// Formats a duration as milliseconds without a unit, and any other metric as usual.
-pub(super) fn format_millis(metric: Metric) -> String {
+/// Formats a table cell: a duration as milliseconds without a unit, and any other metric with `Display`.
+pub(super) fn format_cell(metric: Metric) -> String {
     match metric {
         Metric::Span(span) => format!("{:.1}", span.as_nanos() as f64 / 1e6),
-        other => other.to_string(),
+        metric => metric.to_string(),
     }
 }
 
@@ -308,17 +325,14 @@ mod tests {
         value.record_arrival(at(5_040), uptimes.of(NodeId(2)));
         assert_eq!(value.time_to_all(at(12), 3), Some(Span::from_millis(40)));
         assert_eq!(value.elapsed(at(12), 3), Some(Span::from_millis(5_028)));
-        assert_eq!(
-            value.time_to_all(at(5_030), 3),
-            Some(Span::from_millis(10)),
-            "the acknowledgement came late"
-        );
+        let after_late_ack = value.time_to_all(at(5_030), 3);
+        assert_eq!(after_late_ack, Some(Span::from_millis(10)));
         uptimes.record_up(at(5), NodeId(3));
         value.record_arrival(at(7_000), uptimes.of(NodeId(3)));
-        let expected = Some(Span::from_millis(6_988));
+        let to_all = value.time_to_all(at(12), 4);
         assert_eq!(
-            value.time_to_all(at(12), 4),
-            expected,
+            to_all,
+            Some(Span::from_millis(6_988)),
             "n3 ran again before the first node had the value"
         );
     }

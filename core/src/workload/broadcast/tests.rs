@@ -4,21 +4,14 @@ use expect_test::{Expect, expect};
 
 use super::*;
 use crate::base::figure::Unit;
-use crate::base::id::ClientId;
-use crate::base::id::NodeId;
-use crate::base::id::abbreviate_nodes;
-use crate::base::time::Span;
-use crate::base::time::Time;
-use crate::workload::Entry;
-use crate::workload::EventCollector as _;
-use crate::workload::Outcome;
-use crate::workload::Phase;
-use crate::workload::Verdict;
+use crate::base::id::{ClientId, NodeId, abbreviate_nodes};
+use crate::base::time::{Span, Time};
 use crate::workload::load::Load as Config;
 use crate::workload::set_figures::{HoldingEvidence, build_report};
 use crate::workload::set_full::tests::{SetStory, story};
 use crate::workload::set_full::{SetFull, Strict};
 use crate::workload::time_to_all::PropagationTimes;
+use crate::workload::{Entry, EventCollector as _, Outcome, Phase};
 
 mod drawn;
 mod faulty_run;
@@ -43,6 +36,11 @@ fn judge(nodes: u32, text: &str) -> Judged<Figures> {
     let (members, story) = (Members::all(nodes), story(text));
     let run_context = story.run_context(&members);
     Broadcast::judge(&history(&story), &collect_events(&members, &story), &run_context)
+}
+
+fn judge_one_node(history: &[EntryOf<Broadcast>]) -> Judged<Figures> {
+    let members = Members::all(1);
+    Broadcast::judge(history, &PropagationLog::new(&members), &RunContext::new(&members))
 }
 
 fn verdicts(judged: &Judged<Figures>) -> (Verdict, Verdict) {
@@ -71,21 +69,11 @@ fn a_run_without_losses_passes() {
 fn a_run_without_adds_is_unknown() {
     let judged = judge(1, "30s read n0 ok 30s [] final");
     assert_eq!((verdicts(&judged), problem_texts(&judged)), ((Verdict::Unknown, Verdict::Unknown), vec![]));
+    let prefixes = ["stable_latency", "spread_to", "time_to", "asked_to", "elapsed_to", "idle"];
     for (name, metric) in &judged.metrics {
-        assert_eq!(
-            metric.to_string(),
-            match *name {
-                "last_hop" | "reach" => "none",
-                name if ["stable_latency", "spread_to", "time_to", "asked_to", "elapsed_to", "idle"]
-                    .iter()
-                    .any(|prefix| name.starts_with(prefix)) =>
-                {
-                    "none"
-                }
-                _ => "0",
-            },
-            "{name}"
-        );
+        let is_none =
+            ["last_hop", "reach"].contains(name) || prefixes.iter().any(|prefix| name.starts_with(prefix));
+        assert_eq!(metric.to_string(), if is_none { "none" } else { "0" }, "{name}");
     }
     let figures = serde_json::to_value(&judged.figures).unwrap();
     assert_eq!((&figures["valid"], &figures["stable_latencies_ns"]), (&"unknown".into(), &().into()));
@@ -174,25 +162,22 @@ fn without_an_acknowledgement_the_strict_verdict_is_unknown() {
 
 #[test]
 fn a_broadcast_answered_like_a_read_is_neither_acknowledged_nor_a_read() {
-    let (members, mut history) = (Members::all(1), history(&story("10ms add 1 n0 ok 12ms")));
+    let mut history = history(&story("10ms add 1 n0 ok 12ms"));
     history[0].outcome = Outcome::Ok(Response::ReadOk { messages: [Value::from(1)].into_iter().collect() });
-    let run_context = RunContext::new(&members);
-    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
+    let judged = judge_one_node(&history);
     assert_eq!((metric(&judged, "acknowledged"), metric(&judged, "never_read")), ("0".into(), "1".into()));
 }
 
 #[test]
 fn a_read_answered_like_a_broadcast_is_not_answered() {
-    let (members, mut history) = (Members::all(1), history(&story("30s read n0 ok 30s [] final")));
+    let mut history = history(&story("30s read n0 ok 30s [] final"));
     history[0].outcome = Outcome::Ok(Response::BroadcastOk);
-    let run_context = RunContext::new(&members);
-    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
-    assert_eq!(problem_texts(&judged), ["n0 did not answer its final read"]);
+    assert_eq!(problem_texts(&judge_one_node(&history)), ["n0 did not answer its final read"]);
 }
 
 #[test]
 fn requests_for_statistics_are_not_judged() {
-    let (members, mut history) = (Members::all(1), history(&story("30s read n0 ok 30s [] final")));
+    let mut history = history(&story("30s read n0 ok 30s [] final"));
     let statistics = Response::GossipStatsOk {
         broadcasts_received: 1,
         gossip_messages_sent: 1,
@@ -201,8 +186,7 @@ fn requests_for_statistics_are_not_judged() {
     };
     let outcome = Outcome::Ok(statistics);
     history.push(Entry { request: Request::GossipStats, outcome, ..history[0].clone() });
-    let run_context = RunContext::new(&members);
-    let judged = Broadcast::judge(&history, &PropagationLog::new(&members), &run_context);
+    let judged = judge_one_node(&history);
     assert_eq!((metric(&judged, "attempts"), problem_texts(&judged)), ("0".into(), vec![]));
 }
 

@@ -17,11 +17,11 @@ pub(super) struct RegionLog {
 #[derive(Clone, Debug)]
 struct Region {
     name: String,
-    nodes: u32,
+    node_count: u32,
     /// For each value, the number of nodes that have it.
     holder_counts: Vec<u32>,
-    to_majority: Vec<Span>,
-    to_all: Vec<Span>,
+    times_to_majority: Vec<Span>,
+    times_to_all: Vec<Span>,
 }
 
 impl RegionLog {
@@ -32,10 +32,10 @@ impl RegionLog {
         }
         let new_region = |(name, nodes): &(String, NodeSet)| Region {
             name: name.clone(),
-            nodes: nodes.iter().count() as u32,
+            node_count: nodes.iter().count() as u32,
             holder_counts: Vec::new(),
-            to_majority: Vec::new(),
-            to_all: Vec::new(),
+            times_to_majority: Vec::new(),
+            times_to_all: Vec::new(),
         };
         RegionLog { regions: regions.iter().map(new_region).collect(), region_of }
     }
@@ -49,18 +49,18 @@ impl RegionLog {
         }
         region.holder_counts[value_index] += 1;
         let count = region.holder_counts[value_index];
-        if count == (region.nodes * MAJORITY_PERCENT).div_ceil(100) {
-            region.to_majority.push(elapsed);
+        if count == (region.node_count * MAJORITY_PERCENT).div_ceil(100) {
+            region.times_to_majority.push(elapsed);
         }
-        if count == region.nodes {
-            region.to_all.push(elapsed);
+        if count == region.node_count {
+            region.times_to_all.push(elapsed);
         }
     }
 
     /// Returns one report line per region, with the median times to reach a majority and all of its nodes.
     pub(super) fn rows(&self) -> Vec<String> {
         let value_count = self.regions.iter().map(|region| region.holder_counts.len()).max().unwrap_or(0);
-        // The median is over all values. Values that never got this far have no entry in `times`, and count as the slowest.
+        // The median is over all values. A value that reached too few nodes is not in `times`, and counts as the slowest.
         let format_median = |times: &[Span]| {
             let mut times = times.to_vec();
             times.sort_unstable();
@@ -68,21 +68,21 @@ impl RegionLog {
                 .get(value_count / 2)
                 .map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
         };
-        let row = |region: &Region| {
-            let Region { name, to_majority, to_all, nodes, .. } = region;
-            if *nodes == 0 {
+        let format_row = |region: &Region| {
+            let Region { name, times_to_majority, times_to_all, node_count, .. } = region;
+            if *node_count == 0 {
                 return format!("{name}: none of its nodes is left");
             }
-            let missing = match value_count - to_all.len() {
+            let incomplete_note = match value_count - times_to_all.len() {
                 0 => String::new(),
                 count => format!("; {count} of {value_count} values never reached all"),
             };
-            let (majority, all) = (format_median(to_majority), format_median(to_all));
+            let (majority, all) = (format_median(times_to_majority), format_median(times_to_all));
             format!(
-                "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){missing}"
+                "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){incomplete_note}"
             )
         };
-        self.regions.iter().map(row).collect()
+        self.regions.iter().map(format_row).collect()
     }
 }
 

@@ -11,11 +11,11 @@ use crate::workload::{EntryOf, Outcome, Phase, Problem};
 #[derive(Debug, Default)]
 pub(super) struct Agreement {
     /// Number of live nodes that returned a list.
-    pub(super) answers: u64,
+    pub(super) answer_count: u64,
     /// Number of live nodes missing from a list, summed over all lists.
-    pub(super) missing: u64,
+    pub(super) missing_count: u64,
     /// Number of failed, departed or unreachable nodes still in a list, summed over all lists.
-    pub(super) ghosts: u64,
+    pub(super) ghost_count: u64,
     pub(super) problems: Vec<Problem>,
 }
 
@@ -34,39 +34,43 @@ pub(super) fn check(
         faults.iter().filter(|fault| fault.to == Time::MAX && fault.nodes.is_empty()).collect();
     let components = ConnectedComponents::new(&live, &permanent_cuts);
     let mut agreement = Agreement::default();
-    let (mut missing, mut ghosts, mut silent) = (Vec::new(), Vec::new(), Vec::new());
-    for entry in history.iter().filter(|entry| entry.phase == Phase::Final && live.contains(entry.node)) {
-        let node = entry.node;
-        let Outcome::Ok(Response::MembersOk { alive, suspect }) = &entry.outcome else {
-            silent.push(Problem::new("no answer", format!("{node} did not return its list")));
+    let (mut missing_problems, mut ghost_problems, mut silence_problems) =
+        (Vec::new(), Vec::new(), Vec::new());
+    for read in history.iter().filter(|read| read.phase == Phase::Final && live.contains(read.node)) {
+        let node = read.node;
+        let Outcome::Ok(Response::MembersOk { alive, suspect }) = &read.outcome else {
+            silence_problems.push(Problem::new("no answer", format!("{node} did not return its list")));
             continue;
         };
-        agreement.answers += 1;
+        agreement.answer_count += 1;
         // Fast path for a correct list.
         if permanent_cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
             continue;
         }
-        let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
-        let unlisted: Vec<NodeId> =
-            live.iter().filter(|peer| !is_listed(*peer) && components.must_list(node, *peer)).collect();
-        let listed = alive.iter().chain(suspect.iter()).filter(|peer| !liveness.may_have_left(*peer));
-        let stale = listed.filter(|peer| !live.contains(*peer) || !components.may_list(node, *peer));
-        let stale: Vec<NodeId> = stale.collect();
-        agreement.missing += unlisted.len() as u64;
-        agreement.ghosts += stale.len() as u64;
-        if !unlisted.is_empty() {
+        let mut missing = live.to_vec();
+        missing.retain(|peer| {
+            !alive.contains(*peer) && !suspect.contains(*peer) && components.must_list(node, *peer)
+        });
+        let may_list =
+            |peer| liveness.may_have_left(peer) || (live.contains(peer) && components.may_list(node, peer));
+        let mut ghosts = [alive.to_vec(), suspect.to_vec()].concat();
+        ghosts.retain(|peer| !may_list(*peer));
+        agreement.missing_count += missing.len() as u64;
+        agreement.ghost_count += ghosts.len() as u64;
+        if !missing.is_empty() {
             let text =
-                format!("{node} does not list {}, although it can reach them", abbreviate_nodes(&unlisted));
-            missing.push(Problem::new("live node missing", text));
+                format!("{node} does not list {}, although it can reach them", abbreviate_nodes(&missing));
+            missing_problems.push(Problem::new("live node missing", text));
         }
-        if !stale.is_empty() {
+        if !ghosts.is_empty() {
             let text =
-                format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&stale));
-            ghosts.push(Problem::new("ghost listed", text));
+                format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&ghosts));
+            ghost_problems.push(Problem::new("ghost listed", text));
         }
     }
-    for problems in [missing, ghosts, silent] {
-        agreement.problems.extend(problems.into_iter().take(MAX_PROBLEMS_PER_KIND));
+    for mut problems in [missing_problems, ghost_problems, silence_problems] {
+        problems.truncate(MAX_PROBLEMS_PER_KIND);
+        agreement.problems.append(&mut problems);
     }
     agreement
 }
@@ -84,9 +88,9 @@ impl ConnectedComponents<'_> {
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
-        let nodes: Vec<NodeId> = live.iter().collect();
-        let count = nodes.last().map_or(0, |last| last.index() + 1);
-        let mut components = ConnectedComponents { permanent_cuts, component_of: vec![u32::MAX; count] };
+        let nodes = live.to_vec();
+        let id_count = nodes.last().map_or(0, |last| last.index() + 1);
+        let mut components = ConnectedComponents { permanent_cuts, component_of: vec![u32::MAX; id_count] };
         for (component, start) in (0..).zip(&nodes) {
             if components.component_of[start.index()] != u32::MAX {
                 continue;
@@ -95,8 +99,8 @@ impl ConnectedComponents<'_> {
             let mut stack = vec![*start];
             while let Some(node) = stack.pop() {
                 for peer in &nodes {
-                    if components.component_of[peer.index()] == u32::MAX && components.is_linked(node, *peer)
-                    {
+                    let is_unvisited = components.component_of[peer.index()] == u32::MAX;
+                    if is_unvisited && components.is_linked(node, *peer) {
                         components.component_of[peer.index()] = component;
                         stack.push(*peer);
                     }
@@ -110,12 +114,12 @@ impl ConnectedComponents<'_> {
         !self.permanent_cuts.iter().any(|fault| fault.cuts(a, b) || fault.cuts(b, a))
     }
 
-    /// Returns whether the node must list the peer: it reaches the peer directly.
+    /// Returns whether the node must list the peer, because the two are linked directly.
     fn must_list(&self, node: NodeId, peer: NodeId) -> bool {
         node == peer || self.is_linked(node, peer)
     }
 
-    /// Returns whether the node may list the peer: it reaches the peer, possibly through others.
+    /// Returns whether the node may list the peer, because the two are connected, possibly through other nodes.
     fn may_list(&self, node: NodeId, peer: NodeId) -> bool {
         self.component_of.is_empty() || self.component_of[node.index()] == self.component_of[peer.index()]
     }

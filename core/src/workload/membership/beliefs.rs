@@ -1,20 +1,18 @@
 //! What each node believed about each other node, and when: an index of the events of a run.
 
-use indexmap::{IndexMap, IndexSet};
-
 use super::{Event, Listed, Membership, Response};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::Time;
-use crate::workload::{EntryOf, EventCollector, Outcome, Phase};
+use crate::workload::{EntryOf, EventCollector, Outcome, Phase, node_slot};
 
 /// The events of all nodes, in order of time.
 #[derive(Clone, Debug, Default)]
 pub struct Log {
     events: Vec<(Time, NodeId, Event)>,
     /// For each node, the times at which it ran again after it was down or paused.
-    resumes: IndexMap<NodeId, Vec<Time>, BuildWordHasher>,
+    resumes: Vec<Vec<Time>>,
     /// `Some` if the events were derived from the lists that clients read.
     read_times: Option<ReadTimes>,
 }
@@ -23,7 +21,7 @@ pub struct Log {
 #[derive(Clone, Debug)]
 pub(super) struct ReadTimes {
     /// The first read of each node.
-    first_reads: IndexMap<NodeId, Time, BuildWordHasher>,
+    first_reads: IndexMap<NodeId, Time>,
     /// Time of the first final read. A change that only final reads show may have happened long before.
     first_final_read: Time,
 }
@@ -34,7 +32,7 @@ impl ReadTimes {
         self.first_reads.get(&node).is_some_and(|first| *first <= time)
     }
 
-    /// Returns whether `time` is in the phase of final reads. A change first seen then may have happened much earlier.
+    /// Returns whether `time` is in the phase of final reads. A change that a final read reveals may be much older.
     pub(super) fn is_final(&self, time: Time) -> bool {
         time >= self.first_final_read
     }
@@ -50,7 +48,7 @@ impl EventCollector<Event> for Log {
     }
 
     fn rise(&mut self, time: Time, node: NodeId) {
-        self.resumes.entry(node).or_default().push(time);
+        node_slot(&mut self.resumes, node).push(time);
     }
 }
 
@@ -69,7 +67,7 @@ impl Log {
         if self.read_times.is_some() {
             return from;
         }
-        let resumes = self.resumes.get(&node).map_or(&[][..], Vec::as_slice);
+        let resumes = self.resumes.get(node.index()).map_or(&[][..], Vec::as_slice);
         resumes.get(resumes.partition_point(|time| *time < from)).copied().unwrap_or(Time::MAX)
     }
 
@@ -78,65 +76,90 @@ impl Log {
     pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {
         let mut reads: Vec<(Time, NodeId, &Listed, &Listed)> = Vec::new();
         let mut first_final_read = Time::MAX;
-        for entry in history {
-            if let Outcome::Ok(Response::MembersOk { alive, suspect }) = &entry.outcome {
-                reads.push((entry.completed.at, entry.node, alive, suspect));
-                if entry.phase == Phase::Final {
-                    first_final_read = first_final_read.min(entry.completed.at);
+        for operation in history {
+            if let Outcome::Ok(Response::MembersOk { alive, suspect }) = &operation.outcome {
+                reads.push((operation.completed.at, operation.node, alive, suspect));
+                if operation.phase == Phase::Final {
+                    first_final_read = first_final_read.min(operation.completed.at);
                 }
             }
         }
         sort::by_key(&mut reads, |(time, node, ..)| (*time, *node));
         let mut first_reads = IndexMap::default();
         let mut events = Vec::new();
-        let mut last_lists: IndexMap<NodeId, (&Listed, &Listed), BuildWordHasher> = IndexMap::default();
+        let mut last_lists: Vec<Option<[&Listed; 2]>> = Vec::new();
         for (time, node, alive, suspect) in reads {
-            let Some((was_alive, was_suspect)) = last_lists.insert(node, (alive, suspect)) else {
-                // Treat the first list read from a node as its list at time 0.
-                first_reads.insert(node, time);
-                events.push((Time::ZERO, node, Event::Began { everybody: false }));
-                let peers = alive.iter().chain(suspect.iter());
-                events.extend(peers.map(|peer| (Time::ZERO, node, Event::Joined { peer })));
+            if let Some(old_lists) = node_slot(&mut last_lists, node).replace([alive, suspect]) {
+                diff_lists(old_lists, [alive, suspect], &mut |event| events.push((time, node, event)));
                 continue;
-            };
-            let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
-            let was_listed = |peer| was_alive.contains(peer) || was_suspect.contains(peer);
-            let joined = alive.iter().chain(suspect.iter()).filter(|peer| !was_listed(*peer));
-            events.extend(joined.map(|peer| (time, node, Event::Joined { peer })));
-            let suspected = suspect.iter().filter(|peer| !was_suspect.contains(*peer));
-            events.extend(suspected.map(|peer| (time, node, Event::Suspected { peer })));
-            let refuted = was_suspect.iter().filter(|peer| alive.contains(*peer));
-            events.extend(refuted.map(|peer| (time, node, Event::Refuted { peer })));
-            let removed = was_alive.iter().chain(was_suspect.iter()).filter(|peer| !is_listed(*peer));
-            events.extend(removed.map(|peer| (time, node, Event::Removed { peer })));
+            }
+            // Treat the first list read from a node as its list at time 0.
+            first_reads.insert(node, time);
+            events.push((Time::ZERO, node, Event::Began { everybody: false }));
+            for peer in alive.iter().chain(suspect.iter()) {
+                events.push((Time::ZERO, node, Event::Joined { peer }));
+            }
         }
-        events.sort_by_key(|(time, ..)| *time);
-        Log {
-            events,
-            resumes: IndexMap::default(),
-            read_times: Some(ReadTimes { first_reads, first_final_read }),
+        sort::by_key(&mut events, |(time, ..)| *time);
+        Log { events, resumes: Vec::new(), read_times: Some(ReadTimes { first_reads, first_final_read }) }
+    }
+}
+
+/// Emits the events that turn a node's old lists of alive and suspect members into its new lists.
+fn diff_lists(
+    [was_alive, was_suspect]: [&Listed; 2],
+    [alive, suspect]: [&Listed; 2],
+    emit: &mut dyn FnMut(Event),
+) {
+    for peer in alive.iter().chain(suspect.iter()) {
+        if !was_alive.contains(peer) && !was_suspect.contains(peer) {
+            emit(Event::Joined { peer });
+        }
+    }
+    for peer in suspect.iter().filter(|peer| !was_suspect.contains(*peer)) {
+        emit(Event::Suspected { peer });
+    }
+    for peer in was_suspect.iter().filter(|peer| alive.contains(*peer)) {
+        emit(Event::Refuted { peer });
+    }
+    for peer in was_alive.iter().chain(was_suspect.iter()) {
+        if !alive.contains(peer) && !suspect.contains(peer) {
+            emit(Event::Removed { peer });
         }
     }
 }
 
-/// A change of what a node believes about another node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum BeliefChange {
+/// A change of what the node `observer` believes about another node.
+#[derive(Clone, Copy)]
+pub(super) struct BeliefChange {
+    pub(super) time: Time,
+    pub(super) observer: NodeId,
+    pub(super) belief: Belief,
+}
+
+/// What an observer now believes about another node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Belief {
     Joined,
     Suspected,
-    Refuted,
     Removed,
 }
 
-/// For each observer, the changes of its belief about one node.
-type ByObserver = IndexMap<NodeId, Vec<(Time, BeliefChange)>, BuildWordHasher>;
+/// The start of a node with a fresh member list.
+#[derive(Clone, Copy)]
+pub(super) struct Reset {
+    pub(super) time: Time,
+    /// Whether the fresh list has all nodes.
+    pub(super) is_full: bool,
+}
 
 /// All changes of member lists, indexed by the node that was added, suspected or removed.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Beliefs {
-    changes: IndexMap<NodeId, ByObserver, BuildWordHasher>,
-    /// For each node, when it started with a fresh member list, as `(time, whether the list had all nodes)`.
-    resets: IndexMap<NodeId, Vec<(Time, bool)>, BuildWordHasher>,
+    /// For each node, the changes of what other nodes believe about it, in order of time.
+    pub(super) changes: IndexMap<NodeId, Vec<BeliefChange>>,
+    /// For each node, the resets of its own list.
+    resets: Vec<Vec<Reset>>,
     /// Number of nodes that joined again under a new identity, although no other node had removed them since their last start.
     pub(super) needless_renewals: u64,
 }
@@ -146,67 +169,47 @@ impl Beliefs {
     pub(super) fn from_log(log: &Log) -> Beliefs {
         let mut beliefs = Beliefs::default();
         // Nodes that another node has removed since their last start.
-        let mut removed: IndexSet<NodeId, BuildWordHasher> = IndexSet::default();
-        for (time, node, event) in &log.events {
-            let (peer, change) = match *event {
-                Event::Began { everybody } => {
-                    beliefs.resets.entry(*node).or_default().push((*time, everybody));
-                    removed.swap_remove(node);
+        let mut removed = IndexSet::default();
+        for &(time, observer, event) in &log.events {
+            let (peer, belief) = match event {
+                Event::Began { everybody: is_full } => {
+                    node_slot(&mut beliefs.resets, observer).push(Reset { time, is_full });
+                    removed.swap_remove(&observer);
                     continue;
                 }
                 Event::Renewed => {
-                    beliefs.needless_renewals += u64::from(!removed.swap_remove(node));
+                    beliefs.needless_renewals += u64::from(!removed.swap_remove(&observer));
                     continue;
                 }
-                Event::Joined { peer } => (peer, BeliefChange::Joined),
-                Event::Suspected { peer } => (peer, BeliefChange::Suspected),
-                Event::Refuted { peer } => (peer, BeliefChange::Refuted),
+                // No figure depends on refutations.
+                Event::Refuted { .. } => continue,
+                Event::Joined { peer } => (peer, Belief::Joined),
+                Event::Suspected { peer } => (peer, Belief::Suspected),
                 Event::Removed { peer } => {
                     removed.insert(peer);
-                    (peer, BeliefChange::Removed)
+                    (peer, Belief::Removed)
                 }
             };
-            if peer != *node {
-                beliefs.changes.entry(peer).or_default().entry(*node).or_default().push((*time, change));
+            if peer != observer {
+                beliefs.changes.entry(peer).or_default().push(BeliefChange { time, observer, belief });
             }
         }
         beliefs
     }
 
-    /// Returns all changes of one kind, as `(time, observer, peer)`.
-    pub(super) fn changes_of_kind(&self, kind: BeliefChange) -> impl Iterator<Item = (Time, NodeId, NodeId)> {
-        self.changes.keys().flat_map(move |peer| {
-            self.changes_about(*peer)
-                .filter(move |(.., change)| *change == kind)
-                .map(|(time, node, _)| (time, node, *peer))
-        })
+    /// Returns the changes of what other nodes believe about `peer`, in order of time.
+    pub(super) fn changes_about(&self, peer: NodeId) -> &[BeliefChange] {
+        self.changes.get(&peer).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the changes of beliefs about `peer` as `(time, observer, change)`, grouped by observer.
-    pub(super) fn changes_about(&self, peer: NodeId) -> impl Iterator<Item = (Time, NodeId, BeliefChange)> {
-        self.by_observer(peer)
-            .flat_map(|(node, changes)| changes.iter().map(move |(time, change)| (*time, node, *change)))
+    pub(super) fn resets(&self, node: NodeId) -> &[Reset] {
+        self.resets.get(node.index()).map_or(&[], Vec::as_slice)
     }
 
-    /// Iterates over the observers that changed their belief about a node, each with its changes in order of time.
-    pub(super) fn by_observer(
-        &self,
-        peer: NodeId,
-    ) -> impl Iterator<Item = (NodeId, &[(Time, BeliefChange)])> {
-        self.changes.get(&peer).into_iter().flatten().map(|(node, changes)| (*node, changes.as_slice()))
-    }
-
-    /// Returns when `node` started with a fresh member list, as `(time, whether the list had all nodes)`.
-    pub(super) fn resets(&self, node: NodeId) -> &[(Time, bool)] {
-        self.resets.get(&node).map_or(&[], Vec::as_slice)
-    }
-
-    /// Describes the period between two list resets of `node` that contains `time`.
-    /// Returns `(whether the list began with all nodes, end of the period)`.
-    pub(super) fn reset_period_at(&self, node: NodeId, time: Time) -> (bool, Time) {
+    /// Returns the node's last reset at or before `time`, and the time of its next reset or [`Time::MAX`].
+    pub(super) fn resets_around(&self, node: NodeId, time: Time) -> (Option<&Reset>, Time) {
         let resets = self.resets(node);
-        let next = resets.partition_point(|(from, _)| *from <= time);
-        let has_all = next.checked_sub(1).is_some_and(|last| resets[last].1);
-        (has_all, resets.get(next).map_or(Time::MAX, |(from, _)| *from))
+        let (past, future) = resets.split_at(resets.partition_point(|reset| reset.time <= time));
+        (past.last(), future.first().map_or(Time::MAX, |reset| reset.time))
     }
 }

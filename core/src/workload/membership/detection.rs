@@ -1,12 +1,13 @@
 //! Failure detection figures: how soon nodes learn of failures, leaves and joins, and how often their lists are wrong.
 
-use super::beliefs::{BeliefChange, Beliefs, Log, ReadTimes};
+use super::beliefs::{Belief, BeliefChange, Beliefs, Log, ReadTimes};
 use super::listing::Observers;
 use super::liveness::{Absence, NodeLiveness};
 use crate::base::figure::{Figure, Metric, Times, concat};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::workload::fault_period::FaultPeriod;
+use crate::workload::time_to_all::{columns, format_cell, header_line};
 use crate::workload::{Judged, RunContext, Verdict, format_metric};
 
 /// Explains the words in the descriptions of the figures.
@@ -83,141 +84,147 @@ pub(super) const FIGURES: &[Figure] = &{
 };
 
 /// How well the nodes of a run detected failures, leaves and joins.
-#[derive(Debug)]
-pub(super) struct Detection {
-    /// The five kinds of delays, in the order of [`DELAY_FIGURES`].
-    times: [Times; 5],
+#[derive(Default)]
+pub(super) struct Detection<'a> {
+    /// `Some` if the events were derived from the lists that clients read.
+    read_times: Option<&'a ReadTimes>,
+    /// The measured delays, indexed by [`Delay`]. `None` means that the observers never noticed.
+    delays: [Vec<Option<Span>>; 5],
+    /// Number of delays that reads could not measure.
+    unmeasured: usize,
     failures: u64,
     /// Number of failures that ended while observers still listed the node.
     unnoticed: u64,
-    /// Number of starts after which all observers listed the node at once.
-    listed_at_start: usize,
     false_alarms: u64,
     false_alarms_of_healthy: u64,
     wrong_suspicions: u64,
     needless_renewals: u64,
-    /// When a live node changed its list for the last time. `None` if this is not known.
+    /// The last time at which a node that is live in the end added or removed a member.
     last_change: Option<Time>,
-    /// Number of delays that reads could not measure. `None` if nodes emit events.
-    unmeasured: Option<usize>,
 }
 
-/// Delays until observers noticed failures, leaves or joins.
-struct DetectionDelays<'a> {
-    times: Vec<Option<Span>>,
-    read_times: Option<&'a ReadTimes>,
-    unmeasured: usize,
+/// A kind of delay until observers notice a change. The variants are in the order of [`DELAY_FIGURES`].
+#[derive(Clone, Copy)]
+enum Delay {
+    FirstSuspicion,
+    FirstRemoval,
+    AllKnow,
+    LeaveKnown,
+    JoinKnown,
 }
 
-impl DetectionDelays<'_> {
-    /// Records the delay from `from` to `known_at`, which is `None` if observers never noticed.
-    /// Counts the delay as unmeasured instead if `is_measurable` is false, or if only the final reads show the change.
-    fn add(&mut self, from: Time, known_at: Option<Time>, is_measurable: bool) {
-        let is_final = |time| self.read_times.is_some_and(|read_times| read_times.is_final(time));
-        if !is_measurable || known_at.is_some_and(is_final) {
-            self.unmeasured += 1;
-        } else {
-            self.times.push(known_at.map(|time| time.since(from)));
-        }
-    }
-}
-
-impl Detection {
+impl<'a> Detection<'a> {
     /// Measures how long observers took to notice each failure, leave and join, and counts false alarms.
-    pub(super) fn new(log: &Log, liveness: &NodeLiveness<'_>, faults: &[FaultPeriod]) -> Detection {
-        let (beliefs, read_times) = (Beliefs::from_log(log), log.read_times());
-        let observers = Observers::new(&beliefs, liveness);
-        let [mut suspicion, mut removal, mut all_know, mut leaves, mut joins] =
-            std::array::from_fn(|_| DetectionDelays { times: Vec::new(), read_times, unmeasured: 0 });
-        let (mut failures, mut unnoticed) = (0, 0);
+    pub(super) fn new(log: &'a Log, liveness: &NodeLiveness<'_>, faults: &[FaultPeriod]) -> Detection<'a> {
+        let beliefs = Beliefs::from_log(log);
+        let (read_times, needless_renewals) = (log.read_times(), beliefs.needless_renewals);
+        let mut detection = Detection { read_times, needless_renewals, ..Detection::default() };
+        detection.measure_delays(&beliefs, liveness);
+        for (node, changes) in &beliefs.changes {
+            changes.iter().for_each(|change| detection.count_change(*node, change, liveness, faults));
+        }
+        detection
+    }
+
+    /// Measures how long observers took to notice the start and the end of each absence.
+    fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
+        let (observers, read_times) = (Observers::new(beliefs, liveness), self.read_times);
         // If the log is derived from reads, a delay is measurable only if every live observer had been read by `from`.
         let is_measurable = |node: NodeId, from: Time| {
-            let mut others =
-                liveness.members.iter().filter(|other| *other != node && liveness.is_up(*other, from));
-            read_times.is_none_or(|read_times| others.all(|other| read_times.has_read(other, from)))
+            let mut observers =
+                liveness.members.iter().filter(|peer| *peer != node && liveness.is_up(*peer, from));
+            read_times.is_none_or(|read_times| observers.all(|observer| read_times.has_read(observer, from)))
         };
-        for (node, absences) in liveness.absences() {
-            let timeline = observers.timeline_for(node);
-            for Absence { from, to, has_left, .. } in absences.iter().copied() {
-                // A node that is down at time 0 joins later. This is not a failure.
+        for absences in liveness.absences_by_node() {
+            let timeline = observers.timeline_for(absences[0].node);
+            for &Absence { node, from, to, has_left } in absences {
+                // An absence from time 0 on is a late join, not a failure.
                 if from > Time::ZERO {
                     let is_measurable = is_measurable(node, from);
-                    let delisted_at = timeline.first_time(from, to, |counts| counts.listed_by == 0);
+                    let delisted_at = timeline.first_time(from..to, |counts| counts.listed_by == 0);
                     if has_left {
-                        leaves.add(from, delisted_at, is_measurable);
+                        self.add_delay(Delay::LeaveKnown, from, delisted_at, is_measurable);
                         continue;
                     }
-                    failures += 1;
-                    for (kind, delays) in
-                        [(BeliefChange::Suspected, &mut suspicion), (BeliefChange::Removed, &mut removal)]
+                    self.failures += 1;
+                    for (belief, delay) in
+                        [(Belief::Suspected, Delay::FirstSuspicion), (Belief::Removed, Delay::FirstRemoval)]
                     {
-                        let changes = beliefs.changes_about(node).filter(|(time, observer, change)| {
-                            *change == kind && (from..to).contains(time) && liveness.is_up(*observer, *time)
+                        let changes = beliefs.changes_about(node).iter().filter(|change| {
+                            change.belief == belief
+                                && (from..to).contains(&change.time)
+                                && liveness.is_up(change.observer, change.time)
                         });
-                        let first = changes.map(|(time, ..)| time).min();
-                        if first.is_some() || to == Time::MAX {
-                            delays.add(from, first, is_measurable);
+                        let noticed_at = changes.map(|change| change.time).min();
+                        if noticed_at.is_some() || to == Time::MAX {
+                            self.add_delay(delay, from, noticed_at, is_measurable);
                         }
                     }
                     match delisted_at {
-                        None if to < Time::MAX => unnoticed += 1,
-                        _ => all_know.add(from, delisted_at, is_measurable),
+                        None if to < Time::MAX => self.unnoticed += 1,
+                        _ => self.add_delay(Delay::AllKnow, from, delisted_at, is_measurable),
                     }
                 }
                 // The end of the absence is a join.
                 if to < Time::MAX {
                     let until = liveness.next_absence(node, to);
-                    let known_at = timeline.first_time(to, until, |counts| counts.listed_by == counts.live);
-                    if known_at.is_some() || until == Time::MAX {
-                        joins.add(to, known_at, is_measurable(node, to));
+                    let listed_at = timeline.first_time(to..until, |counts| counts.listed_by == counts.live);
+                    if listed_at.is_some() || until == Time::MAX {
+                        self.add_delay(Delay::JoinKnown, to, listed_at, is_measurable(node, to));
                     }
                 }
             }
         }
+    }
 
-        let both_are_up = |(time, observer, node): &(Time, NodeId, NodeId)| {
-            liveness.is_up(*observer, *time) && liveness.is_up(*node, *time)
-        };
-        let neither_is_stalled = |(time, observer, node): &(Time, NodeId, NodeId)| {
-            let is_stall = |fault: &&FaultPeriod| matches!(fault.kind, "pause" | "suspend" | "busy");
-            let affects = |fault: &FaultPeriod| fault.nodes.contains(observer) || fault.nodes.contains(node);
-            let mut faults = faults.iter().filter(is_stall);
-            !faults.any(|fault| fault.from <= *time && *time <= fault.to && affects(fault))
-        };
-        let alarms: Vec<_> = beliefs.changes_of_kind(BeliefChange::Removed).filter(both_are_up).collect();
-        let changes = beliefs
-            .changes_of_kind(BeliefChange::Removed)
-            .chain(beliefs.changes_of_kind(BeliefChange::Joined));
-        let last_change =
-            changes.filter(|(_, node, _)| liveness.is_up_at_end(*node)).map(|(time, ..)| time).max();
-        let last_change = last_change.unwrap_or(Time::ZERO);
-        let listed_at_start = joins.times.iter().filter(|time| **time == Some(Span::ZERO)).count();
-        let delays = [suspicion, removal, all_know, leaves, joins];
-        let unmeasured = delays.iter().map(|delays| delays.unmeasured).sum();
-
-        let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
-        let mut names = names.into_iter();
-        Detection {
-            times: delays.map(|delays| Times::new(names.next().unwrap_or_default(), delays.times)),
-            failures,
-            unnoticed,
-            listed_at_start,
-            false_alarms: alarms.len() as u64,
-            false_alarms_of_healthy: alarms.iter().filter(|alarm| neither_is_stalled(alarm)).count() as u64,
-            wrong_suspicions: beliefs.changes_of_kind(BeliefChange::Suspected).filter(both_are_up).count()
-                as u64,
-            needless_renewals: beliefs.needless_renewals,
-            last_change: (!read_times.is_some_and(|read_times| read_times.is_final(last_change)))
-                .then_some(last_change),
-            unmeasured: read_times.map(|_| unmeasured),
+    /// Records the delay from `from` to `noticed_at`, which is `None` if observers never noticed.
+    /// Counts the delay as unmeasured instead if `is_measurable` is false, or if only the final reads show the change.
+    fn add_delay(&mut self, delay: Delay, from: Time, noticed_at: Option<Time>, is_measurable: bool) {
+        if !is_measurable || noticed_at.is_some_and(|time| self.is_in_final_reads(time)) {
+            self.unmeasured += 1;
+        } else {
+            self.delays[delay as usize].push(noticed_at.map(|time| time.since(from)));
         }
     }
 
-    /// Adds the metrics, the report lines and the delay distributions to `judged`.
+    fn is_in_final_reads(&self, time: Time) -> bool {
+        self.read_times.is_some_and(|read_times| read_times.is_final(time))
+    }
+
+    /// Updates `last_change` and the counts of wrong beliefs with one change of a belief about `node`.
+    fn count_change(
+        &mut self,
+        node: NodeId,
+        change: &BeliefChange,
+        liveness: &NodeLiveness<'_>,
+        faults: &[FaultPeriod],
+    ) {
+        let BeliefChange { time, observer, belief } = *change;
+        if belief != Belief::Suspected && liveness.is_up_at_end(observer) {
+            self.last_change = self.last_change.max(Some(time));
+        }
+        let are_both_up = || liveness.is_up(observer, time) && liveness.is_up(node, time);
+        let stalls_either = |fault: &FaultPeriod| {
+            matches!(fault.kind, "pause" | "suspend" | "busy")
+                && (fault.from..=fault.to).contains(&time)
+                && (fault.nodes.contains(&observer) || fault.nodes.contains(&node))
+        };
+        match belief {
+            Belief::Suspected if are_both_up() => self.wrong_suspicions += 1,
+            Belief::Removed if are_both_up() => {
+                self.false_alarms += 1;
+                self.false_alarms_of_healthy += u64::from(!faults.iter().any(stalls_either));
+            }
+            Belief::Joined | Belief::Suspected | Belief::Removed => {}
+        }
+    }
+
+    /// Fills in the metrics, the report lines and the delay distributions of `judged`, which must have none yet.
     pub(super) fn add_figures<F>(self, mut judged: Judged<F>, context: &RunContext<'_>) -> Judged<F> {
-        let last_change = self.last_change.map(|time| Metric::Span(time.since(context.storm_end)));
+        let last_change = self.last_change.unwrap_or(Time::ZERO);
         let agreed_after = match judged.strict {
-            Verdict::Pass => last_change.unwrap_or(Metric::None),
+            Verdict::Pass if self.is_in_final_reads(last_change) => Metric::None,
+            Verdict::Pass => Metric::Span(last_change.since(context.storm_end)),
             Verdict::Fail => Metric::Never,
             Verdict::Unknown => Metric::None,
         };
@@ -225,10 +232,14 @@ impl Detection {
             f64::from(context.members.present_count()) * context.ended.since(Time::ZERO).as_secs_f64();
         let per_node_second = context.messages as f64 / node_seconds;
         let message_rate = if node_seconds > 0.0 { Metric::Number(per_node_second) } else { Metric::None };
-        let quantiles = [500, 950, 990, 1_000];
-        let times = self.times.iter().flat_map(|times| quantiles.map(|permille| times.quantile(permille)));
-        let names = DELAY_FIGURES.iter().map(|figure| figure.name);
-        judged.metrics = names.zip(times).collect();
+        let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
+        for (index, figures) in DELAY_FIGURES.chunks(4).enumerate() {
+            let times = Times::new(names[index], self.delays[index].clone());
+            for (figure, permille) in figures.iter().zip(&[500, 950, 990, 1_000]) {
+                judged.metrics.push((figure.name, times.quantile(*permille)));
+            }
+            judged.times.push(times);
+        }
         judged.metrics.extend([
             ("false_alarms", Metric::Count(self.false_alarms)),
             ("false_alarms_of_healthy", Metric::Count(self.false_alarms_of_healthy)),
@@ -239,57 +250,57 @@ impl Detection {
             ("msgs_per_node_s", message_rate),
             ("falls", Metric::Count(self.failures)),
         ]);
-        judged.rows = rows(&self, agreed_after, message_rate);
-        judged.times = self.times.into();
+        judged.rows = self.rows(&judged.times, agreed_after, message_rate);
         // Unnoticed failures count in the denominator of the `all_know_within_` figures.
-        if let Some(all_know) = judged.times.iter_mut().find(|times| times.name() == "all_know") {
-            all_know.add_unfinished(self.unnoticed as usize);
-        }
+        judged.times[Delay::AllKnow as usize].add_unfinished(self.unnoticed as usize);
         judged
     }
-}
 
-/// Returns the report lines as `(label, text)`: a table of delays, then false alarms, agreement and traffic.
-fn rows(detection: &Detection, agreed_after: Metric, message_rate: Metric) -> Vec<(&'static str, String)> {
-    use crate::workload::time_to_all::{columns, format_millis, header_line};
-    let mut rows = Vec::new();
-    let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
-    for (title, times) in titles.into_iter().zip(&detection.times).filter(|(_, times)| times.count() > 0) {
-        if rows.is_empty() {
-            rows.push(header_line());
+    /// Returns the report lines as `(label, text)`: a table of delays, then false alarms, agreement and traffic.
+    fn rows(
+        &self,
+        delays: &[Times],
+        agreed_after: Metric,
+        message_rate: Metric,
+    ) -> Vec<(&'static str, String)> {
+        let Detection {
+            unnoticed, unmeasured, false_alarms, false_alarms_of_healthy, wrong_suspicions, ..
+        } = *self;
+        let join_delays = &self.delays[Delay::JoinKnown as usize];
+        let listed_at_start = join_delays.iter().filter(|delay| **delay == Some(Span::ZERO)).count();
+        let mut rows = Vec::new();
+        let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
+        for (title, times) in titles.into_iter().zip(delays).filter(|(_, times)| times.count() > 0) {
+            if rows.is_empty() {
+                rows.push(header_line());
+            }
+            let cells = [500, 950, 990, 999, 1_000].map(|permille| format_cell(times.quantile(permille)));
+            let note = match title {
+                "all know" if unnoticed > 0 => format!("; {unnoticed} more were over before"),
+                "join known" if listed_at_start > 0 => format!("; already listed before: {listed_at_start}"),
+                _ => String::new(),
+            };
+            rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
         }
-        let cells = [500, 950, 990, 999, 1_000].map(|permille| format_millis(times.quantile(permille)));
-        let note = match title {
-            "all know" if detection.unnoticed > 0 => {
-                format!("; {} more were over before", detection.unnoticed)
-            }
-            "join known" if detection.listed_at_start > 0 => {
-                format!("; already listed before: {}", detection.listed_at_start)
-            }
-            _ => String::new(),
+        let mistakes = format!(
+            "{false_alarms}, among healthy nodes {false_alarms_of_healthy}; wrong suspicions {wrong_suspicions}; needless renewals {}",
+            self.needless_renewals
+        );
+        rows.push(("false alarms", mistakes));
+        let agreement = match agreed_after {
+            Metric::None => "not known".to_owned(),
+            agreed_after => format!("{} after the storm's end", format_metric(agreed_after)),
         };
-        rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
-    }
-    let false_alarms = format!(
-        "{}, among healthy nodes {}; wrong suspicions {}; needless renewals {}",
-        detection.false_alarms,
-        detection.false_alarms_of_healthy,
-        detection.wrong_suspicions,
-        detection.needless_renewals
-    );
-    rows.push(("false alarms", false_alarms));
-    let agreement = match agreed_after {
-        Metric::None => "not known".to_owned(),
-        agreed_after => format!("{} after the storm's end", format_metric(agreed_after)),
-    };
-    rows.push(("agreement", agreement));
-    rows.push(("traffic", format!("{message_rate} messages for each node and second")));
-    if let Some(unmeasured) = detection.unmeasured {
-        rows.push(("", "from the lists that clients read, since the nodes report no events".to_owned()));
-        if unmeasured > 0 {
-            let text = format!("{unmeasured} times are unknown, since clients read too late or too rarely");
-            rows.push(("", text));
+        rows.push(("agreement", agreement));
+        rows.push(("traffic", format!("{message_rate} messages for each node and second")));
+        if self.read_times.is_some() {
+            rows.push(("", "from the lists that clients read, since the nodes report no events".to_owned()));
+            if unmeasured > 0 {
+                let text =
+                    format!("{unmeasured} times are unknown, since clients read too late or too rarely");
+                rows.push(("", text));
+            }
         }
+        rows
     }
-    rows
 }

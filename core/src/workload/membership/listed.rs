@@ -12,7 +12,12 @@ pub struct Listed(Vec<(u32, u32)>);
 impl FromIterator<NodeId> for Listed {
     /// Collects nodes in any order. Nodes that occur twice count once.
     fn from_iter<I: IntoIterator<Item = NodeId>>(nodes: I) -> Listed {
-        let mut nodes: Vec<u32> = nodes.into_iter().map(|node| node.0).collect();
+        Listed::from_ids(nodes.into_iter().map(|node| node.0).collect())
+    }
+}
+
+impl Listed {
+    fn from_ids(mut nodes: Vec<u32>) -> Listed {
         if !nodes.is_sorted() {
             nodes.sort_unstable();
         }
@@ -26,12 +31,14 @@ impl FromIterator<NodeId> for Listed {
         }
         Listed(ranges)
     }
-}
 
-impl Listed {
     /// Returns the nodes in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = NodeId> {
         self.0.iter().flat_map(|(first, last)| (*first..=*last).map(NodeId))
+    }
+
+    pub(super) fn to_vec(&self) -> Vec<NodeId> {
+        self.iter().collect()
     }
 
     /// Returns whether the list contains the node.
@@ -62,9 +69,9 @@ impl<'de> Deserialize<'de> for Listed {
             fn visit_seq<A: SeqAccess<'de>>(self, mut names: A) -> Result<Listed, A::Error> {
                 let mut nodes = Vec::new();
                 while let Some(name) = names.next_element::<std::borrow::Cow<'de, str>>()? {
-                    nodes.push(name.parse::<NodeId>().map_err(serde::de::Error::custom)?);
+                    nodes.push(name.parse::<NodeId>().map_err(serde::de::Error::custom)?.0);
                 }
-                Ok(nodes.into_iter().collect())
+                Ok(Listed::from_ids(nodes))
             }
         }
         deserializer.deserialize_seq(NodeNamesVisitor)

@@ -3,24 +3,24 @@
 //! The *observers* of a node are all other live nodes. Most of them start with a full list and never add or remove the node. So all nodes
 //! share one baseline count, and each node stores only corrections to it.
 
-use super::beliefs::{BeliefChange, Beliefs};
+use std::ops::Range;
+
+use super::beliefs::{Belief, BeliefChange, Beliefs};
 use super::liveness::NodeLiveness;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
 /// A piecewise constant function of time, as sorted `(start, value)` pairs. It is 0 before the first pair.
-#[derive(Debug, Default)]
 struct StepFunction(Vec<(Time, i64)>);
 
 impl StepFunction {
-    /// Builds the sum of `(from, to, value)` periods, each of which contributes `value` during `from..to`.
-    fn from_periods(periods: impl Iterator<Item = (Time, Time, i64)>) -> StepFunction {
-        let mut changes: Vec<(Time, i64)> =
-            periods.flat_map(|(from, to, value)| [(from, value), (to, -value)]).collect();
-        changes.sort_unstable();
+    /// Builds the running sum of `(time, increment)` pairs, which may be in any order.
+    fn from_increments(mut increments: Vec<(Time, i64)>) -> StepFunction {
+        increments.sort_unstable();
         let (mut steps, mut sum): (Vec<(Time, i64)>, i64) = (Vec::new(), 0);
-        for (time, change) in changes {
-            sum += change;
+        for (time, increment) in increments {
+            sum += increment;
             match steps.last_mut() {
                 Some((last, value)) if *last == time => *value = sum,
                 Some(_) | None => steps.push((time, sum)),
@@ -41,7 +41,6 @@ impl StepFunction {
 }
 
 /// Baseline counts of live nodes over time, shared by all [`ObserverTimeline`]s.
-#[derive(Debug)]
 pub(super) struct Observers<'a> {
     beliefs: &'a Beliefs,
     liveness: &'a NodeLiveness<'a>,
@@ -52,11 +51,12 @@ pub(super) struct Observers<'a> {
 
 impl<'a> Observers<'a> {
     pub(super) fn new(beliefs: &'a Beliefs, liveness: &'a NodeLiveness<'a>) -> Observers<'a> {
-        let live = liveness.members.iter().flat_map(|node| liveness.live_periods(node));
-        let live = StepFunction::from_periods(live.map(|(from, to)| (from, to, 1)));
-        let with_full_list =
-            liveness.members.iter().flat_map(|node| full_list_periods(beliefs, liveness, node));
-        let with_full_list = StepFunction::from_periods(with_full_list.map(|(from, to)| (from, to, 1)));
+        let (mut live, mut with_full_list) = (Vec::new(), Vec::new());
+        for node in liveness.members.iter() {
+            add_while_live(&mut live, 1, liveness, node, Time::ZERO..Time::MAX);
+            add_while_list_began_full(&mut with_full_list, 1, beliefs, liveness, node);
+        }
+        let [live, with_full_list] = [live, with_full_list].map(StepFunction::from_increments);
         Observers { beliefs, liveness, live, with_full_list }
     }
 
@@ -65,48 +65,61 @@ impl<'a> Observers<'a> {
     /// correction.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let Observers { beliefs, liveness, .. } = *self;
+        let (mut self_live, mut corrections) = (Vec::new(), Vec::new());
+        add_while_live(&mut self_live, 1, liveness, node, Time::ZERO..Time::MAX);
         // A node does not count as its own observer.
-        let mut corrections: Vec<(Time, Time, i64)> =
-            full_list_periods(beliefs, liveness, node).map(|(from, to)| (from, to, -1)).collect();
-        for (observer, changes) in beliefs.by_observer(node) {
-            let mut changes = changes.iter().filter_map(|(time, change)| match change {
-                BeliefChange::Joined => Some((*time, true)),
-                BeliefChange::Removed => Some((*time, false)),
-                BeliefChange::Suspected | BeliefChange::Refuted => None,
-            });
-            let mut next = changes.next();
-            while let Some((from, is_listed)) = next {
-                next = changes.next();
-                let (in_baseline, next_reset) = beliefs.reset_period_at(observer, from);
-                let end = next.map_or(next_reset, |(next_change, _)| next_reset.min(next_change));
-                let difference = i64::from(is_listed) - i64::from(in_baseline);
-                corrections.extend(
-                    liveness.live_periods_in(observer, from, end).map(|(from, to)| (from, to, difference)),
-                );
+        add_while_list_began_full(&mut corrections, -1, beliefs, liveness, node);
+        // A correction lasts until the observer's next change or reset. Going backwards in time makes the next change known.
+        let mut next_changes = IndexMap::default();
+        for &BeliefChange { time, observer, belief } in beliefs.changes_about(node).iter().rev() {
+            if belief == Belief::Suspected {
+                continue;
             }
+            let next_change = next_changes.insert(observer, time).unwrap_or(Time::MAX);
+            let (last_reset, next_reset) = beliefs.resets_around(observer, time);
+            let is_in_baseline = last_reset.is_some_and(|reset| reset.is_full);
+            let correction = i64::from(belief == Belief::Joined) - i64::from(is_in_baseline);
+            add_while_live(
+                &mut corrections,
+                correction,
+                liveness,
+                observer,
+                time..next_change.min(next_reset),
+            );
         }
-        let self_live = liveness.live_periods(node).map(|(from, to)| (from, to, 1));
-        let self_live = StepFunction::from_periods(self_live);
-        let corrections = StepFunction::from_periods(corrections.into_iter());
+        let [self_live, corrections] = [self_live, corrections].map(StepFunction::from_increments);
         ObserverTimeline { observers: self, self_live, corrections }
     }
 }
 
-/// Returns the `(from, to)` periods in which `node` is live and its member list had all nodes at its last reset.
-fn full_list_periods<'a>(
-    beliefs: &'a Beliefs,
-    liveness: &'a NodeLiveness<'_>,
+/// Appends the increments that raise a [`StepFunction`] by `amount` whenever `node` is live within `window`.
+fn add_while_live(
+    increments: &mut Vec<(Time, i64)>,
+    amount: i64,
+    liveness: &NodeLiveness<'_>,
     node: NodeId,
-) -> impl Iterator<Item = (Time, Time)> + 'a {
-    let full_resets = beliefs.resets(node).iter().filter(|(_, has_all)| *has_all);
-    full_resets.flat_map(move |(from, _)| {
-        let (_, next_reset) = beliefs.reset_period_at(node, *from);
-        liveness.live_periods_in(node, *from, next_reset)
-    })
+    window: Range<Time>,
+) {
+    for period in liveness.live_periods(node, window) {
+        increments.extend([(period.start, amount), (period.end, -amount)]);
+    }
+}
+
+/// Like [`add_while_live`], but only for the times at which the last reset of `node` gave it a list of all nodes.
+fn add_while_list_began_full(
+    increments: &mut Vec<(Time, i64)>,
+    amount: i64,
+    beliefs: &Beliefs,
+    liveness: &NodeLiveness<'_>,
+    node: NodeId,
+) {
+    for reset in beliefs.resets(node).iter().filter(|reset| reset.is_full) {
+        let (_, next_reset) = beliefs.resets_around(node, reset.time);
+        add_while_live(increments, amount, liveness, node, reset.time..next_reset);
+    }
 }
 
 /// The number of live nodes that have one given node in their member list, over time.
-#[derive(Debug)]
 pub(super) struct ObserverTimeline<'a> {
     observers: &'a Observers<'a>,
     /// 1 while the observed node is live, otherwise 0.
@@ -116,23 +129,21 @@ pub(super) struct ObserverTimeline<'a> {
 }
 
 /// The number of a node's live observers, and how many of them have it in their member list.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ObserverCounts {
     pub(super) listed_by: i64,
     pub(super) live: i64,
 }
 
 impl ObserverTimeline<'_> {
-    /// Returns the first time in `from..to` at which the node has live observers and their counts satisfy `condition`.
+    /// Returns the first time in `window` at which the node has live observers and their counts satisfy `condition`.
     pub(super) fn first_time(
         &self,
-        from: Time,
-        to: Time,
-        condition: impl Fn(ObserverCounts) -> bool,
+        window: Range<Time>,
+        condition: fn(ObserverCounts) -> bool,
     ) -> Option<Time> {
         let Observers { live, with_full_list, .. } = self.observers;
-        let mut time = from;
-        while time < to {
+        let mut time = window.start;
+        while time < window.end {
             let listed_by = with_full_list.value_at(time) + self.corrections.value_at(time);
             let counts =
                 ObserverCounts { listed_by, live: live.value_at(time) - self.self_live.value_at(time) };
@@ -140,7 +151,7 @@ impl ObserverTimeline<'_> {
                 return Some(time);
             }
             let functions = [live, with_full_list, &self.self_live, &self.corrections];
-            time = functions.map(|steps| steps.next_change(time)).into_iter().min()?;
+            time = functions.iter().map(|function| function.next_change(time)).min()?;
         }
         None
     }

@@ -1,9 +1,8 @@
 //! When each node was a live member of the cluster: from its start until it fails or leaves.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::iter;
+use std::ops::Range;
 
-use super::{Log, Membership, Request, Response};
+use super::{Listed, Log, Membership, Request, Response};
 use crate::base::id::{Members, NodeId};
 use crate::base::sort;
 use crate::base::time::Time;
@@ -11,7 +10,7 @@ use crate::workload::fault_period::FaultPeriod;
 use crate::workload::{EntryOf, Outcome, Phase};
 
 /// A period in which a node was down, had not started yet, or had left.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(super) struct Absence {
     pub(super) node: NodeId,
     pub(super) from: Time,
@@ -22,27 +21,35 @@ pub(super) struct Absence {
 }
 
 /// The absences of all nodes.
-#[derive(Debug)]
 pub(super) struct NodeLiveness<'a> {
     pub(super) members: &'a Members,
-    /// For each node with absences: the absences in order of time. They do not overlap.
-    absences: BTreeMap<NodeId, Vec<Absence>>,
+    /// Sorted by node and time. The absences of a node do not overlap.
+    absences: Vec<Absence>,
     /// Nodes that may or may not have left, because there was no response to the request.
-    maybe_left: BTreeSet<NodeId>,
+    maybe_left: Listed,
 }
 
-/// Groups absences by node, and merges those that overlap or touch.
-fn merge_absences(mut all: Vec<Absence>) -> BTreeMap<NodeId, Vec<Absence>> {
-    sort::by_key(&mut all, |absence| (absence.node, absence.from));
-    let mut absences: BTreeMap<NodeId, Vec<Absence>> = BTreeMap::new();
-    for absence in all {
-        let merged = absences.entry(absence.node).or_default();
-        match merged.last_mut().filter(|last| absence.from <= last.to) {
+/// Sorts absences by node and time, and merges the absences of a node that overlap or touch.
+fn merge_absences(mut absences: Vec<Absence>) -> Vec<Absence> {
+    sort::by_key(&mut absences, |absence| (absence.node, absence.from));
+    let mut merged: Vec<Absence> = Vec::new();
+    for absence in absences {
+        match merged.last_mut().filter(|last| last.node == absence.node && absence.from <= last.to) {
             Some(last) => last.to = last.to.max(absence.to),
             None => merged.push(absence),
         }
     }
-    absences
+    merged
+}
+
+/// Returns whether `node` is in its own final list. `None` if the node returned no final list.
+fn lists_itself_at_end(history: &[EntryOf<Membership>], node: NodeId) -> Option<bool> {
+    history.iter().rev().find_map(|read| match &read.outcome {
+        Outcome::Ok(Response::MembersOk { alive, .. }) if read.node == node && read.phase == Phase::Final => {
+            Some(alive.contains(node))
+        }
+        _ => None,
+    })
 }
 
 impl NodeLiveness<'_> {
@@ -53,126 +60,107 @@ impl NodeLiveness<'_> {
         log: &Log,
         members: &'a Members,
     ) -> NodeLiveness<'a> {
-        // A node that hangs forever counts as crashed.
-        let hangs = |fault: &FaultPeriod| fault.to == Time::MAX && matches!(fault.kind, "pause" | "suspend");
-        let is_down =
-            |fault: &&FaultPeriod| matches!(fault.kind, "crash" | "wipe" | "kill" | "join") || hangs(fault);
-        let outages = faults.iter().filter(is_down).flat_map(|fault| {
-            fault.nodes.iter().map(|node| Absence {
-                node: *node,
-                from: fault.from,
-                to: fault.to,
-                has_left: false,
-            })
-        });
-        let outages: Vec<Absence> = outages.collect();
-        // A node that is paused or busy when its outage ends starts later.
-        let extend_to_resume = |absence: &Absence| match absence.to {
-            Time::MAX => *absence,
-            end => Absence { to: log.next_resume(absence.node, end), ..*absence },
-        };
-        let extended_outages: Vec<Absence> = outages.iter().map(extend_to_resume).collect();
-        let leaves = history.iter().filter(|entry| entry.request == Request::Leave);
-        let is_unanswered =
-            |entry: &&EntryOf<Membership>| matches!(entry.outcome, Outcome::Info(_) | Outcome::Open);
-        let maybe_left = leaves.clone().filter(is_unanswered).map(|entry| entry.node).collect();
-        let liveness = NodeLiveness { members, absences: merge_absences(outages), maybe_left };
-        // Whether the node is in its own final list, which shows that it never got the leave request. `None` if the list proves nothing,
-        // for example after a disk wipe.
-        let lists_itself = |node: NodeId, invoked: Time| {
-            let is_wiped = |fault: &FaultPeriod| {
-                fault.kind == "wipe" && fault.to > invoked && fault.nodes.contains(&node)
-            };
-            let is_conclusive = log.read_times().is_none() && !faults.iter().any(is_wiped);
-            let mut reads = history.iter().rev().filter(|entry| is_conclusive && entry.node == node);
-            reads.find_map(|entry| match &entry.outcome {
-                Outcome::Ok(Response::MembersOk { alive, .. }) if entry.phase == Phase::Final => {
-                    Some(alive.contains(node))
-                }
-                _ => None,
-            })
-        };
-        let departures = leaves.filter(|entry| match entry.outcome {
-            Outcome::Ok(_) => true,
-            Outcome::Fail(_) => false,
-            Outcome::Info(_) | Outcome::Open => {
-                let (node, invoked) = (entry.node, entry.invoked.at);
-                // Without a conclusive final list, assume that the request was lost if the node was down, or went down before it could
-                // handle the request.
-                let is_lost = || {
-                    !liveness.is_up(node, invoked)
-                        || log.next_resume(node, invoked) > liveness.next_absence(node, invoked)
-                };
-                !lists_itself(node, invoked).unwrap_or_else(is_lost)
+        let mut absences = Vec::new();
+        for &FaultPeriod { kind, ref nodes, from, to, .. } in faults {
+            // A node that hangs forever counts as crashed.
+            let is_hang = to == Time::MAX && matches!(kind, "pause" | "suspend");
+            if is_hang || matches!(kind, "crash" | "wipe" | "kill" | "join") {
+                absences.extend(nodes.iter().map(|&node| Absence { node, from, to, has_left: false }));
             }
-        });
-        let departures = departures.map(|entry| Absence {
-            node: entry.node,
-            from: entry.invoked.at,
-            to: Time::MAX,
-            has_left: true,
-        });
-        let absences = merge_absences(extended_outages.into_iter().chain(departures).collect());
-        NodeLiveness { absences, ..liveness }
+        }
+        let outages = NodeLiveness {
+            members,
+            absences: merge_absences(absences.clone()),
+            maybe_left: Listed::default(),
+        };
+        // A node that is paused or busy at the end of its outage stays absent until it resumes.
+        for absence in absences.iter_mut().filter(|absence| absence.to < Time::MAX) {
+            absence.to = log.next_resume(absence.node, absence.to);
+        }
+        // Decides whether a leave request without a response never reached its node.
+        let is_lost = |node: NodeId, sent_at: Time| {
+            // A node that still lists itself never got the request. This proof fails after a disk wipe, and for external programs.
+            let is_later_wipe = |fault: &FaultPeriod| {
+                fault.kind == "wipe" && fault.to > sent_at && fault.nodes.contains(&node)
+            };
+            let is_list_conclusive = log.read_times().is_none() && !faults.iter().any(is_later_wipe);
+            if is_list_conclusive && let Some(lists_itself) = lists_itself_at_end(history, node) {
+                return lists_itself;
+            }
+            // Assume that the request was lost if the node was down, or went down before it could handle the request.
+            !outages.is_up(node, sent_at)
+                || log.next_resume(node, sent_at) > outages.next_absence(node, sent_at)
+        };
+        let mut maybe_left = Vec::new();
+        for leave in history.iter().filter(|operation| operation.request == Request::Leave) {
+            let (node, sent_at) = (leave.node, leave.invoked.at);
+            let has_left = match leave.outcome {
+                Outcome::Ok(_) => true,
+                Outcome::Fail(_) => false,
+                Outcome::Info(_) | Outcome::Open => {
+                    maybe_left.push(node);
+                    !is_lost(node, sent_at)
+                }
+            };
+            if has_left {
+                absences.push(Absence { node, from: sent_at, to: Time::MAX, has_left });
+            }
+        }
+        NodeLiveness {
+            members,
+            absences: merge_absences(absences),
+            maybe_left: Listed::from_iter(maybe_left),
+        }
     }
 
-    /// Returns the nodes with absences, each with its absences in order of time.
-    pub(super) fn absences(&self) -> impl Iterator<Item = (NodeId, &[Absence])> {
-        self.absences.iter().map(|(node, absences)| (*node, absences.as_slice()))
+    /// Returns one non-empty slice for each node with absences: its absences in order of time.
+    pub(super) fn absences_by_node(&self) -> impl Iterator<Item = &[Absence]> {
+        self.absences.chunk_by(|a, b| a.node == b.node)
     }
 
-    /// Returns when the node fails or leaves next.
+    fn absences_of(&self, node: NodeId) -> &[Absence] {
+        let absences = &self.absences[self.absences.partition_point(|absence| absence.node < node)..];
+        &absences[..absences.partition_point(|absence| absence.node == node)]
+    }
+
+    /// Returns when the node fails or leaves next, or [`Time::MAX`].
     pub(super) fn next_absence(&self, node: NodeId, after: Time) -> Time {
-        let absences = self.absences.get(&node).into_iter().flatten();
-        absences.map(|absence| absence.from).find(|from| *from > after).unwrap_or(Time::MAX)
+        let next = self.absences_of(node).iter().find(|absence| absence.from > after);
+        next.map_or(Time::MAX, |absence| absence.from)
     }
 
     /// Returns whether the node was a live member at this time.
     pub(super) fn is_up(&self, node: NodeId, time: Time) -> bool {
-        self.members.contains(node) && self.absence(node, time).is_none()
+        self.members.contains(node)
+            && !self.absences_of(node).iter().any(|absence| absence.from <= time && time < absence.to)
     }
 
-    pub(super) fn absence(&self, node: NodeId, time: Time) -> Option<&Absence> {
-        self.absences.get(&node)?.iter().find(|absence| absence.from <= time && time < absence.to)
-    }
-
-    /// Returns the half-open `(from, to)` periods in which `node` is live: the gaps between its absences.
-    pub(super) fn live_periods(&self, node: NodeId) -> impl Iterator<Item = (Time, Time)> {
-        let absences = self.absences.get(&node).map_or(&[][..], Vec::as_slice);
-        let starts = iter::once(Time::ZERO).chain(absences.iter().map(|absence| absence.to));
-        let ends = absences.iter().map(|absence| absence.from).chain([Time::MAX]);
-        starts.zip(ends).filter(|(from, to)| from < to)
-    }
-
-    /// Returns the live periods of `node`, clipped to `from..to`.
-    pub(super) fn live_periods_in(
+    /// Returns the periods in which `node` is live, clipped to `window`. They are the gaps between its absences.
+    pub(super) fn live_periods(
         &self,
         node: NodeId,
-        from: Time,
-        to: Time,
-    ) -> impl Iterator<Item = (Time, Time)> {
-        let periods = self.live_periods(node).map(move |(start, end)| (start.max(from), end.min(to)));
-        periods.filter(|(from, to)| from < to)
+        window: Range<Time>,
+    ) -> impl Iterator<Item = Range<Time>> {
+        let absences = self.absences_of(node);
+        (0..absences.len() + 1).filter_map(move |gap| {
+            let start = absences[..gap].last().map_or(Time::ZERO, |absence| absence.to).max(window.start);
+            let end = absences.get(gap).map_or(Time::MAX, |absence| absence.from).min(window.end);
+            (start < end).then_some(start..end)
+        })
     }
 
     /// Returns whether `node` was sent a leave request whose outcome is unknown.
     pub(super) fn may_have_left(&self, node: NodeId) -> bool {
-        self.maybe_left.contains(&node)
+        self.maybe_left.contains(node)
     }
 
     pub(super) fn is_up_at_end(&self, node: NodeId) -> bool {
-        self.live_periods(node).last().is_some_and(|(_, to)| to == Time::MAX)
+        self.live_periods(node, Time::ZERO..Time::MAX).any(|period| period.end == Time::MAX)
     }
 
     /// Returns the nodes that are certainly live members at the end of the run.
     pub(super) fn survivors(&self) -> impl Iterator<Item = NodeId> {
-        let survives = |node: &NodeId| {
-            !self.maybe_left.contains(node)
-                && self
-                    .absences
-                    .get(node)
-                    .is_none_or(|absences| absences.iter().all(|absence| absence.to < Time::MAX))
-        };
-        self.members.iter().filter(survives)
+        let always_returns = |node| self.absences_of(node).iter().all(|absence| absence.to < Time::MAX);
+        self.members.iter().filter(move |node| !self.may_have_left(*node) && always_returns(*node))
     }
 }

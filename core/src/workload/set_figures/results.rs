@@ -2,17 +2,17 @@
 
 use serde::Serialize;
 
-use super::LatencySummary;
+use super::{Findings, redundancy};
 use crate::base::id::NodeId;
 use crate::base::ratio::Quotient;
 use crate::base::time::Span;
 use crate::base::value::Value;
-use crate::workload::deliveries::{PropagationLog, SHARES};
-use crate::workload::set_full::{Quantiles, SetFull, Stale, Strict};
+use crate::workload::deliveries::{SHARES, ShareLatency};
+use crate::workload::set_full::{Quantiles, Stale};
 use crate::workload::validity::Validity;
 use crate::workload::{HistoryIndex, Metric};
 
-/// Figures of a workload with a set: Maelstrom's in its order, then our own.
+/// Figures of a workload with a set: first Maelstrom's figures, in Maelstrom's order, then our own.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     worst_stale: Vec<WorstStale>,
@@ -130,23 +130,22 @@ struct ShareFigures {
 }
 
 impl Figures {
-    pub(super) fn new(
-        set_full: &SetFull,
-        strict: &Strict,
-        log: &PropagationLog,
-        summary: &LatencySummary,
-    ) -> Figures {
+    pub(super) fn new(findings: &Findings<'_>) -> Figures {
+        let Findings { set_full, strict, log, stable_latencies, share_latencies, .. } = *findings;
         let sorted = |values: &mut dyn Iterator<Item = &Value>| {
             let mut values: Vec<Value> = values.cloned().collect();
             values.sort_unstable();
             values
         };
-        let at_nodes = |(value, nodes)| ValueAtNodes { value, nodes };
-        let missing = |list: &[(Value, Vec<NodeId>)]| list.iter().cloned().map(at_nodes).collect();
-        let share_figures = |(percent, latency): (u32, super::ShareLatency)| ShareFigures {
-            percent,
-            median_ns: if let Metric::Span(median) = latency.median { Some(median.as_nanos()) } else { None },
-            max_ns: latency.max.map(Span::as_nanos),
+        let at_nodes =
+            |value: &Value, nodes: &[NodeId]| ValueAtNodes { value: value.clone(), nodes: nodes.to_vec() };
+        let with_lacking_nodes = |values: &[(Value, Vec<NodeId>)]| {
+            values.iter().map(|(value, nodes)| at_nodes(value, nodes)).collect()
+        };
+        let share_figures = |share: usize| {
+            let ShareLatency { median, max } = share_latencies[share];
+            let median_ns = if let Metric::Span(median) = median { Some(median.as_nanos()) } else { None };
+            ShareFigures { percent: SHARES[share], median_ns, max_ns: max.map(Span::as_nanos) }
         };
         Figures {
             worst_stale: set_full.worst_stale.iter().map(WorstStale::from).collect(),
@@ -158,30 +157,26 @@ impl Figures {
             stale_count: set_full.stale().count() as u64,
             stale: sorted(&mut set_full.stale().map(|(value, _)| value)),
             never_read_count: set_full.never_read.len() as u64,
-            stable_latencies_ns: Latencies::from_millis(summary.stable),
+            stable_latencies_ns: Latencies::from_millis(stable_latencies),
             attempt_count: set_full.attempts,
             lost_latencies_ns: Latencies::from_millis(set_full.lost_latencies()),
             never_read: sorted(&mut set_full.never_read.iter()),
             duplicated: set_full.duplicated.clone(),
             strict: StrictSetFigures {
                 acknowledged_count: set_full.acknowledged,
-                lost: missing(&strict.lost),
-                forgiven: missing(&strict.forgiven),
+                lost: with_lacking_nodes(&strict.lost),
+                forgiven: with_lacking_nodes(&strict.forgiven),
                 silent: strict.silent.clone(),
-                invented: strict
-                    .invented
-                    .iter()
-                    .map(|(value, node)| ValueAtNodes { value: value.clone(), nodes: vec![*node] })
-                    .collect(),
+                invented: strict.invented.iter().map(|(value, node)| at_nodes(value, &[*node])).collect(),
             },
             spread: SpreadFigures {
-                to: SHARES.into_iter().zip(summary.shares).map(share_figures).collect(),
+                to: (0..SHARES.len()).map(share_figures).collect(),
                 reached_all_count: log.reached_all(),
                 hops: log.hops.clone(),
                 deliveries: log.deliveries(),
                 redundant: log.redundant,
                 repaired: log.repaired,
-                rmr: Quotient::of(log.redundant, log.deliveries()),
+                rmr: redundancy(log),
             },
         }
     }

@@ -1,8 +1,6 @@
 //! Finds the elements of a set by their values without hashing, if the values are small integers.
 
-use indexmap::IndexMap;
-
-use crate::base::hash::BuildWordHasher;
+use super::Elements;
 use crate::base::value::Value;
 
 /// Lookup table from small integer values to element indexes. Entry `n` is 1 + the index of the value `n`, or 0 if the set lacks `n`.
@@ -12,34 +10,30 @@ pub(super) struct SmallIntIndex(Vec<u32>);
 
 impl SmallIntIndex {
     /// Creates the table. Leaves out large integers, so that its size stays proportional to the number of elements.
-    pub(super) fn new<T>(elements: &IndexMap<&Value, T, BuildWordHasher>) -> SmallIntIndex {
+    pub(super) fn new(elements: &Elements<'_>) -> SmallIntIndex {
         const MAX_SLOTS_PER_ELEMENT: usize = 4;
         let max_len = MAX_SLOTS_PER_ELEMENT * elements.len();
         let mut table = Vec::new();
         for (position, value) in (1..).zip(elements.keys()) {
-            let Some(number) = value.as_index().filter(|number| *number < max_len) else { continue };
-            table.resize(table.len().max(number + 1), 0);
-            table[number] = position;
+            let Some(integer) = value.as_index().filter(|integer| *integer < max_len) else { continue };
+            table.resize(table.len().max(integer + 1), 0);
+            table[integer] = position;
         }
         SmallIntIndex(table)
     }
 
     /// Returns the index of a value's element.
     #[inline]
-    pub(super) fn find<T>(
-        &self,
-        elements: &IndexMap<&Value, T, BuildWordHasher>,
-        value: &Value,
-    ) -> Option<usize> {
-        /// Looks the value up by hash. Not inlined, so that the fast path of `find` stays small.
+    pub(super) fn find(&self, elements: &Elements<'_>, value: &Value) -> Option<usize> {
+        /// Not inlined, so that the fast path of `find` stays small.
         #[cold]
         #[inline(never)]
-        fn look_up<T>(elements: &IndexMap<&Value, T, BuildWordHasher>, value: &Value) -> Option<usize> {
+        fn find_by_hash(elements: &Elements<'_>, value: &Value) -> Option<usize> {
             elements.get_index_of(value)
         }
-        match value.as_index().and_then(|number| self.0.get(number)) {
+        match value.as_index().and_then(|integer| self.0.get(integer)) {
             Some(position) => position.checked_sub(1).map(|position| position as usize),
-            None => look_up(elements, value),
+            None => find_by_hash(elements, value),
         }
     }
 }

@@ -1,16 +1,12 @@
 //! The strict rules for sets: no value is lost, duplicated or invented, and every live node answers its final read.
 
-use std::collections::BTreeMap;
-
-use indexmap::IndexSet;
-
 use super::{Element, FirstTwo, Read, SetHistory};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::validity::strict_verdict;
-use crate::workload::{DowntimeIndex, HistoryIndex, Phase, RunContext, Verdict};
+use crate::workload::{DowntimeIndex, Phase, RunContext, Verdict, node_slot};
 
 /// Problems that the strict rules find in a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,24 +43,23 @@ impl SetHistory<'_> {
         run_context: &RunContext<'_>,
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Strict {
-        let survivors = run_context.survivors();
         let duplicated = self.duplicated.keys().cloned().collect();
         let invented = self.invented.keys().cloned().collect();
         let mut strict = Strict { duplicated, invented, ..Strict::default() };
         // For each element, the nodes whose final read lacks it.
         let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
-        // Reads need not show values that were not acknowledged.
+        // Only acknowledged values must be in the final reads.
         let is_optional: Vec<bool> =
             self.elements.values().map(|element| element.acknowledgements.is_empty()).collect();
         let required_count = is_optional.iter().filter(|is_optional| !**is_optional).count();
-        let final_reads: BTreeMap<NodeId, &Read<'_>> = last_final_reads(self.reads).collect();
-        for node in survivors.iter() {
-            let Some(last_read) = final_reads.get(&node) else {
+        let final_reads = last_final_reads(self.reads);
+        for node in run_context.survivors().iter() {
+            let Some(Some(final_read)) = final_reads.get(node.index()) else {
                 strict.silent.push(node);
                 continue;
             };
             let (mut is_satisfied, mut missing_count) = (is_optional.clone(), required_count);
-            for value in last_read.values.blocks().flatten() {
+            for value in final_read.values.iter() {
                 if let Some(index) = self.small_ints.find(&self.elements, value) {
                     missing_count -= usize::from(!std::mem::replace(&mut is_satisfied[index], true));
                 }
@@ -72,19 +67,22 @@ impl SetHistory<'_> {
             if missing_count == 0 {
                 continue;
             }
-            let absent = lacking.iter_mut().zip(is_satisfied).filter(|(_, is_satisfied)| !is_satisfied);
-            absent.for_each(|(lacking, _)| lacking.push(node));
+            for (lacking, is_satisfied) in lacking.iter_mut().zip(&is_satisfied) {
+                if !is_satisfied {
+                    lacking.push(node);
+                }
+            }
         }
         let wipes = run_context.lost_disks();
-        for (element, lacking) in
-            self.elements.values().zip(lacking).filter(|(_, lacking)| !lacking.is_empty())
-        {
-            let in_grace =
-                |(node, ack): &(NodeId, HistoryIndex)| run_context.is_in_grace(&wipes, *node, ack.at);
-            let is_forgiven = lost_before_replication(ack_times(element), &wipes, first_two(element.value))
-                || element.acknowledgements.iter().all(in_grace);
-            let list = if is_forgiven { &mut strict.forgiven } else { &mut strict.lost };
-            list.push((element.value.clone(), lacking));
+        for (element, lacking) in self.elements.values().zip(lacking) {
+            if lacking.is_empty() {
+                continue;
+            }
+            let is_forgiven =
+                is_lost_before_replication(ack_times(element), &wipes, first_two(element.value))
+                    || ack_times(element).all(|(node, time)| run_context.is_in_grace(&wipes, node, time));
+            let losses = if is_forgiven { &mut strict.forgiven } else { &mut strict.lost };
+            losses.push((element.value.clone(), lacking));
         }
         strict
     }
@@ -99,27 +97,29 @@ impl SetHistory<'_> {
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Vec<Value> {
         let crashes = DowntimeIndex::of(crashes);
-        let unreplicated = self.elements.values().filter(|element| !element.acknowledgements.is_empty());
-        let unreplicated = unreplicated.filter(|element| {
-            lost_before_replication(ack_times(element), &crashes, first_two(element.value))
-        });
-        let lacking: IndexSet<&Value, BuildWordHasher> =
-            strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
-        let kept = unreplicated.filter(|element| !lacking.contains(element.value));
-        kept.map(|element| element.value.clone()).collect()
+        let mut missing = IndexSet::default();
+        for (value, _) in strict.lost.iter().chain(&strict.forgiven) {
+            missing.insert(value);
+        }
+        let is_only_on_disk = |element: &&Element<'_>| {
+            !element.acknowledgements.is_empty()
+                && is_lost_before_replication(ack_times(element), &crashes, first_two(element.value))
+                && !missing.contains(element.value)
+        };
+        self.elements.values().filter(is_only_on_disk).map(|element| element.value.clone()).collect()
     }
 }
 
-/// Returns the final read of each node. If a node was read several times, the last one counts.
-pub(super) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> impl Iterator<Item = (NodeId, &'a Read<'a>)> {
-    let mut finals: BTreeMap<NodeId, &Read<'_>> = BTreeMap::new();
+/// Returns the final read of each node, indexed by node. If a node has several final reads, the latest-invoked one counts.
+pub(super) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> Vec<Option<&'a Read<'a>>> {
+    let mut final_reads: Vec<Option<&Read<'_>>> = Vec::new();
     for read in reads.iter().filter(|read| read.phase == Phase::Final) {
-        let last_read = finals.entry(read.node).or_insert(read);
-        if read.invoked > last_read.invoked {
-            *last_read = read;
+        let latest = node_slot(&mut final_reads, read.node);
+        if latest.is_none_or(|latest| read.invoked > latest.invoked) {
+            *latest = Some(read);
         }
     }
-    finals.into_iter()
+    final_reads
 }
 
 fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
@@ -128,7 +128,7 @@ fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
 
 /// Returns whether every holder of a value went down before any other node had the value.
 /// `holders` yields each node with the time from which it had the value.
-pub(super) fn lost_before_replication(
+pub(super) fn is_lost_before_replication(
     mut holders: impl Iterator<Item = (NodeId, Time)>,
     outages: &DowntimeIndex,
     first_two: Option<FirstTwo>,
@@ -138,8 +138,7 @@ pub(super) fn lost_before_replication(
     };
     holders.all(|(holder, time)| {
         let copied_at = if origin == holder { second_arrival } else { Some(first_arrival) };
-        outages
-            .next(holder, time)
-            .is_some_and(|down_at| copied_at.is_none_or(|copied_at| copied_at > down_at))
+        let down_at = outages.next(holder, time);
+        down_at.is_some_and(|down_at| copied_at.is_none_or(|copied_at| copied_at > down_at))
     })
 }

@@ -91,8 +91,7 @@ fn a_value_that_every_later_read_shows_is_stable_at_once() {
     let story = "10ms add 1 n0 ok 12ms
                  20ms read n1 ok 21ms [1]
                  30ms read n2 ok 31ms [1]";
-    let outcomes = outcomes(story);
-    assert_eq!(outcomes, "1 stable after 0 ms");
+    assert_eq!(outcomes(story), "1 stable after 0 ms");
 }
 
 #[test]
@@ -153,8 +152,7 @@ fn the_first_read_is_the_one_that_completes_first() {
                  13ms read n3 ok 16ms [1]
                  20ms read n4 ok 21ms []
                  30ms read n1 ok 31ms [1]";
-    let outcomes = outcomes(story);
-    assert_eq!(outcomes, "1 stable after 6 ms");
+    assert_eq!(outcomes(story), "1 stable after 6 ms");
 }
 
 // ---- set-full: which reads decide
@@ -220,8 +218,7 @@ fn an_unanswered_read_is_ignored() {
     let story = "10ms add 1 n0 ok 12ms
                  20ms read n1 ok 21ms [1]
                  30ms read n1 fail 5.03s";
-    let outcomes = outcomes(story);
-    assert_eq!(outcomes, "1 stable after 0 ms");
+    assert_eq!(outcomes(story), "1 stable after 0 ms");
 }
 
 #[test]
@@ -231,8 +228,7 @@ fn final_reads_count_in_every_figure() {
                  30s read n0 ok 30s [1] final
                  31s read n1 ok 31s [1 2] final
                  32s read n2 ok 32s [1] final";
-    let outcomes = outcomes(story);
-    assert_eq!(outcomes, "1 stable after 0 ms, 2 lost");
+    assert_eq!(outcomes(story), "1 stable after 0 ms, 2 lost");
 }
 
 // ---- set-full: lost, never read

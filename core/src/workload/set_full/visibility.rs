@@ -1,11 +1,12 @@
 //! Index of which reads show which elements. This part of the judge takes time proportional to reads x elements, so it uses flat
 //! arrays.
 //!
-//! It knows elements and reads only by their numbers, and does not interpret the result.
+//! It knows elements and reads only by their indexes, and does not interpret the result.
 
 use super::{IndexScope, Read};
 use crate::base::id::NodeId;
 use crate::base::value::Value;
+use crate::workload::node_slot;
 
 mod growing_reads;
 
@@ -35,26 +36,26 @@ struct PresentRanks {
     last: u32,
 }
 
-/// Which reads saw an element. Each field is the index of a read.
+/// The first and last reads that show or lack an element. Each field is the index of a read.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Visibility {
     /// The first-completed read that shows the element.
-    pub(super) first: Option<usize>,
+    pub(super) first_present: Option<usize>,
     /// The latest-invoked read that shows the element.
-    pub(super) last: Option<usize>,
+    pub(super) last_present: Option<usize>,
     /// The latest-invoked read that lacks the element.
     pub(super) last_absent: Option<usize>,
 }
 
 impl VisibilityMatrix {
     pub(super) fn new(add_invoked: Vec<u64>, reads: &[Read<'_>], scope: IndexScope) -> VisibilityMatrix {
-        let elements = add_invoked.len();
+        let element_count = add_invoked.len();
         VisibilityMatrix {
             scope,
             add_invoked,
-            present: vec![PresentRanks { first: u32::MAX, last: 0 }; elements],
-            last_read: vec![u32::MAX; elements],
-            last_absent: vec![0; elements],
+            present: vec![PresentRanks { first: u32::MAX, last: 0 }; element_count],
+            last_read: vec![u32::MAX; element_count],
+            last_absent: vec![0; element_count],
             by_invocation: Ranks::new(reads, |read| read.invoked.index),
             by_completion: Ranks::new(reads, |read| read.completed.index),
         }
@@ -81,8 +82,8 @@ impl VisibilityMatrix {
             self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked)
         {
             // `&` instead of `&&` keeps the loop free of branches.
-            let lacks = (*last_read != read_id) & (*add_invoked < completed);
-            *last_absent = (*last_absent).max(if lacks { rank } else { 0 });
+            let is_absent = (*last_read != read_id) & (*add_invoked < completed);
+            *last_absent = (*last_absent).max(if is_absent { rank } else { 0 });
         }
     }
 
@@ -90,8 +91,8 @@ impl VisibilityMatrix {
     pub(super) fn visibility(&self, element: usize) -> Visibility {
         let PresentRanks { first, last } = self.present[element];
         Visibility {
-            first: self.by_completion.read_at(Some(first)),
-            last: self.by_invocation.read_at(last.checked_sub(1)),
+            first_present: self.by_completion.read_at(Some(first)),
+            last_present: self.by_invocation.read_at(last.checked_sub(1)),
             last_absent: self.by_invocation.read_at(self.last_absent[element].checked_sub(1)),
         }
     }
@@ -103,21 +104,28 @@ struct Ranks {
     /// Maps a read index to its rank.
     ranks: Vec<u32>,
     /// Maps a rank to its read index.
-    reads: Vec<usize>,
+    read_ids: Vec<usize>,
 }
 
 impl Ranks {
-    fn new(all: &[Read<'_>], key: impl Fn(&Read<'_>) -> u64) -> Ranks {
-        let mut reads: Vec<usize> = (0..all.len()).collect();
-        reads.sort_by_key(|index| key(&all[*index]));
-        let mut ranks = vec![0; all.len()];
-        (0..).zip(&reads).for_each(|(rank, index)| ranks[*index] = rank);
-        Ranks { ranks, reads }
+    fn new(reads: &[Read<'_>], key: fn(&Read<'_>) -> u64) -> Ranks {
+        let read_ids = sorted_read_ids(reads, key);
+        let mut ranks = vec![0; reads.len()];
+        (0..).zip(&read_ids).for_each(|(rank, read_id)| ranks[*read_id] = rank);
+        Ranks { ranks, read_ids }
     }
 
     fn read_at(&self, rank: Option<u32>) -> Option<usize> {
-        self.reads.get(rank? as usize).copied()
+        self.read_ids.get(rank? as usize).copied()
     }
+}
+
+/// Returns the indexes of all reads, sorted by `key`. Reads with equal keys keep their order.
+fn sorted_read_ids(reads: &[Read<'_>], key: fn(&Read<'_>) -> u64) -> Vec<usize> {
+    let keys: Vec<u64> = reads.iter().map(key).collect();
+    let mut read_ids: Vec<usize> = (0..reads.len()).collect();
+    read_ids.sort_by_key(|read_id| keys[*read_id]);
+    read_ids
 }
 
 /// Caches the element indexes of the values in each node's last read, since the next read mostly repeats them.
@@ -131,26 +139,17 @@ struct CachedBlock<'a> {
 }
 
 impl<'a> ElementCache<'a> {
-    pub(super) fn for_node(&mut self, node: NodeId) -> NodeElementCache<'_, 'a> {
-        self.0.resize(self.0.len().max(node.index() + 1), Vec::new());
-        NodeElementCache(&mut self.0[node.index()])
-    }
-}
-
-/// One node's part of the [`ElementCache`].
-#[derive(Debug)]
-pub(super) struct NodeElementCache<'p, 'a>(&'p mut Vec<CachedBlock<'a>>);
-
-impl<'a> NodeElementCache<'_, 'a> {
-    /// Returns the element index of each of `values`. Calls `look_up` only for values that differ from the cached block.
-    pub(super) fn elements(
+    /// Returns the element index of each of `values`, one block of a read. Calls `look_up` only for values that are not cached.
+    pub(super) fn look_up_block(
         &mut self,
+        node: NodeId,
         block_index: usize,
         values: &'a [Value],
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> &[Option<usize>] {
-        self.0.resize(self.0.len().max(block_index + 1), CachedBlock::default());
-        let block = &mut self.0[block_index];
+        let blocks = node_slot(&mut self.0, node);
+        blocks.resize(blocks.len().max(block_index + 1), CachedBlock::default());
+        let block = &mut blocks[block_index];
         if !std::ptr::eq(block.values, values) {
             block.elements.resize(values.len(), None);
             for (index, value) in values.iter().enumerate() {

@@ -108,16 +108,10 @@ fn broadcasts_and_reads_are_equally_likely() {
 
 #[test]
 fn values_count_up_from_0() {
-    let values: Vec<Value> = load().into_iter().filter_map(|operation| message(operation.request)).collect();
+    let values: Vec<Value> =
+        load().iter().filter_map(|operation| Broadcast::added_value(&operation.request)).cloned().collect();
     let expected: Vec<Value> = (0..values.len() as i64).map(Value::from).collect();
     assert_eq!(values, expected);
-}
-
-fn message(request: Request) -> Option<Value> {
-    match request {
-        Request::Broadcast { message } => Some(message),
-        Request::Read | Request::GossipStats => None,
-    }
 }
 
 #[test]

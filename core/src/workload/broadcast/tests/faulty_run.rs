@@ -41,11 +41,8 @@ fn judge_faulty_run() -> Judged<Figures> {
     let mut log = collect_events(&members, &story);
     let (late, value) = (Time::ZERO + Span::from_millis(90), Value::from(4));
     log.see(late, NodeId(3), &Event::Repaired { value: value.clone() });
-    (0..3).for_each(|_| {
-        log.see(late, NodeId(3), &Event::Redundant { value: value.clone() });
-    });
-    let run_context = story.run_context(&members);
-    Broadcast::judge(&history(&story), &log, &run_context)
+    (0..3).for_each(|_| log.see(late, NodeId(3), &Event::Redundant { value: value.clone() }));
+    Broadcast::judge(&history(&story), &log, &story.run_context(&members))
 }
 
 fn assert_lines(expected: &Expect, lines: impl IntoIterator<Item = String>) {
@@ -166,13 +163,8 @@ fn each_quantile_and_share_has_the_right_name() {
     let members = Members::all(200);
     let run_context = RunContext::new(&members);
     let evidence = HoldingEvidence::Events(&log);
-    let judged = build_report(
-        &set_full,
-        &Strict::default(),
-        (&log, &evidence),
-        PropagationTimes::new(vec![]),
-        &run_context,
-    );
+    let to_all = PropagationTimes::new(vec![]);
+    let judged = build_report(&set_full, &Strict::default(), &log, &evidence, to_all, &run_context);
     let figures = serde_json::to_value(&judged.figures).unwrap();
     let expected = expect![[r#"
         {"0":0,"0.5":500000000,"0.95":950000000,"0.99":990000000,"1":999000000}

@@ -119,17 +119,14 @@ impl SetStory {
     }
 
     pub(super) fn reads(&self) -> Vec<Read<'_>> {
-        let reads = self.entries.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
-            (SetRequest::Read, Outcome::Ok(values)) => Some(Read {
-                node: entry.node,
-                phase: entry.phase,
-                invoked: entry.invoked,
-                completed: entry.completed,
-                values,
-            }),
-            (SetRequest::Add(_), _)
-            | (SetRequest::Read, Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) => None,
-        });
+        let reads =
+            self.entries.iter().filter(|entry| entry.request == SetRequest::Read).filter_map(|entry| {
+                let Entry { node, phase, invoked, completed, outcome: Outcome::Ok(ref values), .. } = *entry
+                else {
+                    return None;
+                };
+                Some(Read { node, phase, invoked, completed, values })
+            });
         reads.collect()
     }
 
@@ -160,7 +157,7 @@ pub(super) fn time(text: &str) -> Time {
 }
 
 fn parse_node(name: &str) -> NodeId {
-    NodeId(name.strip_prefix('n').unwrap().parse().unwrap())
+    name.parse().unwrap()
 }
 
 fn parse_value(text: &str) -> Value {

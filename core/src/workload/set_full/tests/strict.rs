@@ -258,17 +258,15 @@ fn forgiving_one_value_forgives_no_other() {
 #[test]
 fn the_node_that_acknowledged_is_the_one_whose_wipe_excuses() {
     let wiped = |node: &str| {
-        strict_verdict(
-            2,
-            &format!(
-                "10ms add 1 n0 info 5.01s
-                 20ms add 1 n1 ok 22ms
-                 20ms has 1 n1
-                 25ms wipe {node}
-                 30s read n0 ok 30s [] final
-                 30s read n1 ok 30s [] final"
-            ),
-        )
+        let story = format!(
+            "10ms add 1 n0 info 5.01s
+             20ms add 1 n1 ok 22ms
+             20ms has 1 n1
+             25ms wipe {node}
+             30s read n0 ok 30s [] final
+             30s read n1 ok 30s [] final"
+        );
+        strict_verdict(2, &story)
     };
     assert_eq!(wiped("n1"), FORGIVEN);
     assert_eq!(wiped("n0"), LOST, "n0 never acknowledged it");

@@ -1,9 +1,9 @@
-//! Fast path for reads that extend the previous read of the same node. Most do, because a set only grows.
+//! Fast path for reads that extend the previous read of the same node. Most reads are such extensions, because a set only grows.
 //!
-//! The fast path looks only at the new and the missing values of a read. It ends for a node at the first read that lacks a value of the
+//! The fast path looks only at the new and the missing values of a read. It stops at a node's first read that lacks a value of the
 //! previous read, shows a value twice, or shows an invented value.
 
-use super::VisibilityMatrix;
+use super::{VisibilityMatrix, sorted_read_ids};
 use crate::base::value::Value;
 use crate::workload::set_full::{IndexScope, Read};
 
@@ -15,15 +15,15 @@ pub(in super::super) fn scan_incrementally(
     matrix: &mut VisibilityMatrix,
     look_up: impl Fn(&Value) -> Option<usize>,
 ) -> Vec<usize> {
-    let mut by_node: Vec<usize> = (0..reads.len()).collect();
-    by_node.sort_by_key(|read_id| reads[*read_id].node);
-    let (mut remaining, mut growing) = (Vec::new(), GrowingReads::default());
+    let by_node = sorted_read_ids(reads, |read| read.node.0.into());
+    let (mut remaining, mut growing_reads) = (Vec::new(), GrowingReads::default());
     for node_reads in by_node.chunk_by(|a, b| reads[*a].node == reads[*b].node) {
-        growing.clear();
-        let extends = |read_id: &&usize| growing.try_extend(**read_id, &reads[**read_id], matrix, &look_up);
-        let scanned_count = node_reads.iter().take_while(extends).count();
+        growing_reads.clear();
+        let try_extend =
+            |read_id: &&usize| growing_reads.try_extend(**read_id, &reads[**read_id], matrix, &look_up);
+        let scanned_count = node_reads.iter().take_while(try_extend).count();
         if matrix.scope == IndexScope::Everything {
-            growing.finish(matrix);
+            growing_reads.record_present(matrix);
         }
         remaining.extend_from_slice(&node_reads[scanned_count..]);
     }
@@ -44,8 +44,8 @@ struct GrowingReads<'a> {
     /// For each element in order of appearance: `(element index, position in reads of the first read that shows it)`.
     first_reads: Vec<(u32, u32)>,
     /// Number of elements that clients had tried to add when the last read completed.
-    attempted: usize,
-    /// The `attempted` elements that the last read lacked.
+    add_count: usize,
+    /// The elements below `add_count` that the last read lacked.
     missing: Vec<u32>,
 }
 
@@ -105,10 +105,10 @@ impl<'a> GrowingReads<'a> {
 
     /// Updates `matrix.last_absent` for the elements that the last read lacks. `rank` is that read's invocation rank plus 1.
     fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
-        let GrowingReads { attempted, missing, present, completed, .. } = self;
-        while matrix.add_invoked.get(*attempted).is_some_and(|index| index < completed) {
-            missing.push(*attempted as u32);
-            *attempted += 1;
+        let GrowingReads { add_count, missing, present, completed, .. } = self;
+        while matrix.add_invoked.get(*add_count).is_some_and(|index| index < completed) {
+            missing.push(*add_count as u32);
+            *add_count += 1;
         }
         missing.retain(|element| !present.get(*element as usize).is_some_and(|present| *present));
         for element in missing {
@@ -117,20 +117,20 @@ impl<'a> GrowingReads<'a> {
         }
     }
 
-    /// Removes all reads, but keeps the memory for the next node.
+    /// Forgets all reads, but keeps the allocations for the next node.
     fn clear(&mut self) {
-        let GrowingReads { reads, blocks, completed, present, first_reads, attempted, missing } = self;
+        let GrowingReads { reads, blocks, completed, present, first_reads, add_count, missing } = self;
         reads.clear();
         blocks.clear();
         present.clear();
         first_reads.clear();
         missing.clear();
-        (*completed, *attempted) = (0, 0);
+        (*completed, *add_count) = (0, 0);
     }
 
     /// Writes to `matrix` the first-completed and the latest-invoked read that show each element.
     /// Once an element appears, all later reads show it. So one backward pass with a running minimum and maximum suffices.
-    fn finish(&self, matrix: &mut VisibilityMatrix) {
+    fn record_present(&self, matrix: &mut VisibilityMatrix) {
         let (mut first_rank, mut last_rank, mut end) = (u32::MAX, 0, self.reads.len());
         for (element, position) in self.first_reads.iter().copied().rev() {
             for read in self.reads[position as usize..end].iter().rev().map(|read| *read as usize) {
