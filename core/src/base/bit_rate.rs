@@ -7,6 +7,7 @@ use std::str::FromStr;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use super::text::split_number_and_unit;
 use super::time::Span;
 
 /// A number of bits per second, greater than 0.
@@ -48,9 +49,8 @@ impl FromStr for BitRate {
 
     fn from_str(text: &str) -> Result<BitRate, ParseBitRateError> {
         let parse = || {
-            let unit_start = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-            let (number, unit) = text.split_at(unit_start);
-            let (_, bits_per_unit) = UNITS.iter().find(|(name, _)| *name == unit.trim_start())?;
+            let (number, unit) = split_number_and_unit(text)?;
+            let (_, bits_per_unit) = UNITS.iter().find(|(name, _)| *name == unit)?;
             let bits = number.parse::<f64>().ok()? * *bits_per_unit as f64;
             (1.0..1e18).contains(&bits).then(|| BitRate(bits.round() as u64))
         };
@@ -60,9 +60,9 @@ impl FromStr for BitRate {
 
 impl fmt::Display for BitRate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (unit, bits) =
-            UNITS.iter().find(|(_, bits)| self.0.is_multiple_of(*bits)).unwrap_or(&("bit/s", 1));
-        write!(f, "{}{unit}", self.0 / bits)
+        let exact_unit = UNITS.iter().find(|(_, bits_per_unit)| self.0.is_multiple_of(*bits_per_unit));
+        let (unit, bits_per_unit) = exact_unit.unwrap_or(&("bit/s", 1));
+        write!(f, "{}{unit}", self.0 / bits_per_unit)
     }
 }
 

@@ -8,6 +8,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::distribution::Quantity;
+use super::text::split_number_and_unit;
 
 /// A number of bytes, at most [`ByteSize::MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -47,9 +48,9 @@ impl FromStr for ByteSize {
 
     fn from_str(text: &str) -> Result<ByteSize, ParseByteSizeError> {
         let parse = || {
-            let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+            let (number, unit) = split_number_and_unit(text)?;
             // "KB" is common, but "kb" and "Mb" may mean bits.
-            let unit = if unit.trim_start() == "KB" { "kB" } else { unit.trim_start() };
+            let unit = if unit == "KB" { "kB" } else { unit };
             let (_, unit_bytes) = UNITS.iter().find(|(name, _)| *name == unit)?;
             let bytes = (number.parse::<f64>().ok()? * *unit_bytes as f64).round();
             (bytes <= ByteSize::MAX.0 as f64).then_some(ByteSize(bytes as u64))

@@ -99,7 +99,7 @@ impl<'de, T: Quantity> Visitor<'de> for DistributionVisitor<T> {
         f.write_str(T::EXPECTED)
     }
 
-    fn visit_enum<A: de::EnumAccess<'de>>(self, data: A) -> Result<Distribution<T>, A::Error> {
+    fn visit_enum<A: de::EnumAccess<'de>>(self, access: A) -> Result<Distribution<T>, A::Error> {
         #[derive(Deserialize)]
         #[serde(deny_unknown_fields)]
         struct Uniform<T> {
@@ -117,19 +117,19 @@ impl<'de, T: Quantity> Visitor<'de> for DistributionVisitor<T> {
             median: T,
             sigma: f64,
         }
-        let (tag, content): (Tag<T>, _) = data.variant()?;
+        let (tag, parameters): (Tag<T>, _) = access.variant()?;
         match tag {
-            Tag::Constant => content.newtype_variant().map(Distribution::Constant),
+            Tag::Constant => parameters.newtype_variant().map(Distribution::Constant),
             Tag::Uniform => {
-                content.newtype_variant().map(|Uniform { min, max }| Distribution::Uniform { min, max })
+                parameters.newtype_variant().map(|Uniform { min, max }| Distribution::Uniform { min, max })
             }
             Tag::Exponential => {
-                content.newtype_variant().map(|Exponential { mean }| Distribution::Exponential { mean })
+                parameters.newtype_variant().map(|Exponential { mean }| Distribution::Exponential { mean })
             }
-            Tag::Lognormal => content
+            Tag::Lognormal => parameters
                 .newtype_variant()
                 .map(|Lognormal { median, sigma }| Distribution::Lognormal { median, sigma }),
-            Tag::Bare(quantity) => content.unit_variant().map(|()| Distribution::Constant(quantity)),
+            Tag::Bare(quantity) => parameters.unit_variant().map(|()| Distribution::Constant(quantity)),
         }
     }
 }

@@ -47,39 +47,43 @@ pub enum Unit {
 }
 
 impl Figure {
+    const fn new(name: &'static str, unit: Unit, description: &'static str) -> Figure {
+        Figure { name, unit, about: description, place: Prominence::Asked }
+    }
+
     /// Returns a figure whose value is a count; lower is better.
-    pub const fn count(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Count, about, place: Prominence::Asked }
+    pub const fn count(name: &'static str, description: &'static str) -> Figure {
+        Figure::new(name, Unit::Count, description)
     }
 
     /// Returns a figure whose value is a count; higher is better.
-    pub const fn gain(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Gain, about, place: Prominence::Asked }
+    pub const fn gain(name: &'static str, description: &'static str) -> Figure {
+        Figure::new(name, Unit::Gain, description)
     }
 
     /// Returns a figure whose value is a ratio or a mean.
-    pub const fn number(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Number, about, place: Prominence::Asked }
+    pub const fn number(name: &'static str, description: &'static str) -> Figure {
+        Figure::new(name, Unit::Number, description)
     }
 
     /// Returns a figure whose value is a fraction from 0 to 1.
-    pub const fn share(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Share, about, place: Prominence::Asked }
+    pub const fn share(name: &'static str, description: &'static str) -> Figure {
+        Figure::new(name, Unit::Share, description)
     }
 
     /// Returns a figure whose value is a duration.
-    pub const fn span(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Span, about, place: Prominence::Asked }
+    pub const fn span(name: &'static str, description: &'static str) -> Figure {
+        Figure::new(name, Unit::Span, description)
     }
 
     /// Returns a figure whose value is the fraction of durations that do not exceed a limit.
     ///
     /// `name` is only a prefix. The user appends the limit when selecting the figure, as in `..._within_400ms`.
-    pub const fn within(name: &'static str, about: &'static str) -> Figure {
-        Figure { name, unit: Unit::Within, about, place: Prominence::Asked }
+    pub const fn within(name: &'static str, description: &'static str) -> Figure {
+        Figure::new(name, Unit::Within, description)
     }
 
-    /// Returns a copy of this figure that every table over many runs shows.
+    /// Returns this figure as a headline figure, which tables over many runs show by default.
     #[must_use]
     pub const fn headline(self) -> Figure {
         Figure { place: Prominence::Headline, ..self }

@@ -33,7 +33,7 @@ pub type WordHasher = Words<u64>;
 /// Builds [`WordHasher`]s for index maps.
 pub type BuildWordHasher = BuildHasherDefault<WordHasher>;
 
-/// A hash map that iterates in the order of insertion. Prefer it where the order of keys does not matter: it needs a fifth of the code
+/// A hash map that iterates in the order of insertion. Prefer it where keys need not be sorted: it compiles to a fifth of the code
 /// of a `BTreeMap`.
 pub type IndexMap<K, V> = indexmap::IndexMap<K, V, BuildWordHasher>;
 
@@ -101,6 +101,16 @@ impl HashState for (u64, u64) {
     }
 }
 
+/// Generates methods of `Hasher` that absorb an integer as one word. Signed integers are sign-extended.
+macro_rules! write_as_one_word {
+    ($($method:ident $integer:ty),*) => {
+        $(#[inline]
+        fn $method(&mut self, integer: $integer) {
+            self.write_u64(integer as u64);
+        })*
+    };
+}
+
 impl<C: HashState> Hasher for Words<C> {
     #[inline]
     fn finish(&self) -> u64 {
@@ -109,27 +119,18 @@ impl<C: HashState> Hasher for Words<C> {
 
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
-        let (words, rest) = bytes.as_chunks::<8>();
+        let (words, tail) = bytes.as_chunks::<8>();
         words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
-        if !rest.is_empty() {
+        if !tail.is_empty() {
             // Packs the remaining bytes into a little-endian word. For so few bytes, a loop is faster than `memcpy`.
-            self.write_u64(rest.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)));
+            self.write_u64(tail.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         }
         self.write_u64(bytes.len() as u64);
     }
 
-    #[inline]
-    fn write_u8(&mut self, word: u8) {
-        self.write_u64(word.into());
-    }
-    #[inline]
-    fn write_u16(&mut self, word: u16) {
-        self.write_u64(word.into());
-    }
-    #[inline]
-    fn write_u32(&mut self, word: u32) {
-        self.write_u64(word.into());
-    }
+    write_as_one_word!(write_u8 u8, write_u16 u16, write_u32 u32, write_usize usize);
+    write_as_one_word!(write_i8 i8, write_i16 i16, write_i32 i32, write_i64 i64, write_isize isize);
+
     #[inline]
     fn write_u64(&mut self, word: u64) {
         self.0.absorb(word);
@@ -140,32 +141,8 @@ impl<C: HashState> Hasher for Words<C> {
         self.write_u64((word >> 64) as u64);
     }
     #[inline]
-    fn write_usize(&mut self, word: usize) {
-        self.write_u64(word as u64);
-    }
-    #[inline]
-    fn write_i8(&mut self, word: i8) {
-        self.write_i64(word.into());
-    }
-    #[inline]
-    fn write_i16(&mut self, word: i16) {
-        self.write_i64(word.into());
-    }
-    #[inline]
-    fn write_i32(&mut self, word: i32) {
-        self.write_i64(word.into());
-    }
-    #[inline]
-    fn write_i64(&mut self, word: i64) {
-        self.write_u64(word as u64);
-    }
-    #[inline]
     fn write_i128(&mut self, word: i128) {
         self.write_u128(word as u128);
-    }
-    #[inline]
-    fn write_isize(&mut self, word: isize) {
-        self.write_i64(word as i64);
     }
 }
 

@@ -103,7 +103,7 @@ pub struct ParseNodeError(String);
 
 /// The error for a text that is neither a node nor a range of nodes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` {instead}", instead = error_hint(.0))]
+#[error("`{0}` {hint}", hint = error_hint(.0))]
 pub struct ParseNodesError(String);
 
 /// Returns the part of the error message that follows the quoted text: what is wrong with this text, and what to write instead.
@@ -128,14 +128,19 @@ pub struct NodeSet {
 impl NodeSet {
     /// Collects nodes into a set. Consecutive ids become ranges.
     pub fn of(nodes: impl IntoIterator<Item = NodeId>) -> NodeSet {
-        let mut ranges: Vec<(NodeId, NodeId)> = Vec::new();
+        let mut set = NodeSet::default();
         for node in nodes {
-            match ranges.last_mut() {
-                Some((_, last)) if last.0 + 1 == node.0 => *last = node,
-                Some(_) | None => ranges.push((node, node)),
-            }
+            set.push(node);
         }
-        NodeSet { ranges }
+        set
+    }
+
+    /// Appends a node. Extends the last range if the node follows it directly.
+    fn push(&mut self, node: NodeId) {
+        match self.ranges.last_mut() {
+            Some((_, last)) if last.0 + 1 == node.0 => *last = node,
+            Some(_) | None => self.ranges.push((node, node)),
+        }
     }
 
     /// Returns every node in the order of the scenario file. A node that is listed twice appears twice.
@@ -164,6 +169,15 @@ impl NodeSet {
         self.ranges.iter().map(|(_, last)| *last).max()
     }
 
+    /// Formats each range, as "n3" or "n0..n11".
+    fn range_names(&self) -> Vec<String> {
+        let name = |(first, last): &(NodeId, NodeId)| match first == last {
+            true => first.to_string(),
+            false => format!("{first}..{last}"),
+        };
+        self.ranges.iter().map(name).collect()
+    }
+
     /// Parses one node ("n3") or inclusive range ("n0..n11"), and appends it.
     fn parse_and_push(&mut self, text: &str) -> Result<(), ParseNodesError> {
         let (first, last) = text.split_once("..").unwrap_or((text, text));
@@ -189,12 +203,12 @@ impl Iterator for NodeRangeIter<'_> {
     type Item = NodeId;
 
     fn next(&mut self) -> Option<NodeId> {
-        let ((first, last), rest) = self.ranges.split_first()?;
+        let ((first, last), later_ranges) = self.ranges.split_first()?;
         let node = self.next.unwrap_or(*first);
         if node < *last {
             self.next = Some(NodeId(node.0 + 1));
         } else {
-            (self.ranges, self.next) = (rest, None);
+            (self.ranges, self.next) = (later_ranges, None);
         }
         Some(node)
     }
@@ -204,8 +218,8 @@ impl Iterator for NodeRangeIter<'_> {
 fn parse_node(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix('n')?;
     let is_canonical = digits == "0" || !digits.starts_with('0');
-    let number = digits.parse().ok().filter(|_| is_canonical && digits.bytes().all(|b| b.is_ascii_digit()));
-    number.filter(|number| *number < u32::MAX).map(NodeId)
+    let id = digits.parse().ok().filter(|_| is_canonical && digits.bytes().all(|b| b.is_ascii_digit()));
+    id.filter(|id| *id < u32::MAX).map(NodeId)
 }
 
 impl FromStr for NodeId {
@@ -241,24 +255,13 @@ impl FromStr for NodeSet {
 
 impl fmt::Display for NodeSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.names().join(", "))
-    }
-}
-
-impl NodeSet {
-    /// Formats each range, as "n3" or "n0..n11".
-    fn names(&self) -> Vec<String> {
-        let name = |(first, last): &(NodeId, NodeId)| match first == last {
-            true => first.to_string(),
-            false => format!("{first}..{last}"),
-        };
-        self.ranges.iter().map(name).collect()
+        f.write_str(&self.range_names().join(", "))
     }
 }
 
 impl Serialize for NodeSet {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.names().serialize(serializer)
+        self.range_names().serialize(serializer)
     }
 }
 
@@ -319,7 +322,7 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Members {
     id_count: u32,
-    present: u32,
+    present_count: u32,
     /// The highest present id plus 1.
     end_of_present: u32,
     /// Bit set of the removed nodes, indexed by node id. Empty if none was removed.
@@ -349,7 +352,7 @@ impl Iterator for PresentNodes<'_> {
 impl Members {
     /// Returns a cluster of `count` nodes, all present.
     pub fn all(count: u32) -> Members {
-        Members { id_count: count, present: count, end_of_present: count, absent: Vec::new() }
+        Members { id_count: count, present_count: count, end_of_present: count, absent: Vec::new() }
     }
 
     /// Removes the nodes of `absent` from the cluster.
@@ -363,7 +366,7 @@ impl Members {
             let (word, bit) = (node.index() / 64, 1 << (node.0 % 64));
             if self.absent[word] & bit == 0 {
                 self.absent[word] |= bit;
-                self.present -= 1;
+                self.present_count -= 1;
             }
         }
         self.end_of_present =
@@ -376,7 +379,7 @@ impl Members {
         self.id_count
     }
 
-    /// Returns 1 more than the highest id that is present. That is the number of nodes only if no lower id is absent.
+    /// Returns the highest present id plus 1. This equals the number of nodes only if all lower ids are present, too.
     #[deprecated(
         note = "ids can have gaps: use `majority` or `present_count` for quorums, and `id_count` for tables by id"
     )]
@@ -386,12 +389,12 @@ impl Members {
 
     /// Returns the size of the smallest majority of the nodes that are present.
     pub const fn majority(&self) -> u32 {
-        self.present / 2 + 1
+        self.present_count / 2 + 1
     }
 
     /// Returns the number of nodes that are present.
     pub const fn present_count(&self) -> u32 {
-        self.present
+        self.present_count
     }
 
     /// Returns whether the node is present.

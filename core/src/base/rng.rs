@@ -154,6 +154,18 @@ impl Stream {
         Span::from_nanos((nanos as u64).min(Span::MAX_PARSED.as_nanos()))
     }
 
+    /// Returns a uniformly random item. Panics if there is none.
+    pub(crate) fn pick_one<T: Copy>(&mut self, items: &[T]) -> T {
+        items[self.below(items.len() as u64) as usize]
+    }
+
+    /// Returns up to `count` of the items, in random order.
+    pub(crate) fn pick_many<T>(&mut self, mut items: Vec<T>, count: usize) -> Vec<T> {
+        self.shuffle(&mut items);
+        items.truncate(count);
+        items
+    }
+
     /// Shuffles the items uniformly (Fisher-Yates).
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
@@ -184,7 +196,7 @@ pub struct OccurrenceCounter {
     now: Time,
     /// All pairs that occurred at the current instant, in order.
     pairs: Vec<(u64, u64)>,
-    /// Lookups scan `pairs` from this index. Earlier pairs are known to differ from the current ones.
+    /// Lookups scan `pairs` from this index. The pairs before it are known to differ from all pairs of the current batch.
     scan_start: usize,
     /// Number of lookups at the current instant that had to search more than `MAX_LINEAR_SCAN` pairs.
     slow_lookups: usize,
@@ -224,7 +236,7 @@ impl OccurrenceCounter {
         self.pairs.push(pair);
     }
 
-    /// Returns whether a lookup of the next pair has any earlier pairs to compare it with.
+    /// Returns whether the next pair may equal an earlier pair of this instant.
     #[inline(always)]
     pub fn may_repeat(&self) -> MayRepeat {
         if self.scan_start == self.pairs.len() { MayRepeat::No } else { MayRepeat::Possibly }
@@ -233,7 +245,7 @@ impl OccurrenceCounter {
     /// Returns how often the last pair passed to [`record`](OccurrenceCounter::record) occurred earlier at the current instant.
     #[inline(always)]
     pub fn count_earlier(&mut self) -> u64 {
-        let (pair, previous) = self.pairs.split_last().expect("`note` is called before this function");
+        let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");
         let candidates = &previous[self.scan_start..];
         // Fast path: a handler usually sends few messages, all to different nodes. Checking that no pair is equal is cheaper than counting.
         if candidates.len() <= MAX_LINEAR_SCAN && !candidates.iter().any(|other| other == pair) {
@@ -246,7 +258,7 @@ impl OccurrenceCounter {
     /// Counts the earlier occurrences of the last pair: by a scan, or in the hash table if this instant has had many long scans.
     #[inline(never)]
     fn count_earlier_slow_path(&mut self) -> u64 {
-        let (pair, previous) = self.pairs.split_last().expect("`note` is called before this function");
+        let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");
         let (pair, candidates) = (*pair, &previous[self.scan_start..]);
         if candidates.len() <= MAX_LINEAR_SCAN {
             return count_equal(candidates, pair);
@@ -289,10 +301,10 @@ impl OccurrenceCounter {
 #[derive(Clone, Debug, Default)]
 struct PairCounts {
     /// Number of occurrences at the current instant that have been inserted into the table.
-    inserted: usize,
+    inserted_count: usize,
     /// Generation counter. A slot with a different epoch is empty.
     epoch: u32,
-    used: usize,
+    used_slots: usize,
     slots: Vec<PairSlot>,
 }
 
@@ -307,23 +319,23 @@ impl PairCounts {
     /// Returns how often `pair` occurs in `pairs`. Inserts only the pairs that were appended since the previous call at this instant.
     #[inline(never)]
     fn count(&mut self, pairs: &[(u64, u64)], pair: (u64, u64)) -> u64 {
-        if self.inserted == 0 {
+        if self.inserted_count == 0 {
             self.next_epoch();
         }
-        pairs[self.inserted..].iter().for_each(|pair| self.add(*pair));
-        self.inserted = pairs.len();
-        let slot = self.slots[self.find(pair)];
+        pairs[self.inserted_count..].iter().for_each(|pair| self.add(*pair));
+        self.inserted_count = pairs.len();
+        let slot = self.slots[self.find_slot(pair)];
         if slot.epoch == self.epoch { slot.count.into() } else { 0 }
     }
 
     /// Clears lazily: the next call of `count` starts a new epoch.
     fn clear(&mut self) {
-        self.inserted = 0;
+        self.inserted_count = 0;
     }
 
     /// Empties the table by incrementing the epoch. The slots are overwritten only if the epoch overflows.
     fn next_epoch(&mut self) {
-        self.used = 0;
+        self.used_slots = 0;
         self.epoch = self.epoch.checked_add(1).unwrap_or_else(|| {
             self.slots.fill(PairSlot::default());
             1
@@ -331,35 +343,35 @@ impl PairCounts {
     }
 
     fn add(&mut self, pair: (u64, u64)) {
-        if self.used * 2 >= self.slots.len() {
+        if self.used_slots * 2 >= self.slots.len() {
             self.grow();
         }
-        let i = self.find(pair);
-        let slot = &mut self.slots[i];
+        let index = self.find_slot(pair);
+        let slot = &mut self.slots[index];
         if slot.epoch == self.epoch {
             slot.count += 1;
         } else {
             *slot = PairSlot { pair, epoch: self.epoch, count: 1 };
-            self.used += 1;
+            self.used_slots += 1;
         }
     }
 
     /// Returns the index of the slot that holds the pair, or of the free slot for it (linear probing).
-    fn find(&self, pair: (u64, u64)) -> usize {
+    fn find_slot(&self, pair: (u64, u64)) -> usize {
         let mask = self.slots.len() - 1;
-        let mut i = fold(fold(pair.0 ^ 0x8EBC_6AF0_9C88_C6E3) ^ pair.1) as usize & mask;
-        while self.slots[i].epoch == self.epoch && self.slots[i].pair != pair {
-            i = (i + 1) & mask;
+        let mut index = fold(fold(pair.0 ^ 0x8EBC_6AF0_9C88_C6E3) ^ pair.1) as usize & mask;
+        while self.slots[index].epoch == self.epoch && self.slots[index].pair != pair {
+            index = (index + 1) & mask;
         }
-        i
+        index
     }
 
     fn grow(&mut self) {
         let new_slots = vec![PairSlot::default(); (self.slots.len() * 2).max(16)];
         let old_slots = std::mem::replace(&mut self.slots, new_slots);
         for slot in old_slots.into_iter().filter(|slot| slot.epoch == self.epoch) {
-            let i = self.find(slot.pair);
-            self.slots[i] = slot;
+            let index = self.find_slot(slot.pair);
+            self.slots[index] = slot;
         }
     }
 }

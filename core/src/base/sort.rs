@@ -21,7 +21,7 @@ fn sorted_indices(count: usize, compare: &mut dyn FnMut(usize, usize) -> Orderin
     indices
 }
 
-/// Moves the item at `sources[i]` to `i`, one cycle of the permutation after the other.
+/// Moves the item at `sources[i]` to `i`, by following each cycle of the permutation.
 fn permute(mut sources: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
     for start in 0..sources.len() {
         let mut target = start;

@@ -13,8 +13,8 @@ fn is_deceptive(c: char) -> bool {
     matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Escapes control characters and invisible characters that reorder text. Text from a node or a file may contain them, and they must not
-/// reach the terminal.
+/// Escapes control characters and invisible characters that reorder text. Text from a node or a file may contain such characters,
+/// which must not reach the terminal.
 pub fn printable(text: &str) -> String {
     let escape = |c: char| match file_names::raw_byte(c) {
         Some(byte) => format!("\\x{byte:02x}"),
@@ -37,7 +37,7 @@ pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.chars().map(escape).collect())
 }
 
-/// Quotes a field of a CSV file (RFC 4180). A text that a spreadsheet would evaluate as a formula gets an apostrophe before it.
+/// Quotes a field of a CSV file (RFC 4180). Prefixes an apostrophe if a spreadsheet would evaluate the field as a formula.
 pub fn csv_field(field: &str) -> String {
     let is_formula = field.starts_with(['=', '+', '-', '@', '\t', '\r']) && field.parse::<f64>().is_err();
     match is_formula || field.contains(['"', ',', '\n', '\r']) {
@@ -67,26 +67,33 @@ pub const WIDTH: usize = 80;
 /// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. Breaks after a comma, colon or
 /// semicolon if that fills more than two thirds of the line.
 pub fn wrapped(text: &str, indent: usize) -> String {
-    let (mut lines, mut rest, mut width) = (String::new(), text.trim_end(), WIDTH);
-    while rest.chars().count() > width
-        && let Some(end) = line_break(rest, width)
+    let (mut lines, mut remaining, mut width) = (String::new(), text.trim_end(), WIDTH);
+    while remaining.chars().count() > width
+        && let Some(end) = find_line_break(remaining, width)
     {
-        lines += rest[..end].trim_end();
+        lines += remaining[..end].trim_end();
         lines += "\n";
         lines += &" ".repeat(indent);
-        (rest, width) = (rest[end..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
+        (remaining, width) = (remaining[end..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
     }
-    lines + rest
+    lines + remaining
 }
 
-/// Returns the offset of the space at which to end a line of `width` columns. If the first word is too long, that is the space after it.
-fn line_break(text: &str, width: usize) -> Option<usize> {
+/// Returns the offset of the space at which to end a line of `width` columns. A first word that is too long gets a line of its own.
+fn find_line_break(text: &str, width: usize) -> Option<usize> {
     let column = |offset: usize| text[..offset].chars().count();
     let indent_len = text.len() - text.trim_start().len();
     let spaces = || text.match_indices(' ').map(|(offset, _)| offset).filter(|offset| *offset > indent_len);
-    let fitting = || spaces().take_while(|offset| column(*offset) <= width);
-    let after_phrase = fitting().filter(|offset| text[..*offset].ends_with([',', ';', ':'])).last();
-    after_phrase.filter(|offset| 3 * column(*offset) > 2 * width).or(fitting().last()).or(spaces().next())
+    let fitting_spaces = || spaces().take_while(|offset| column(*offset) <= width);
+    let phrase_end = fitting_spaces().filter(|offset| text[..*offset].ends_with([',', ';', ':'])).last();
+    let late_phrase_end = phrase_end.filter(|offset| 3 * column(*offset) > 2 * width);
+    late_phrase_end.or(fitting_spaces().last()).or(spaces().next())
+}
+
+/// Splits a text such as "1.5 ms" into its number and its unit. Returns `None` if the text has only digits and dots.
+pub(super) fn split_number_and_unit(text: &str) -> Option<(&str, &str)> {
+    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+    Some((number, unit.trim_start()))
 }
 
 /// Formats a count with its noun: "1 node", "3 nodes".
@@ -96,9 +103,11 @@ pub fn format_count(count: u64, noun: &str) -> String {
 
 /// Formats a number with commas between groups of three digits: "1,830".
 pub fn format_thousands(number: u64) -> String {
-    let digits = number.to_string();
-    let groups = digits.as_bytes().rchunks(3).rev().map(|group| String::from_utf8_lossy(group));
-    groups.collect::<Vec<_>>().join(",")
+    let mut text = number.to_string();
+    for group_start in (1..text.len().saturating_sub(2)).rev().step_by(3) {
+        text.insert(group_start, ',');
+    }
+    text
 }
 
 /// Quotes text as one word of a shell command, if necessary.
@@ -121,7 +130,7 @@ pub fn shell_word(text: &str) -> String {
     }
 }
 
-/// Formats a standard error, such as " +- 1.00e-3". An error of zero would suggest an exact result, so it is replaced by a note.
+/// Formats a standard error, such as " +- 1.00e-3". Returns a note instead of an error of zero, which would suggest an exact result.
 pub fn plus_minus(error: f64) -> String {
     if error > 0.0 { format!(" +- {error:.2e}") } else { " (all trials gave equal results)".to_owned() }
 }

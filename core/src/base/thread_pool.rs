@@ -2,29 +2,48 @@
 //!
 //! The calling thread is one of the workers, so the work gets done even if no thread can be spawned.
 
+use std::sync::Mutex;
 use std::thread::Builder;
 
-/// Runs `work` once for each item of `items`, each on its own thread, and returns the results. The calling thread takes the first item.
+use super::sort;
+
+type Task<'a> = Box<dyn FnOnce() + Send + 'a>;
+
+/// Runs `work` for each item on a thread of its own, and returns the results in order. The calling thread takes the first item.
 ///
 /// If a thread cannot be created, the remaining items are skipped. So `work` should take its tasks from a shared queue, instead of relying on its
 /// item.
 ///
 /// # Panics
 /// Panics if `work` panics.
-pub fn run_scoped<H: Send, T: Send>(
-    items: impl IntoIterator<Item = H>,
-    work: impl Fn(H) -> T + Sync,
+pub fn run_scoped<I: Send, T: Send>(
+    items: impl IntoIterator<Item = I>,
+    work: impl Fn(I) -> T + Sync,
 ) -> Vec<T> {
-    let mut items = items.into_iter();
-    let Some(first_item) = items.next() else { return Vec::new() };
-    let work = &work;
+    let results = Mutex::new(Vec::new());
+    let run = &|index: usize, item: I| {
+        let result = work(item);
+        results.lock().expect("no thread panics with the lock").push((index, result));
+    };
+    let to_task = |(index, item)| Box::new(move || run(index, item)) as Task<'_>;
+    run_tasks(&mut items.into_iter().enumerate().map(to_task));
+    let mut results = results.into_inner().expect("no thread panics with the lock");
+    sort::by_key(&mut results, |(index, _)| *index);
+    results.into_iter().map(|(_, result)| result).collect()
+}
+
+/// Runs the first task on the calling thread, and each further task on a new thread.
+///
+/// This function is not generic, so the code that spawns threads is compiled only once.
+fn run_tasks<'a>(tasks: &mut dyn Iterator<Item = Task<'a>>) {
+    let Some(first_task) = tasks.next() else { return };
     std::thread::scope(|scope| {
-        let spawn = |item| Builder::new().spawn_scoped(scope, move || work(item)).ok();
-        let handles: Vec<_> = items.map_while(spawn).collect();
-        let first = work(first_item);
-        let rest = handles.into_iter().map(|handle| handle.join().expect("a worker thread does not panic"));
-        std::iter::once(first).chain(rest).collect()
-    })
+        let threads: Vec<_> = tasks.map_while(|task| Builder::new().spawn_scoped(scope, task).ok()).collect();
+        first_task();
+        for thread in threads {
+            thread.join().expect("a worker thread does not panic");
+        }
+    });
 }
 
 /// Returns the number of available cores, or 1 if it is unknown.

@@ -12,6 +12,8 @@ use std::str::FromStr;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use super::text::split_number_and_unit;
+
 /// An instant: nanoseconds since the run began.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Time(u64);
@@ -64,10 +66,6 @@ impl Span {
     /// The duration of something that never ends.
     pub const FOREVER: Span = Span(u64::MAX);
 
-    /// Returns whether the duration is 0.
-    pub const fn is_zero(&self) -> bool {
-        self.0 == 0
-    }
     /// The longest duration that a file may contain: a thousand hours. Sums of a few such durations do not overflow.
     pub const MAX_PARSED: Span = Span::from_secs(3_600_000);
 
@@ -84,6 +82,11 @@ impl Span {
     /// Returns a duration of `secs` seconds.
     pub const fn from_secs(secs: u64) -> Span {
         Span(secs * 1_000_000_000)
+    }
+
+    /// Returns whether the duration is 0.
+    pub const fn is_zero(&self) -> bool {
+        self.0 == 0
     }
 
     /// Returns the duration in nanoseconds.
@@ -144,29 +147,16 @@ impl fmt::Display for Time {
     }
 }
 
-impl fmt::Debug for Time {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(self, f)
-    }
-}
-
 /// Formats the exact duration in the largest unit that gives a value of at least 1: "1.5s", "20ms", "750us" or "3ns".
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (unit, name) = match self.0 {
-            0 => (1_000_000_000, "s"),
-            n if n >= 1_000_000_000 => (1_000_000_000, "s"),
-            n if n >= 1_000_000 => (1_000_000, "ms"),
-            n if n >= 1_000 => (1_000, "us"),
-            _ => (1, "ns"),
+        let (unit_nanos, unit) = match self.0 {
+            0 | 1_000_000_000.. => (1_000_000_000, "s"),
+            1_000_000.. => (1_000_000, "ms"),
+            1_000.. => (1_000, "us"),
+            1.. => (1, "ns"),
         };
-        f.pad(&format!("{}{name}", format_decimal(self.0, unit)))
-    }
-}
-
-impl fmt::Debug for Span {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(self, f)
+        f.pad(&format!("{}{unit}", format_decimal(self.0, unit_nanos)))
     }
 }
 
@@ -174,12 +164,6 @@ impl fmt::Debug for Span {
 impl fmt::Display for Offset {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(&format!("{}{}", if self.0 < 0 { "-" } else { "" }, Span(self.0.unsigned_abs())))
-    }
-}
-
-impl fmt::Debug for Offset {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(self, f)
     }
 }
 
@@ -207,6 +191,7 @@ pub enum ParseSpanError {
     TooLong(String),
 }
 
+/// Units and their lengths in nanoseconds.
 const UNITS: [(&str, u64); 7] = [
     ("ns", 1),
     ("us", 1_000),
@@ -245,20 +230,18 @@ impl FromStr for Span {
 
 /// Parses a decimal number with a unit, such as "1.5s", to nanoseconds. Saturates on overflow.
 fn parse_nanos(text: &str) -> Option<u64> {
-    let unit_start = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-    let (number, unit) = text.split_at(unit_start);
-    let unit = UNITS.iter().find(|(name, _)| *name == unit.trim_start())?.1;
+    let (number, unit) = split_number_and_unit(text)?;
+    let unit_nanos = u128::from(UNITS.iter().find(|(name, _)| *name == unit)?.1);
     let (integer, fraction) = number.split_once('.').unwrap_or((number, "0"));
     if integer.is_empty() || fraction.is_empty() || fraction.len() > 12 || fraction.contains('.') {
         return None;
     }
     let scale = 10_u128.pow(fraction.len() as u32);
-    let scaled_fraction = u128::from(fraction.parse::<u64>().ok()?) * u128::from(unit);
+    let scaled_fraction = u128::from(fraction.parse::<u64>().ok()?) * unit_nanos;
     if scaled_fraction % scale != 0 {
         return None; // finer than a nanosecond
     }
-    let nanos =
-        u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * u128::from(unit) + scaled_fraction / scale;
+    let nanos = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * unit_nanos + scaled_fraction / scale;
     Some(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 
@@ -281,19 +264,25 @@ impl FromStr for Offset {
     }
 }
 
-/// Implements serde and `JsonSchema` for a type that is written as a string, in the `Display` format of `$written`.
+/// Implements `Debug`, serde and `JsonSchema` for a time type. The type is serialized as a string, in the `Display` format of `$format_as`.
 macro_rules! impl_text_format {
-    ($type:ident, $written:ident, $pattern:literal, $about:literal) => {
+    ($type:ident, $format_as:ident, $pattern:literal, $description:literal) => {
+        impl fmt::Debug for $type {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                fmt::Display::fmt(self, f)
+            }
+        }
+
         impl Serialize for $type {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.collect_str(&$written(self.0))
+                serializer.collect_str(&$format_as(self.0))
             }
         }
 
         impl<'de> Deserialize<'de> for $type {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<$type, D::Error> {
-                struct Text;
-                impl de::Visitor<'_> for Text {
+                struct TextVisitor;
+                impl de::Visitor<'_> for TextVisitor {
                     type Value = $type;
                     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                         f.write_str("a number and a unit in quotes, such as \"250ms\"")
@@ -302,7 +291,7 @@ macro_rules! impl_text_format {
                         text.parse().map_err(E::custom)
                     }
                 }
-                deserializer.deserialize_str(Text)
+                deserializer.deserialize_str(TextVisitor)
             }
         }
 
@@ -313,7 +302,7 @@ macro_rules! impl_text_format {
             fn json_schema(_: &mut SchemaGenerator) -> Schema {
                 json_schema!({
                     "type": "string",
-                    "description": $about,
+                    "description": $description,
                     "pattern": $pattern,
                 })
             }

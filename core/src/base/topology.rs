@@ -58,35 +58,31 @@ impl Topology {
     /// Returns the neighbours of a node in a cluster of `count` nodes. The list may contain nodes that were removed from the cluster.
     pub fn neighbours(self, node: NodeId, count: u32) -> Vec<NodeId> {
         let me = u64::from(node.0);
-        let peers: Vec<u64> = match self {
-            Topology::Line => me.checked_sub(1).into_iter().chain([me + 1]).collect(),
+        let node_count = u64::from(count);
+        let candidates = match self {
+            Topology::Line => vec![me.checked_sub(1), Some(me + 1)],
             Topology::Grid => {
-                let side = u64::from(count - 1).isqrt() + 1;
-                let above = me.checked_sub(side);
-                let left = (!me.is_multiple_of(side)).then(|| me - 1);
-                let right = (me % side != side - 1).then_some(me + 1);
-                above.into_iter().chain(left).chain(right).chain([me + side]).collect()
+                let width = u64::from(count - 1).isqrt() + 1;
+                let left = (!me.is_multiple_of(width)).then(|| me - 1);
+                let right = (me % width != width - 1).then_some(me + 1);
+                vec![me.checked_sub(width), left, right, Some(me + width)]
+            }
+            Topology::Ring => {
+                let (previous, next) = ((me + node_count - 1) % node_count, (me + 1) % node_count);
+                vec![Some(previous), (next != previous).then_some(next)]
             }
             Topology::Tree | Topology::Tree2 => return tree(node, count, 2),
             Topology::Tree3 => return tree(node, count, 3),
             Topology::Tree4 => return tree(node, count, 4),
-            Topology::Total => (0..u64::from(count)).filter(|other| *other != me).collect(),
-            Topology::Ring => {
-                let nodes = u64::from(count);
-                let mut peers = vec![(me + nodes - 1) % nodes, (me + 1) % nodes];
-                peers.dedup();
-                peers.into_iter().filter(|other| *other != me).collect()
-            }
+            Topology::Total => return (0..count).map(NodeId).filter(|peer| *peer != node).collect(),
             Topology::RandomRegular(_) | Topology::Random { .. } | Topology::SmallWorld { .. } => {
-                return drawn::links(self, count, None).swap_remove(node.index());
+                return drawn::draw_links(self, count, None).swap_remove(node.index());
             }
         };
-        let in_cluster = peers.into_iter().filter(|other| *other < u64::from(count));
-        in_cluster.map(|other| NodeId(other as u32)).collect()
+        let to_peer = |id: u64| (id != me && id < node_count).then_some(NodeId(id as u32));
+        candidates.into_iter().filter_map(|id| to_peer(id?)).collect()
     }
-}
 
-impl Topology {
     /// Returns the neighbours of all nodes. The links of random topologies are drawn once for all of them.
     pub fn all_neighbours(self, count: u32) -> Vec<Vec<NodeId>> {
         self.all_neighbours_with_seed(count, None)
@@ -95,7 +91,7 @@ impl Topology {
     /// Returns the neighbours of all nodes. Random links are drawn from the seed; without one, they depend only on the number of nodes.
     pub fn all_neighbours_with_seed(self, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
         if self.is_random() {
-            return drawn::links(self, count, seed);
+            return drawn::draw_links(self, count, seed);
         }
         (0..count).map(|node| self.neighbours(NodeId(node), count)).collect()
     }
@@ -161,9 +157,9 @@ impl Topology {
 pub fn tree(node: NodeId, count: u32, branches: u32) -> Vec<NodeId> {
     let (me, branches) = (u64::from(node.0), u64::from(branches));
     let parent = me.checked_sub(1).map(|previous| previous / branches);
-    let first = me * branches + 1;
-    let children = first..(first + branches).min(u64::from(count)).max(first);
-    parent.into_iter().chain(children).map(|other| NodeId(other as u32)).collect()
+    let first_child = me * branches + 1;
+    let children = first_child..(first_child + branches).min(u64::from(count)).max(first_child);
+    parent.into_iter().chain(children).map(|id| NodeId(id as u32)).collect()
 }
 
 /// The neighbours of all nodes in compressed sparse row (CSR) form. Empty for the topology `total`.
@@ -187,7 +183,7 @@ impl Adjacency {
             return adjacency;
         }
         for peers in topology.all_neighbours_with_seed(members.id_count(), seed) {
-            adjacency.add(peers.into_iter().filter(|other| members.contains(*other)));
+            adjacency.push_node(peers.into_iter().filter(|peer| members.contains(*peer)));
         }
         adjacency
     }
@@ -200,9 +196,9 @@ impl Adjacency {
             peers[b.index()].insert(*a);
         }
         let mut adjacency = Adjacency::default();
-        peers
-            .into_iter()
-            .for_each(|peers| adjacency.add(peers.into_iter().filter(|other| members.contains(*other))));
+        for neighbours in peers {
+            adjacency.push_node(neighbours.into_iter().filter(|peer| members.contains(*peer)));
+        }
         adjacency
     }
 
@@ -212,13 +208,13 @@ impl Adjacency {
         for name in (0..id_count).map(NodeId) {
             let index = names.iter().position(|other| *other == name);
             let peers = index.and_then(|index| self.of(NodeId(index as u32))).unwrap_or_default();
-            adjacency.add(peers.iter().map(|peer| names[peer.index()]));
+            adjacency.push_node(peers.iter().map(|peer| names[peer.index()]));
         }
         adjacency
     }
 
     /// Adds the neighbours of the next node.
-    fn add(&mut self, peers: impl Iterator<Item = NodeId>) {
+    fn push_node(&mut self, peers: impl Iterator<Item = NodeId>) {
         self.nodes.extend(peers);
         self.ends.push(self.nodes.len() as u32);
     }

@@ -26,14 +26,13 @@ mod sizes;
 pub use crate::former_names::value::*;
 use canonical::canonical;
 pub use list::ValueList;
-pub use set::fingerprint;
-pub use set::{FINGERPRINTS, ValueSet};
+pub use set::{FINGERPRINTS, ValueSet, fingerprint};
 pub use sizes::ValueSizes;
 
 /// Maximum nesting depth of arrays and objects in a value.
 pub const MAX_DEPTH: usize = 100;
 
-/// Maximum length of a value's text, in bytes. It keeps messages short enough to be read as one line.
+/// Maximum length of a value's text, in bytes. The limit keeps a message short enough to be read as one line.
 pub const MAX_TEXT_BYTES: usize = 1 << 20;
 
 /// Any JSON value, in 16 bytes: an integer is stored inline, everything else as shared text.
@@ -69,10 +68,10 @@ pub enum ValueError {
     #[error("not a JSON value: {0}")]
     NotJson(String),
     /// Arrays and objects are nested deeper than [`MAX_DEPTH`].
-    #[error("nested deeper than {DEEPEST} levels")]
+    #[error("nested deeper than {MAX_DEPTH} levels")]
     TooDeep,
     /// The text is longer than [`MAX_TEXT_BYTES`].
-    #[error("longer than {LONGEST} bytes")]
+    #[error("longer than {MAX_TEXT_BYTES} bytes")]
     TooLong,
 }
 
@@ -107,7 +106,7 @@ impl Value {
         Ok(Value(match integer {
             Some(integer) => ValueRepr::Int(integer),
             None => {
-                let original = normalise_spacing(json)?.into_boxed_str();
+                let original = normalize_spacing(json)?.into_boxed_str();
                 let canonical = canonical(&original).map(String::into_boxed_str);
                 ValueRepr::Text(Arc::new(ValueText { original, canonical }))
             }
@@ -160,6 +159,17 @@ impl Value {
         }
     }
 
+    /// Returns the value's text, truncated for use in a sentence.
+    pub fn to_short_text(&self) -> String {
+        const MAX_CHARS: usize = 80;
+        let text = self.text();
+        // For external programs, a value with a simulated size is padded: a number, `~` and random letters. Omit the letters.
+        match text.split_once('~').filter(|(prefix, _)| text.len() > MAX_CHARS && is_quoted_number(prefix)) {
+            Some((prefix, _)) => format!("{prefix}~..\""),
+            None => truncate_chars(&text, MAX_CHARS).into_owned(),
+        }
+    }
+
     /// Returns the length of the value's JSON text in bytes.
     pub fn size(&self) -> usize {
         match &self.0 {
@@ -171,7 +181,8 @@ impl Value {
         }
     }
 
-    /// Returns an integer unchanged, and any other value as 2^64 plus the hash of its canonical text (collision probability 2^-64).
+    /// Returns a number that identifies the value: an integer itself, or else 2^64 plus the hash of the canonical text.
+    /// Two texts collide with a probability of 2^-64.
     #[inline]
     fn identity(&self) -> i128 {
         match self.0 {
@@ -226,24 +237,24 @@ fn is_canonical_integer(integer: i64, json: &str) -> bool {
 }
 
 /// Normalises white space in JSON text: one space after each comma and colon, and no other white space outside strings.
-fn normalise_spacing(json: &str) -> Result<String, ValueError> {
+fn normalize_spacing(json: &str) -> Result<String, ValueError> {
     if json.len() > MAX_TEXT_BYTES {
         return Err(ValueError::TooLong);
     }
     let mut text = String::with_capacity(json.len());
-    let (mut in_string, mut escaped, mut depth) = (false, false, 0_usize);
+    let (mut is_in_string, mut is_escaped, mut depth) = (false, false, 0_usize);
     for c in json.chars() {
-        if in_string {
+        if is_in_string {
             text.push(c);
-            in_string = escaped || c != '"';
-            escaped = !escaped && c == '\\';
+            is_in_string = is_escaped || c != '"';
+            is_escaped = !is_escaped && c == '\\';
             continue;
         }
         match c {
             ' ' | '\t' | '\n' | '\r' => continue,
             '[' | '{' => depth += 1,
             ']' | '}' => depth -= 1,
-            '"' => in_string = true,
+            '"' => is_in_string = true,
             _ => {}
         }
         if depth > MAX_DEPTH {
@@ -260,19 +271,6 @@ fn normalise_spacing(json: &str) -> Result<String, ValueError> {
 impl From<i64> for Value {
     fn from(integer: i64) -> Value {
         Value(ValueRepr::Int(integer))
-    }
-}
-
-impl Value {
-    /// Returns the value's text, truncated for use in a sentence.
-    pub fn to_short_text(&self) -> String {
-        const MAX_CHARS: usize = 80;
-        let text = self.text();
-        // The texts that programs get for values with a size consist of a number, `~` and random letters.
-        match text.split_once('~').filter(|(start, _)| text.len() > MAX_CHARS && is_quoted_number(start)) {
-            Some((start, _)) => format!("{start}~..\""),
-            None => truncate_chars(&text, MAX_CHARS).into_owned(),
-        }
     }
 }
 
@@ -336,7 +334,12 @@ impl JsonSchema for Value {
 
 /// Whether a payload, such as a message, contains this value anywhere. It inspects everything that the payload's `Hash` feeds to a hasher.
 pub fn mentions<T: Hash + ?Sized>(payload: &T, value: &Value) -> bool {
-    let mut finder = ValueFinder { target: value.identity(), is_found: false };
+    contains_identity(payload, value.identity())
+}
+
+/// Returns whether hashing the payload passes `identity` to `write_i128`.
+fn contains_identity<T: Hash + ?Sized>(payload: &T, identity: i128) -> bool {
+    let mut finder = ValueFinder { target: identity, is_found: false };
     payload.hash(&mut finder);
     finder.is_found
 }
@@ -367,9 +370,7 @@ pub fn feed_unreadable<H: Hasher>(state: &mut H) {
 
 /// Whether a payload has undecodable content. If so, it may contain a value even though [`mentions`] returns `false`.
 pub fn has_unreadable_parts<T: Hash + ?Sized>(payload: &T) -> bool {
-    let mut finder = ValueFinder { target: UNREADABLE, is_found: false };
-    payload.hash(&mut finder);
-    finder.is_found
+    contains_identity(payload, UNREADABLE)
 }
 
 #[cfg(test)]

@@ -175,6 +175,14 @@ impl<'a, C: HashState> Serializer for HashSerializer<'a, C> {
         self.0.write_u32(variant);
         Ok(self)
     }
+    /// Equivalent to serde's default, which generates more code for each type of sequence.
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> HashResult {
+        let mut hasher = SeqHasher { hasher: self.0, count: 0 };
+        for element in elements {
+            hasher.hash_element(&element)?;
+        }
+        hasher.finish()
+    }
     fn collect_str<T: Display + ?Sized>(self, text: &T) -> HashResult {
         self.serialize_str(&text.to_string())
     }
@@ -220,8 +228,8 @@ impl<C: HashState> ser::SerializeMap for SeqHasher<'_, C> {
 
 /// Implements serde's traits for structs, tuples and variants. The type fixes the field count, so no length is hashed.
 macro_rules! impl_fixed_size {
-    ($($kind:ident $serialize:ident ($($name:ty)?) { $($skip:item)? })*) => {
-        $(impl<C: HashState> ser::$kind for HashSerializer<'_, C> {
+    ($($compound_trait:ident $serialize:ident ($($name:ty)?) { $($skip:item)? })*) => {
+        $(impl<C: HashState> ser::$compound_trait for HashSerializer<'_, C> {
             type Ok = ();
             type Error = Unserializable;
             #[inline(always)]

@@ -18,8 +18,8 @@ enum ByteOrder {
 }
 
 /// Detects the encoding of a file from its first bytes. Returns the encoding and the length of the byte-order mark.
-fn detect_encoding(start: &[u8]) -> (Encoding, usize) {
-    match start {
+fn detect_encoding(prefix: &[u8]) -> (Encoding, usize) {
+    match prefix {
         [0xEF, 0xBB, 0xBF, ..] => (Encoding::Utf8, 3),
         [0xFF, 0xFE, ..] => (Encoding::Utf16(ByteOrder::Little), 2),
         [0xFE, 0xFF, ..] => (Encoding::Utf16(ByteOrder::Big), 2),
@@ -30,19 +30,21 @@ fn detect_encoding(start: &[u8]) -> (Encoding, usize) {
     }
 }
 
-/// Returns a reader that converts a text file to UTF-8 without a byte-order mark, while the file is read.
+/// Returns a reader that yields the text of a file as UTF-8, without a byte-order mark.
 ///
 /// # Errors
 /// If the first bytes cannot be read.
 pub fn utf8_reader(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     let mut reader = BufReader::with_capacity(1 << 16, file);
-    let mut start = Vec::new();
-    reader.by_ref().take(3).read_to_end(&mut start)?;
-    let (encoding, bom_len) = detect_encoding(&start);
-    let rest = Cursor::new(start.split_off(bom_len)).chain(reader);
+    let mut prefix = Vec::new();
+    reader.by_ref().take(3).read_to_end(&mut prefix)?;
+    let (encoding, bom_len) = detect_encoding(&prefix);
+    let source = Cursor::new(prefix.split_off(bom_len)).chain(reader);
     Ok(match encoding {
-        Encoding::Utf8 => Box::new(rest),
-        Encoding::Utf16(order) => Box::new(BufReader::new(Utf16Reader { rest, order, decoded: Vec::new() })),
+        Encoding::Utf8 => Box::new(source),
+        Encoding::Utf16(order) => {
+            Box::new(BufReader::new(Utf16Reader { source, order, decoded: Vec::new() }))
+        }
     })
 }
 
@@ -71,7 +73,7 @@ impl ByteOrder {
 
 /// A reader that decodes UTF-16 one character at a time.
 struct Utf16Reader<R> {
-    rest: R,
+    source: R,
     order: ByteOrder,
     /// Decoded bytes of the last character that did not fit into the caller's buffer, in reverse order.
     decoded: Vec<u8>,
@@ -81,7 +83,7 @@ impl<R: Read> Utf16Reader<R> {
     /// Reads the next UTF-16 code unit; `None` at the end. If a truncated file ends with a single byte, that byte is dropped.
     fn read_unit(&mut self) -> io::Result<Option<u16>> {
         let mut bytes = [0; 2];
-        match self.rest.read_exact(&mut bytes) {
+        match self.source.read_exact(&mut bytes) {
             Ok(()) => Ok(Some(self.order.code_unit(bytes))),
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => Ok(None),
             Err(error) => Err(error),

@@ -13,9 +13,9 @@ pub fn from_os(name: &OsStr) -> String {
     let to_private =
         |byte: u8| char::from_u32(PRIVATE_CHAR_BASE + u32::from(byte)).expect("it is no surrogate");
     let mut text = String::new();
-    for part in name.as_encoded_bytes().utf8_chunks() {
-        text.push_str(part.valid());
-        text.extend(part.invalid().iter().copied().map(to_private));
+    for chunk in name.as_encoded_bytes().utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().iter().copied().map(to_private));
     }
     text
 }

@@ -9,7 +9,8 @@ use crate::base::rng::{Key, Stream};
 /// The neighbours of each node, in ascending order.
 type Links = Vec<BTreeSet<u32>>;
 
-pub(super) fn links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
+/// Draws the links of a random topology with `count` nodes. Returns the neighbours of each node, in ascending order.
+pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
     let mut links: Links = vec![BTreeSet::new(); count as usize];
     let key = Key::new(u64::from(count), "topology");
     let mut stream = seed.map_or(key, |seed| key.with(seed)).stream();
@@ -21,15 +22,13 @@ pub(super) fn links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Ve
                 let mut out_degree = 0;
                 // Rejection sampling with a bounded number of attempts. Free targets rarely run out, because `inbound >= outbound`.
                 for _ in 0..count.saturating_mul(4) {
-                    let other = stream.below(count.into()) as u32;
-                    let has_room = in_degree[other as usize] < inbound;
+                    let peer = stream.below(count.into()) as u32;
                     if out_degree < outbound
-                        && other != node
-                        && has_room
-                        && !links[node as usize].contains(&other)
+                        && in_degree[peer as usize] < inbound
+                        && can_link(&links, node, peer)
                     {
-                        in_degree[other as usize] += 1;
-                        link(&mut links, node, other);
+                        in_degree[peer as usize] += 1;
+                        link(&mut links, node, peer);
                         out_degree += 1;
                     }
                     if out_degree == outbound {
@@ -41,16 +40,21 @@ pub(super) fn links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Ve
         Topology::SmallWorld { k, rewire } => {
             for node in 0..count {
                 for step in 1..=k / 2 {
-                    let near = (node + step) % count;
-                    let far = stream.below(count.into()) as u32;
-                    let can_link = far != node && !links[node as usize].contains(&far);
-                    link(&mut links, node, if stream.chance(rewire) && can_link { far } else { near });
+                    let ring_neighbour = (node + step) % count;
+                    let random_node = stream.below(count.into()) as u32;
+                    let is_rewired = stream.chance(rewire) && can_link(&links, node, random_node);
+                    link(&mut links, node, if is_rewired { random_node } else { ring_neighbour });
                 }
             }
         }
         _ => {}
     }
     links.into_iter().map(|peers| peers.into_iter().map(NodeId).collect()).collect()
+}
+
+/// Returns whether two nodes are distinct and not yet linked.
+fn can_link(links: &Links, a: u32, b: u32) -> bool {
+    a != b && !links[a as usize].contains(&b)
 }
 
 fn link(links: &mut Links, a: u32, b: u32) {
@@ -75,28 +79,27 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     let count = links.len();
     let mut ring: Vec<u32> = (0..count as u32).collect();
     stream.shuffle(&mut ring);
-    let mut pairs = Vec::new();
+    let mut edges = Vec::new();
     for step in 1..=degree as usize / 2 {
-        pairs.extend((0..count).map(|i| [ring[i], ring[(i + step) % count]]));
+        edges.extend((0..count).map(|i| [ring[i], ring[(i + step) % count]]));
     }
     if !degree.is_multiple_of(2) {
-        pairs.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
+        edges.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
     }
-    pairs.iter().for_each(|[a, b]| link(links, *a, *b));
-    let mut pairs = pairs.split_off(if degree >= 2 { count } else { 0 });
-    for _ in 0..SWAPS_PER_LINK * pairs.len() {
-        let [first, second] = [(); 2].map(|()| stream.below(pairs.len() as u64) as usize);
-        let ([a, b], [mut c, mut d]) = (pairs[first], pairs[second]);
+    edges.iter().for_each(|[a, b]| link(links, *a, *b));
+    let mut edges = edges.split_off(if degree >= 2 { count } else { 0 });
+    for _ in 0..SWAPS_PER_LINK * edges.len() {
+        let [first, second] = [(); 2].map(|()| stream.below(edges.len() as u64) as usize);
+        let ([a, b], [mut c, mut d]) = (edges[first], edges[second]);
         if stream.below(2) == 1 {
             (c, d) = (d, c);
         }
-        let can_link = |x: u32, y: u32| x != y && !links[x as usize].contains(&y);
-        if can_link(a, d) && can_link(c, b) {
+        if can_link(links, a, d) && can_link(links, c, b) {
             unlink(links, a, b);
             unlink(links, c, d);
             link(links, a, d);
             link(links, c, b);
-            (pairs[first], pairs[second]) = ([a, d], [c, b]);
+            (edges[first], edges[second]) = ([a, d], [c, b]);
         }
     }
 }
@@ -125,7 +128,7 @@ mod tests {
             if !is_even {
                 continue;
             }
-            let links = links(topology, count, None);
+            let links = draw_links(topology, count, None);
             let has_degree = |peers: &Vec<NodeId>| peers.len() == degree as usize;
             assert!(links.iter().all(has_degree), "{count} nodes, {degree} neighbours");
             assert!(is_connected(&links) || degree == 1, "{count} nodes, {degree} neighbours");
@@ -142,7 +145,7 @@ mod tests {
     /// nearest nodes on a ring, there would be 6,000 here.
     #[test]
     fn neighbours_of_a_node_are_rarely_neighbours_of_each_other() {
-        let links = links(Topology::RandomRegular(8), 1_000, None);
+        let links = draw_links(Topology::RandomRegular(8), 1_000, None);
         let peers = |node: NodeId| links[node.index()].iter().copied();
         let paths =
             (0..1_000).map(NodeId).flat_map(|node| peers(node).flat_map(peers).map(move |end| (node, end)));
@@ -152,10 +155,10 @@ mod tests {
 
     #[test]
     fn other_random_links_have_the_wanted_number() {
-        let random = links(Topology::Random { outbound: 8, inbound: 20 }, 1_000, None);
+        let random = draw_links(Topology::Random { outbound: 8, inbound: 20 }, 1_000, None);
         assert!(random.iter().all(|peers| (8..=28).contains(&peers.len())));
         let rewire = Chance::new(0.1).unwrap();
-        let links = links(Topology::SmallWorld { k: 6, rewire }, 1_000, None);
+        let links = draw_links(Topology::SmallWorld { k: 6, rewire }, 1_000, None);
         let degree_sum: usize = links.iter().map(Vec::len).sum();
         assert!((5_900..=6_000).contains(&degree_sum), "{degree_sum} ends of links");
     }

@@ -5,21 +5,24 @@
 
 use std::fmt::Write as _;
 
+use crate::base::sort;
+
 /// Returns the canonical spelling of valid JSON text, or `None` if the text already has it.
 pub(super) fn canonical(json: &str) -> Option<String> {
     let is_plain_string = json.starts_with('"') && !json.contains('\\');
     if is_plain_string || matches!(json, "null" | "true" | "false") {
         return None;
     }
-    let mut parser = Canonicalizer { rest: json, text: String::with_capacity(json.len()) };
+    let mut parser = Canonicalizer { input: json, output: String::with_capacity(json.len()) };
     parser.write_value();
-    (parser.text != json).then_some(parser.text)
+    (parser.output != json).then_some(parser.output)
 }
 
-/// A parser that writes the canonical spelling of the text it reads.
+/// A parser that writes the canonical spelling of its input.
 struct Canonicalizer<'a> {
-    rest: &'a str,
-    text: String,
+    /// The text that is not parsed yet.
+    input: &'a str,
+    output: String,
 }
 
 impl<'a> Canonicalizer<'a> {
@@ -29,51 +32,51 @@ impl<'a> Canonicalizer<'a> {
             Some('[') => self.write_list(),
             Some('"') => {
                 let string = self.read_string();
-                self.text += &string;
+                self.output += &string;
             }
             _ => {
-                let end = self.rest.find([',', ']', '}', ' ', ':']).unwrap_or(self.rest.len());
+                let end = self.input.find([',', ']', '}', ' ', ':']).unwrap_or(self.input.len());
                 let token = self.take(end);
-                self.text += &canonical_number(token);
+                self.output += &canonical_number(token);
             }
         }
     }
 
     /// Skips white space and returns the next character.
     fn peek(&mut self) -> Option<char> {
-        self.rest = self.rest.trim_start();
-        self.rest.chars().next()
+        self.input = self.input.trim_start();
+        self.input.chars().next()
     }
 
     fn take(&mut self, count: usize) -> &'a str {
-        let (taken, rest) = self.rest.split_at(count);
-        self.rest = rest;
+        let (taken, unread) = self.input.split_at(count);
+        self.input = unread;
         taken
     }
 
     /// Skips white space and one punctuation character, which valid JSON must have here.
     fn skip(&mut self, punctuation: char) {
-        self.rest = self.rest.trim_start().strip_prefix(punctuation).expect("the text is valid JSON");
+        self.input = self.input.trim_start().strip_prefix(punctuation).expect("the text is valid JSON");
     }
 
     fn write_list(&mut self) {
         self.skip('[');
-        self.text.push('[');
+        self.output.push('[');
         while self.peek() != Some(']') {
             if self.peek() == Some(',') {
                 self.skip(',');
-                self.text += ", ";
+                self.output += ", ";
             }
             self.write_value();
         }
         self.skip(']');
-        self.text.push(']');
+        self.output.push(']');
     }
 
     /// Writes an object with sorted keys. If a key occurs twice, its last value counts, as in most libraries.
     fn write_object(&mut self) {
         self.skip('{');
-        let mut fields = std::collections::BTreeMap::new();
+        let mut fields = Vec::new();
         while self.peek() != Some('}') {
             if self.peek() == Some(',') {
                 self.skip(',');
@@ -81,25 +84,29 @@ impl<'a> Canonicalizer<'a> {
             let key = self.read_string();
             self.skip(':');
             // Write the value to an empty buffer, so that it can be sorted with its key.
-            let outer_text = std::mem::take(&mut self.text);
+            let outer_output = std::mem::take(&mut self.output);
             self.write_value();
-            fields.insert(key, std::mem::replace(&mut self.text, outer_text));
+            fields.push((key, std::mem::replace(&mut self.output, outer_output)));
         }
         self.skip('}');
-        let fields: Vec<String> = fields.into_iter().map(|(key, value)| format!("{key}: {value}")).collect();
-        _ = write!(self.text, "{{{}}}", fields.join(", "));
+        // `dedup_by` keeps the first of equal keys, so the last occurrence must come first.
+        fields.reverse();
+        sort::by(&mut fields, |(a, _), (b, _)| a.cmp(b));
+        fields.dedup_by(|(a, _), (b, _)| a == b);
+        let fields: Vec<String> = fields.iter().map(|(key, value)| format!("{key}: {value}")).collect();
+        _ = write!(self.output, "{{{}}}", fields.join(", "));
     }
 
     /// Consumes a string literal, and returns it with its quotes and with normalized escapes.
     fn read_string(&mut self) -> String {
-        self.rest = self.rest.trim_start();
-        let mut escaped = false;
-        let end = self.rest[1..].find(|c| {
-            let is_end = c == '"' && !escaped;
-            escaped = c == '\\' && !escaped;
+        self.input = self.input.trim_start();
+        let mut is_escaped = false;
+        let end = self.input[1..].find(|c| {
+            let is_end = c == '"' && !is_escaped;
+            is_escaped = c == '\\' && !is_escaped;
             is_end
         });
-        let string = self.take(end.map_or(self.rest.len(), |end| end + 2));
+        let string = self.take(end.map_or(self.input.len(), |end| end + 2));
         if string.contains('\\') { normalize_escapes(string) } else { string.to_owned() }
     }
 }
@@ -107,42 +114,42 @@ impl<'a> Canonicalizer<'a> {
 /// Rewrites a quoted string so that it escapes only what JSON requires.
 fn normalize_escapes(string: &str) -> String {
     let mut text = String::with_capacity(string.len());
-    let mut rest = &string[1..string.len() - 1];
+    let mut unread = &string[1..string.len() - 1];
     text.push('"');
-    while let Some(offset) = rest.find('\\') {
-        text += &rest[..offset];
-        let escape = rest.as_bytes()[offset + 1];
-        rest = &rest[offset + 2..];
+    while let Some(offset) = unread.find('\\') {
+        text += &unread[..offset];
+        let escape = unread.as_bytes()[offset + 1];
+        unread = &unread[offset + 2..];
         if escape != b'u' {
             match escape {
                 b'/' => text.push('/'),
-                other => text.extend(['\\', char::from(other)]),
+                _ => text.extend(['\\', char::from(escape)]),
             }
             continue;
         }
         // `\u` is followed by four hex digits. A surrogate pair takes ten bytes: `d83d\ude00`.
         let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
-        let low = || parse_hex(rest.get(4..)?.strip_prefix("\\u")?);
-        let high = parse_hex(rest).unwrap_or_default();
-        let pair = char::decode_utf16([high, low().unwrap_or_default()]).next();
-        let single = char::from_u32(high.into());
-        match (single, pair) {
+        let low_surrogate = || parse_hex(unread.get(4..)?.strip_prefix("\\u")?);
+        let code_unit = parse_hex(unread).unwrap_or_default();
+        let as_surrogate_pair = char::decode_utf16([code_unit, low_surrogate().unwrap_or_default()]).next();
+        let as_single_unit = char::from_u32(code_unit.into());
+        match (as_single_unit, as_surrogate_pair) {
             (Some(c), _) => {
                 push_escaped(&mut text, c);
-                rest = &rest[4..];
+                unread = &unread[4..];
             }
             (None, Some(Ok(c))) => {
                 text.push(c);
-                rest = &rest[10..];
+                unread = &unread[10..];
             }
             // An unpaired surrogate, which a Rust string cannot contain, stays escaped.
             (None, _) => {
-                _ = write!(text, "\\u{high:04x}");
-                rest = &rest[4..];
+                _ = write!(text, "\\u{code_unit:04x}");
+                unread = &unread[4..];
             }
         }
     }
-    text + rest + "\""
+    text + unread + "\""
 }
 
 fn push_escaped(text: &mut String, c: char) {

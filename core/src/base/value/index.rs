@@ -19,14 +19,14 @@ pub(super) struct Index {
     sums: Vec<u64>,
     /// Buffer for the result of [`sums`](Index::sums).
     bucket_sums: Vec<u64>,
-    /// Buffer for the positions that a method finds.
+    /// Reused buffer for the positions that the last search found.
     matches: PositionSet,
 }
 
 /// Marks the end of a chain.
 const END: u32 = u32::MAX;
 
-/// Maximum number of chains. Up to this number there are more chains than values, so that most contain at most one value.
+/// Maximum number of chains. Below this limit there are more chains than values, so most chains have at most one value.
 const MAX_CHAINS: usize = 8_192;
 
 /// Number of chains that share one entry of `sums`. Peers use one bucket per eight values, up to 1,024 buckets, so each bucket is a union of
@@ -72,10 +72,10 @@ impl Index {
             *bucket_sums = sum_by_bucket(hashes, modulus);
             return bucket_sums;
         }
-        let (first, rest) = group_sums.split_at(modulus as usize);
+        let (first_groups, later_groups) = group_sums.split_at(modulus as usize);
         bucket_sums.clear();
-        bucket_sums.extend_from_slice(first);
-        for groups in rest.chunks_exact(modulus as usize) {
+        bucket_sums.extend_from_slice(first_groups);
+        for groups in later_groups.chunks_exact(modulus as usize) {
             bucket_sums.iter_mut().zip(groups).for_each(|(sum, term)| *sum = sum.wrapping_add(*term));
         }
         bucket_sums.iter_mut().for_each(|sum| *sum %= FINGERPRINTS);
@@ -94,8 +94,8 @@ impl Index {
         self.matches.map(|pos| pos)
     }
 
-    /// Maps `get` over the positions of the values with these fingerprints, in ascending order and without duplicates.
-    pub(super) fn find_by_fingerprints<T>(&mut self, hashes: &[u64], get: impl Fn(u32) -> T) -> Vec<T> {
+    /// Returns the values that have these fingerprints, in the order of their positions and without duplicates.
+    pub(super) fn find_by_fingerprints<T>(&mut self, hashes: &[u64], value_at: impl Fn(u32) -> T) -> Vec<T> {
         if hashes.is_empty() {
             return Vec::new();
         }
@@ -109,11 +109,11 @@ impl Index {
                 pos = *previous;
             }
         }
-        self.matches.map(get)
+        self.matches.map(value_at)
     }
 
-    /// Compares the given buckets with a peer's fingerprints, `remote`. Returns the values that the peer lacks (`get` applied to their positions,
-    /// ascending), and the fingerprints that only the peer has.
+    /// Compares the given buckets with a peer's fingerprints, `remote`. Returns the values that the peer lacks, in the order of their
+    /// positions, and the fingerprints that only the peer has.
     ///
     /// If two values have the same fingerprint, one of them may be returned although the peer has it.
     pub(super) fn diff_buckets<T>(
@@ -121,7 +121,7 @@ impl Index {
         modulus: u64,
         buckets: &[u64],
         remote: &[u64],
-        get: impl Fn(u32) -> T,
+        value_at: impl Fn(u32) -> T,
     ) -> (Vec<T>, Vec<u64>) {
         self.find_buckets(modulus, buckets);
         let mut missing = Vec::new();
@@ -131,7 +131,7 @@ impl Index {
                 None => missing.push(*hash),
             }
         }
-        (self.matches.map(get), missing)
+        (self.matches.map(value_at), missing)
     }
 
     /// Stores the positions of all values in the given buckets in `matches`. Either scans all fingerprints or walks the buckets' chains,
@@ -174,8 +174,8 @@ impl Index {
             let mut wanted = buckets.to_vec();
             wanted.sort_unstable();
             let is_wanted = |hash: &u64| wanted.binary_search(&(hash % modulus)).is_ok();
-            let hits = (0..).zip(&self.hashes).filter(|(_, hash)| is_wanted(hash));
-            hits.for_each(|(pos, _)| self.matches.insert(pos));
+            let matching = (0..).zip(&self.hashes).filter(|(_, hash)| is_wanted(hash));
+            matching.for_each(|(pos, _)| self.matches.insert(pos));
         }
     }
 }
@@ -194,10 +194,10 @@ fn find_position(hashes: &[u64], heads: &[u32], prev: &[u32], hash: u64) -> Opti
 #[inline]
 fn pack_bits(words: &[u64], bit: impl Fn(u64) -> u64) -> u64 {
     // Chunks of 8 make the shifts constant and avoid a data dependency between consecutive words.
-    let (groups, rest) = words.as_chunks::<8>();
+    let (groups, tail) = words.as_chunks::<8>();
     let pack = |group: &[u64; 8]| (0..8).fold(0, |bits, i| bits | bit(group[i]) << i);
     let bits = (0..).step_by(8).zip(groups).fold(0, |bits, (i, group)| bits | pack(group) << i);
-    (8 * groups.len()..).zip(rest).fold(bits, |bits, (i, word)| bits | bit(*word) << i)
+    (8 * groups.len()..).zip(tail).fold(bits, |bits, (i, word)| bits | bit(*word) << i)
 }
 
 /// A bit set of positions. It lists the positions in ascending order without sorting.
@@ -228,17 +228,17 @@ impl PositionSet {
         self.count = self.count.saturating_sub(1);
     }
 
-    /// Maps `get` over the positions, in ascending order.
-    fn map<T>(&self, get: impl Fn(u32) -> T) -> Vec<T> {
-        let mut list = Vec::with_capacity(self.count.min(64 * self.bits.len()));
+    /// Calls `f` with each position, in ascending order, and returns the results.
+    fn map<T>(&self, f: impl Fn(u32) -> T) -> Vec<T> {
+        let mut mapped = Vec::with_capacity(self.count.min(64 * self.bits.len()));
         for (start, word) in (0..).step_by(64).zip(&self.bits) {
-            let mut rest = *word;
-            while rest != 0 {
-                list.push(get(start + rest.trailing_zeros()));
-                rest &= rest - 1;
+            let mut remaining_bits = *word;
+            while remaining_bits != 0 {
+                mapped.push(f(start + remaining_bits.trailing_zeros()));
+                remaining_bits &= remaining_bits - 1;
             }
         }
-        list
+        mapped
     }
 }
 

@@ -20,14 +20,14 @@ const BLOCK_LEN: usize = 64;
 #[derive(Clone, Default)]
 pub struct ValueList(Arc<Blocks>);
 
-/// An append-only list of values. A copy shares the full blocks of [`BLOCK_LEN`] values with the original.
+/// An append-only list of values, stored in blocks of [`BLOCK_LEN`]. A copy shares all full blocks with the original.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Blocks {
     len: usize,
     /// `None` as long as no block is full.
     full: Option<Arc<FullBlocks>>,
     /// The values after the last full block, fewer than [`BLOCK_LEN`].
-    rest: Vec<Value>,
+    tail: Vec<Value>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -51,8 +51,9 @@ impl FullBlocks {
     fn hash_state(&self) -> &WordHasher {
         self.hash_state.get_or_init(|| {
             let (hashed_blocks, mut hasher) = self.checkpoint.clone();
-            let values = self.blocks[hashed_blocks..].iter().flat_map(|block| &**block);
-            values.for_each(|value| absorb(value, &mut hasher));
+            for block in &self.blocks[hashed_blocks..] {
+                block.iter().for_each(|value| absorb(value, &mut hasher));
+            }
             hasher
         })
     }
@@ -62,12 +63,12 @@ impl FullBlocks {
 pub(super) struct BlockIter<'a> {
     current: slice::Iter<'a, Value>,
     full: slice::Iter<'a, Arc<[Value]>>,
-    rest: &'a [Value],
+    tail: &'a [Value],
 }
 
 impl<'a> BlockIter<'a> {
     pub(super) fn from_slice(values: &'a [Value]) -> BlockIter<'a> {
-        BlockIter { current: values.iter(), full: [].iter(), rest: &[] }
+        BlockIter { current: values.iter(), full: [].iter(), tail: &[] }
     }
 }
 
@@ -82,8 +83,8 @@ impl<'a> Iterator for BlockIter<'a> {
             }
             self.current = match self.full.next() {
                 Some(block) => block.iter(),
-                None if self.rest.is_empty() => return None,
-                None => std::mem::take(&mut self.rest).iter(),
+                None if self.tail.is_empty() => return None,
+                None => std::mem::take(&mut self.tail).iter(),
             };
         }
     }
@@ -105,17 +106,17 @@ impl Blocks {
 
     #[inline]
     pub(super) fn push(&mut self, value: Value) {
-        self.rest.push(value);
+        self.tail.push(value);
         self.len += 1;
-        if self.rest.len() == BLOCK_LEN {
+        if self.tail.len() == BLOCK_LEN {
             self.seal_block();
         }
     }
 
-    /// Moves the values of `rest` into a new shared block.
+    /// Moves the values of `tail` into a new shared block.
     #[inline(never)]
     fn seal_block(&mut self) {
-        Arc::make_mut(self.full.get_or_insert_default()).push(self.rest.drain(..).collect());
+        Arc::make_mut(self.full.get_or_insert_default()).push(self.tail.drain(..).collect());
     }
 
     #[inline]
@@ -123,21 +124,21 @@ impl Blocks {
         let full = self.full_blocks();
         match full.get(index / BLOCK_LEN) {
             Some(block) => &block[index % BLOCK_LEN],
-            None => &self.rest[index - full.len() * BLOCK_LEN],
+            None => &self.tail[index - full.len() * BLOCK_LEN],
         }
     }
 
     /// Returns the values from index `start` on.
     pub(super) fn iter_from(&self, start: usize) -> BlockIter<'_> {
-        let (full, rest) =
-            (self.full_blocks().get(start / BLOCK_LEN..).unwrap_or_default(), self.rest.as_slice());
-        match full.split_first() {
-            Some((block, others)) => {
-                BlockIter { current: block[start % BLOCK_LEN..].iter(), full: others.iter(), rest }
-            }
+        let full = self.full_blocks();
+        match full.get(start / BLOCK_LEN..).and_then(<[_]>::split_first) {
+            Some((block, later_blocks)) => BlockIter {
+                current: block[start % BLOCK_LEN..].iter(),
+                full: later_blocks.iter(),
+                tail: &self.tail,
+            },
             None => {
-                let tail = rest.get(start - self.full_blocks().len() * BLOCK_LEN..).unwrap_or_default();
-                BlockIter { current: tail.iter(), full: full.iter(), rest: &[] }
+                BlockIter::from_slice(self.tail.get(start - full.len() * BLOCK_LEN..).unwrap_or_default())
             }
         }
     }
@@ -152,7 +153,7 @@ impl Blocks {
 
     /// Returns the values as consecutive slices; all but the last are full blocks.
     fn slices(&self) -> impl Iterator<Item = &[Value]> {
-        self.full_blocks().iter().map(|block| &**block).chain([&*self.rest])
+        self.full_blocks().iter().map(|block| &**block).chain([&*self.tail])
     }
 
     pub(super) fn to_list(&self) -> ValueList {
@@ -198,13 +199,13 @@ impl FromIterator<Value> for ValueList {
 
 impl fmt::Debug for ValueList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.iter()).finish()
+        f.debug_list().entries(self.0.iter_from(0)).finish()
     }
 }
 
 impl PartialEq for ValueList {
     fn eq(&self, other: &ValueList) -> bool {
-        self.iter().eq(other.iter())
+        self.0.iter_from(0).eq(other.0.iter_from(0))
     }
 }
 
@@ -213,7 +214,7 @@ impl Eq for ValueList {}
 impl Hash for ValueList {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_usize(self.len());
-        self.iter().for_each(|value| value.hash(state));
+        self.blocks().for_each(|block| Value::hash_slice(block, state));
     }
 }
 
@@ -221,9 +222,9 @@ impl Hash for ValueList {
 impl Serialize for ValueList {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
-            return serializer.collect_seq(self.iter());
+            return serializer.collect_seq(self.0.iter_from(0));
         }
-        (self.len(), self.0.hash_of_full_blocks(), &self.0.rest).serialize(serializer)
+        (self.len(), self.0.hash_of_full_blocks(), &self.0.tail).serialize(serializer)
     }
 }
 

@@ -27,8 +27,8 @@ enum SetRepr {
 #[derive(Clone, Debug, Default)]
 struct IndexedValues {
     values: Blocks,
-    /// Lookup table for small integers: `small[n]` is the position of `n` in `values` plus 1, or 0 if `n` is absent. Most workloads number
-    /// their values, and this is several times as fast as the hash table.
+    /// Lookup table for small integers: `small_ints[n]` is the position of `n` in `values` plus 1, or 0 if `n` is absent. Most workloads
+    /// number their values, and this table is several times as fast as the hash table.
     small_ints: Vec<u32>,
     /// Positions in `values` of all values that `small_ints` does not cover. To save memory in very large clusters, hashes are not stored: an
     /// entry takes four bytes and a control byte.
@@ -41,14 +41,14 @@ impl IndexedValues {
     /// Inserts the value if it is absent. Returns its position, and whether it is new.
     #[inline]
     fn insert_full(&mut self, value: &Value) -> (u32, bool) {
-        let Some(number) = value.as_index().filter(|number| *number < self.small_ints.len()) else {
+        let Some(integer) = value.as_index().filter(|integer| *integer < self.small_ints.len()) else {
             return self.insert_slow(value);
         };
-        match self.small_ints[number].checked_sub(1) {
+        match self.small_ints[integer].checked_sub(1) {
             Some(pos) => (pos, false),
             None => {
                 let pos = self.next_position();
-                self.small_ints[number] = pos + 1;
+                self.small_ints[integer] = pos + 1;
                 self.values.push(value.clone());
                 (pos, true)
             }
@@ -64,14 +64,14 @@ impl IndexedValues {
     fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
         const MAX_SLOTS_PER_VALUE: usize = 4;
         const MIN_SLOTS: usize = 8;
-        let limit = MAX_SLOTS_PER_VALUE * self.values.len() + MIN_SLOTS;
-        if let Some(number) = value.as_index().filter(|number| *number < limit) {
+        let max_slots = MAX_SLOTS_PER_VALUE * self.values.len() + MIN_SLOTS;
+        if let Some(integer) = value.as_index().filter(|integer| *integer < max_slots) {
             let old_len = self.small_ints.len();
-            self.small_ints.resize((number + 1).next_power_of_two().max(MIN_SLOTS), 0);
+            self.small_ints.resize((integer + 1).next_power_of_two().max(MIN_SLOTS), 0);
             // Enter the integers that `small_ints` now covers. Their hash table entries remain, but are no longer used.
             for (pos, member) in (1..).zip(self.values.iter_from(0)) {
-                if let Some(number) = member.as_index().filter(|number| *number >= old_len)
-                    && let Some(slot) = self.small_ints.get_mut(number)
+                if let Some(integer) = member.as_index().filter(|integer| *integer >= old_len)
+                    && let Some(slot) = self.small_ints.get_mut(integer)
                 {
                     *slot = pos;
                 }
@@ -98,7 +98,7 @@ impl IndexedValues {
     }
 
     fn contains(&self, value: &Value) -> bool {
-        if let Some(pos) = value.as_index().and_then(|number| self.small_ints.get(number)) {
+        if let Some(pos) = value.as_index().and_then(|integer| self.small_ints.get(integer)) {
             return *pos > 0;
         }
         self.positions.find(hash_of(value), |pos| self.values.get(*pos as usize) == value).is_some()
@@ -225,7 +225,8 @@ impl ValueSet {
     pub fn diff_buckets(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
         let SetRepr::Many(set) = &mut self.0 else {
             let local = self.within(modulus, buckets);
-            let missing = remote.iter().copied().filter(|hash| local.iter().all(|(own, _)| own != hash));
+            let missing =
+                remote.iter().copied().filter(|hash| local.iter().all(|(local_hash, _)| local_hash != hash));
             let missing = missing.collect();
             let local_only = local.into_iter().filter(|(hash, _)| !remote.contains(hash));
             return (local_only.map(|(_, value)| value.clone()).collect(), missing);

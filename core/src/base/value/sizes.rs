@@ -1,6 +1,6 @@
-//! Simulated sizes of values. A value stays a short number, and only counts as longer, so large values cost no time and no memory.
+//! Simulated sizes of values. A value is stored as a short number, but counts as large on the network, so it costs no time and no memory.
 //!
-//! A size is drawn from the seed and the value, so it needs no table.
+//! Each size is derived from the seed and the value, so no sizes are stored.
 
 use std::hash::Hasher;
 
@@ -18,7 +18,7 @@ pub struct ValueSizes {
 }
 
 impl ValueSizes {
-    /// No value is longer than its text.
+    /// No simulated sizes: each value counts with the length of its text only.
     pub const NONE: ValueSizes = ValueSizes::new(Distribution::Constant(ByteSize::from_bytes(0)), 0);
 
     /// Returns sizes that are drawn from a distribution.
@@ -28,7 +28,7 @@ impl ValueSizes {
 
     /// Returns the size of a value.
     pub fn of(&self, value: &Value) -> ByteSize {
-        self.draw(value.identity())
+        self.draw_size(value.identity())
     }
 
     /// Returns the sum of the sizes, in bytes, of all values that `hash_payload` passes to a hasher.
@@ -40,17 +40,17 @@ impl ValueSizes {
         sum.bytes
     }
 
-    fn draw(&self, identity: i128) -> ByteSize {
+    fn draw_size(&self, identity: i128) -> ByteSize {
         let stream = || self.key.with(identity as u64).with((identity >> 64) as u64).stream();
         // Streams draw durations. One nanosecond stands for one byte here.
         let as_span = |size: ByteSize| Span::from_nanos(size.as_bytes());
-        let drawn = match self.distribution {
+        let bytes_as_span = match self.distribution {
             Distribution::Constant(size) => return size,
             Distribution::Uniform { min, max } => stream().span(as_span(min), as_span(max)),
             Distribution::Exponential { mean } => stream().exponential(as_span(mean)),
             Distribution::Lognormal { median, sigma } => stream().lognormal(as_span(median), sigma),
         };
-        ByteSize::from_bytes(drawn.as_nanos())
+        ByteSize::from_bytes(bytes_as_span.as_nanos())
     }
 }
 
@@ -65,7 +65,7 @@ impl Hasher for SizeSum<'_> {
 
     fn write_i128(&mut self, identity: i128) {
         if identity != UNREADABLE {
-            self.bytes += self.sizes.draw(identity).as_bytes();
+            self.bytes += self.sizes.draw_size(identity).as_bytes();
         }
     }
 
